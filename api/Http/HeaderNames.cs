@@ -18,6 +18,8 @@ internal static class HeaderNames
     public const string Cache = "X-Cache";
     public const string Age = "Age";
     public const string FilteredByAcls = "X-Consul-Results-Filtered-By-Acls";
+    /// <summary>Only between agents: the datacenter that passed a request on.</summary>
+    public const string Via = "X-Praetor-Via";
     public const string DeniedBy = "X-Praetor-Denied-By";
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
 }

@@ -138,9 +138,9 @@ internal sealed class ServerAgent : IDatacenter
         _callee.Http = ofAgents.AnswerAsync;
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = new OwnRequests((request, _, _, cancelled) => ofAgents.AnswerAsync(request, cancelled), options.NodeName);
-        _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target) => datacenter == options.Datacenter
-            ? _own.SendAsync(new DatacenterRequest("GET", target) { Token = request.Token }, request.Aborted)
-            : _forwarder.AskAsync(request, datacenter, "GET", target));
+        _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter
+            ? _own.SendAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
+            : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
         return ServicesOf(options, _tokens.Callers is not { } callers ? null : new AgentCallers(callers, _context.Tokens, options.NodeName), () => _context.Tokens[AgentTokens.Default]);
     }
 

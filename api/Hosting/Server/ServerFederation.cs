@@ -64,6 +64,9 @@ internal sealed class ServerFederation
     /// <summary>Starts the duties.</summary>
     public void Start()
     {
+        // Whoever can join the WAN pool can claim to be a server of another datacenter.
+        if (Replication.Count > 0 && _context.Tokens[AgentTokens.Replication].Length > 0 && !_context.Config.Tls.VerifyServerHostname)
+            HostLog.ConfigWarning(_context.Log, "tls.internal_rpc.verify_server_hostname is not set: the replication token is sent to every program that joins the WAN pool as a server of the primary datacenter");
         if (_flooding is not null)
             _context.RunInBackground("flood", _flooding.RunAsync);
         foreach (ReplicationDuty duty in _duties)

@@ -1,4 +1,3 @@
-using System.Text;
 using Praetor.Api.Config;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -12,7 +11,7 @@ namespace Praetor.Api.Hosting.Server;
 internal sealed class ServerTokens
 {
     /// <summary>Whoever tries secrets must not keep the connection to the primary busy.</summary>
-    private const int AskedPerSecond = 200;
+    private const int AskedPerSecond = 10_000;
 
     private readonly AgentContext _context;
     private readonly TokenBucket _asked;
@@ -41,19 +40,19 @@ internal sealed class ServerTokens
     /// <summary>Finds a caller without waiting; null while access control is off.</summary>
     public Func<string, Core.Acl.Caller?>? CallerOf => _secondary is not null ? _secondary.CallerOf : InState is not null ? InState.CallerOf : null;
 
-    /// <summary>True for a token that is only valid in this datacenter.</summary>
-    public bool IsLocal(string secret) => InState?.IsLocal(secret) == true;
+    /// <summary>True for a token that is only valid in this datacenter, or only for this agent.</summary>
+    public bool IsLocal(string secret) => InState is not null && (InState.IsLocal(secret) || (secret.Length > 0 && secret == _context.Tokens[AgentTokens.Recovery]));
 
     /// <summary>Asks the primary datacenter for a token.</summary>
     /// <exception cref="IOException">It does not answer.</exception>
     public async Task<TokenAnswer> AskPrimaryAsync(string secret)
     {
         if (!_asked.TryTake())
-            return new TokenAnswer(null, "ACL not found");
+            throw new IOException("too many tokens are unknown here");
         if (Federation is null)
             throw new IOException("agent is starting");
         ReadOnlyMemory<byte> answer = await Federation.AskAsync(
-            _context.Config.PrimaryDatacenter, ServerMethod.ResolveToken, Encoding.UTF8.GetBytes(secret), isRead: true, TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
+            _context.Config.PrimaryDatacenter, ServerMethod.ResolveToken, new TokenQuestion(secret, _context.Config.Datacenter).Encode(), isRead: true, TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
         return TokenAnswer.Decode(answer.Span);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Json;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -12,10 +13,19 @@ namespace Praetor.Api.Http.Forwarding;
 /// </summary>
 /// <param name="datacenters">All datacenters, the own one first.</param>
 /// <param name="ask">Sends a part of a request to a datacenter.</param>
-internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Func<ApiRequest, string, string, ValueTask<DatacenterAnswer>> ask)
+/// <param name="time">Clock.</param>
+internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Func<ApiRequest, string, string, CancellationToken, ValueTask<DatacenterAnswer>> ask, TimeProvider time)
 {
     /// <summary>The value of <c>dc</c> for all datacenters.</summary>
     public const string Name = "*";
+
+    /// <summary>A datacenter with more does not count as answered: one of them must not take the memory of this server.</summary>
+    private const int MaxBytes = 8 * 1024 * 1024;
+
+    /// <summary>One that is silent must not delay the others for longer.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+
+    private readonly SemaphoreSlim _turns = new(4);
 
     /// <summary>Answers a read.</summary>
     public async ValueTask AnswerAsync(ApiRequest request)
@@ -23,65 +33,84 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
         if (request.Token is { Length: > 0 } token)
             request.RequestHeaders[HeaderNames.Token] = token;
         // Indexes of datacenters have nothing in common, so there is nothing to wait for.
-        foreach (string parameter in (ReadOnlySpan<string>)["dc", "datacenter", "token", "index"])
+        foreach (string parameter in (string[])["dc", "datacenter", "token", "index"])
             request.RemoveParameter(parameter);
-        string target = request.RawTarget;
-        string[] names = [.. datacenters()];
-        DatacenterAnswer[] answers = await Task.WhenAll(names.Select(name => AskAsync(request, name, target))).ConfigureAwait(false);
-        if (answers.FirstOrDefault(static answer => answer.Status is >= 400 and < 500) is { } refused)
-        {
-            await request.RespondErrorAsync(refused.Status, refused.Text).ConfigureAwait(false);
-            return;
-        }
-
-        if (Array.TrueForAll(answers, static answer => answer.Status != 200))
-        {
-            await request.RespondErrorAsync(500, answers[0].Text).ConfigureAwait(false);
-            return;
-        }
-
-        string[] missing = [.. names.Where((_, i) => answers[i].Status != 200)];
-        if (missing.Length > 0)
-            request.SetHeader(HeaderNames.MissingDatacenters, string.Join(", ", missing));
-        await request.RespondJsonAsync(json => Write(json, [.. answers.Where(static answer => answer.Status == 200)])).ConfigureAwait(false);
-    }
-
-    private async Task<DatacenterAnswer> AskAsync(ApiRequest request, string datacenter, string target)
-    {
+        await _turns.WaitAsync(request.Aborted).ConfigureAwait(false);
         try
         {
-            return await ask(request, datacenter, target).ConfigureAwait(false);
+            await AnswerInTurnAsync(request).ConfigureAwait(false);
         }
-        catch (IOException lost)
+        finally
         {
-            return DatacenterAnswer.Failed(lost.Message);
+            _turns.Release();
+        }
+    }
+
+    private async Task AnswerInTurnAsync(ApiRequest request)
+    {
+        string[] names = [.. datacenters()];
+        Part[] parts = await Task.WhenAll(names.Select(name => AskAsync(request, name, request.RawTarget))).ConfigureAwait(false);
+        try
+        {
+            if (parts[0].Rows is not { } own)
+            {
+                await request.RespondErrorAsync(parts[0].Status, parts[0].Error).ConfigureAwait(false);
+                return;
+            }
+
+            JsonValueKind kind = own.RootElement.ValueKind;
+            string[] missing = [.. names.Where((_, i) => parts[i].Rows?.RootElement.ValueKind != kind)];
+            if (missing.Length > 0)
+                request.SetHeader(HeaderNames.MissingDatacenters, string.Join(", ", missing));
+            await request.RespondJsonAsync(json => Write(json, [.. parts.Select(static part => part.Rows).OfType<JsonDocument>().Select(static rows => rows.RootElement).Where(rows => rows.ValueKind == kind)])).ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (Part part in parts)
+                part.Rows?.Dispose();
+        }
+    }
+
+    /// <summary>Whatever another datacenter does wrong is its own fault alone.</summary>
+    private async Task<Part> AskAsync(ApiRequest request, string datacenter, string target)
+    {
+        using var timer = new CancellationTokenSource(s_patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, request.Aborted);
+        try
+        {
+            DatacenterAnswer answer = await ask(request, datacenter, target, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+            return answer.Status != 200 || answer.Body.Length > MaxBytes ? new Part(null, answer.Status == 200 ? 500 : answer.Status, answer.Status == 200 ? "the answer is too long" : answer.Text)
+                : new Part(JsonDocument.Parse(answer.Body), 200, "");
+        }
+        catch (Exception lost) when (lost is IOException or InvalidDataException or JsonException or OverloadedException || (lost is OperationCanceledException && !request.Aborted.IsCancellationRequested))
+        {
+            return new Part(null, 500, lost.Message);
         }
     }
 
     /// <summary>Lists follow each other. Objects are names with a list of tags (catalog/services), which are united.</summary>
-    private static void Write(GoJsonWriter json, IReadOnlyList<DatacenterAnswer> answers)
+    private static void Write(GoJsonWriter json, JsonElement[] answers)
     {
-        JsonDocument[] documents = [.. answers.Select(static answer => JsonDocument.Parse(answer.Body))];
-        if (documents.All(static document => document.RootElement.ValueKind == JsonValueKind.Array))
+        if (answers[0].ValueKind == JsonValueKind.Array)
         {
             json.BeginArray();
-            foreach (JsonElement row in documents.SelectMany(static document => document.RootElement.EnumerateArray()))
+            foreach (JsonElement row in answers.SelectMany(static answer => answer.EnumerateArray()))
                 json.Raw(Encoding.UTF8.GetBytes(row.GetRawText()));
             json.EndArray();
+            return;
         }
-        else
+
+        json.BeginObject();
+        foreach (IGrouping<string, JsonProperty> named in answers.SelectMany(static answer => answer.EnumerateObject()).GroupBy(static member => member.Name).OrderBy(static member => member.Key, StringComparer.Ordinal))
         {
-            json.BeginObject();
-            foreach (IGrouping<string, JsonProperty> named in documents.SelectMany(static document => document.RootElement.EnumerateObject()).GroupBy(static member => member.Name).OrderBy(static member => member.Key, StringComparer.Ordinal))
-            {
-                json.Name(named.Key);
-                json.StringList([.. named.SelectMany(static member => member.Value.EnumerateArray()).Select(static tag => tag.GetString() ?? "").Distinct().Order(StringComparer.Ordinal)]);
-            }
-
-            json.EndObject();
+            json.Name(named.Key);
+            json.StringList([.. named.Where(static member => member.Value.ValueKind == JsonValueKind.Array).SelectMany(static member => member.Value.EnumerateArray())
+                .Where(static tag => tag.ValueKind == JsonValueKind.String).Select(static tag => tag.GetString()!).Distinct().Order(StringComparer.Ordinal)]);
         }
 
-        foreach (JsonDocument document in documents)
-            document.Dispose();
+        json.EndObject();
     }
+
+    /// <summary>What a datacenter answered; without rows, why.</summary>
+    private sealed record Part(JsonDocument? Rows, int Status, string Error);
 }

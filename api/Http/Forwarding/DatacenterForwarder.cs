@@ -11,7 +11,8 @@ namespace Praetor.Api.Http.Forwarding;
 /// <param name="requestsTo">Returns the way to a datacenter.</param>
 /// <param name="streamsTo">Returns the way to a datacenter for requests and answers of any length.</param>
 /// <param name="isLocalToken">True for a token that is only valid in this datacenter. In others, its requests are anonymous (datacenters 2.5).</param>
-internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string, ForwardedAsk> requestsTo, Func<string, ForwardedStream> streamsTo, Func<string, bool> isLocalToken)
+/// <param name="isForeign">False on a client agent, which passes requests on to a server of its own datacenter.</param>
+internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string, ForwardedAsk> requestsTo, Func<string, ForwardedStream> streamsTo, Func<string, bool> isLocalToken, bool isForeign = true)
 {
     /// <summary>Answers reads of all datacenters; null if the server that gets the request does it.</summary>
     public AllDatacenters? All { get; set; }
@@ -39,26 +40,37 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
             return request.RespondTextAsync(refusal.Status, refusal.Text);
         if (datacenter == AllDatacenters.Name && All is not null)
             return All.AnswerAsync(request);
-        return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign).ForwardAsync(request) : new RequestForwarder(requestsTo(datacenter), Sign).ForwardAsync(request);
+        if (IsUnderWay(request))
+            return RefuseAsync(request);
+        return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign, isForeign).ForwardAsync(request) : new RequestForwarder(requestsTo(datacenter), Sign, isForeign).ForwardAsync(request);
     }
 
     /// <summary>True if a name is that of another datacenter that can be asked.</summary>
     public bool IsElsewhere(ApiRequest request, string datacenter) => datacenter.Length > 0 && datacenter != request.Options.Datacenter && knows(datacenter);
 
     /// <summary>Passes on a request whose body has been read.</summary>
-    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter) => new RequestForwarder(requestsTo(datacenter), Sign).ForwardReadAsync(request);
+    public ValueTask ForwardReadAsync(ApiRequest request, string datacenter) =>
+        IsUnderWay(request) ? RefuseAsync(request) : new RequestForwarder(requestsTo(datacenter), Sign, isForeign).ForwardReadAsync(request);
 
     /// <summary>Sends a part of a request to another datacenter, with the rights of its caller. It must be safe to repeat.</summary>
     /// <exception cref="IOException">The datacenter does not answer.</exception>
-    public ValueTask<DatacenterAnswer> AskAsync(ApiRequest request, string datacenter, string method, string target, ReadOnlyMemory<byte> body = default)
+    public ValueTask<DatacenterAnswer> AskAsync(ApiRequest request, string datacenter, string method, string target, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
         string token = request.Token;
         var part = new DatacenterRequest(method, target) { Token = isLocalToken(token) ? "" : token, Body = body };
-        return new OwnRequests(requestsTo(datacenter), request.AgentNode).SendAsync(part, request.Aborted);
+        return new OwnRequests(requestsTo(datacenter), request.AgentNode).SendAsync(part, cancellation);
     }
+
+    /// <summary>Two datacenters that name each other as the primary would pass a write on without end.</summary>
+    private static bool IsUnderWay(ApiRequest request) => request.Header(HeaderNames.Via).Length > 0;
+
+    private static ValueTask RefuseAsync(ApiRequest request) => request.RespondErrorAsync(500,
+        $"datacenter {request.Options.Datacenter} passes no requests of others on: is primary_datacenter the same everywhere? Here it is {request.Options.PrimaryDatacenter}");
 
     private void Sign(ApiRequest request)
     {
+        if (isForeign)
+            request.RequestHeaders[HeaderNames.Via] = request.Options.Datacenter;
         RequestToken.AddDefault(request);
         if (isLocalToken(RequestToken.Of(request)))
             RequestToken.Remove(request);

@@ -15,6 +15,8 @@ internal static class ForwardedCodec
     private static readonly HashSet<string> s_ofConnection = new(StringComparer.OrdinalIgnoreCase)
     {
         "Connection", "Keep-Alive", "Proxy-Connection", "TE", "Trailer", "Transfer-Encoding", "Upgrade", "Host", "Content-Length", "Date", "Expect",
+        // The API has no cookies, but other programs on the same host have.
+        "Cookie", "Set-Cookie",
     };
 
     /// <summary>Writes a request.</summary>

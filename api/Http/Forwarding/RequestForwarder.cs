@@ -18,7 +18,8 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> ForwardedAsk(ReadOnlyMemory<by
 /// </summary>
 /// <param name="ask">Sends a request.</param>
 /// <param name="sign">Adds the agent's default token to a request without one.</param>
-internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign)
+/// <param name="isForeign">True if another datacenter answers.</param>
+internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign, bool isForeign = false)
 {
     /// <summary>Longest body that is passed on; a key's value and a transaction have smaller bounds of their own on the server.</summary>
     private const int MaxBodyBytes = 24 * 1024 * 1024;
@@ -65,9 +66,11 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         return LongestWait(wait < request.Options.MaxQueryTime ? wait : request.Options.MaxQueryTime);
     }
 
-    private static async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
+    private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
     {
         (int status, var headers, int bodyOffset) = ForwardedCodec.ReadAnswer(answer.Span);
+        if (isForeign)
+            ForeignAnswer.Restrict(headers);
         string? contentType = null;
         foreach ((string name, StringValues values) in headers)
         {

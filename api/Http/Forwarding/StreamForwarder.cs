@@ -14,7 +14,8 @@ internal delegate Task ForwardedStream(ReadOnlyMemory<byte> request, Stream body
 /// </summary>
 /// <param name="ask">Sends a request.</param>
 /// <param name="sign">Adds the agent's default token to a request without one.</param>
-internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> sign)
+/// <param name="isForeign">True if another datacenter answers.</param>
+internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> sign, bool isForeign = false)
 {
     /// <summary>Bytes of the length in front of an answer's head.</summary>
     internal const int HeadLengthBytes = 4;
@@ -28,14 +29,14 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
         var encoded = new ArrayBufferWriter<byte>(512);
         sign(request);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
-        await using var relay = new AnswerRelay(request);
+        await using var relay = new AnswerRelay(request, isForeign);
         await ask(encoded.WrittenMemory, request.BodyReader.AsStream(), relay, request.Aborted).ConfigureAwait(false);
         if (!relay.HasStarted)
             throw new IOException("rpc error making call: the server gave no answer");
     }
 
     /// <summary>Takes an answer as it arrives: the head first, then the body, which goes on at once.</summary>
-    private sealed class AnswerRelay(ApiRequest request) : Stream
+    private sealed class AnswerRelay(ApiRequest request, bool isForeign) : Stream
     {
         private readonly ArrayBufferWriter<byte> _head = new(1024);
 
@@ -87,6 +88,8 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
             if (soFar.Length < HeadLengthBytes + length)
                 return default;
             (int status, var headers, _) = ForwardedCodec.ReadAnswer(soFar.Span.Slice(HeadLengthBytes, length));
+            if (isForeign)
+                ForeignAnswer.Restrict(headers);
             foreach ((string name, StringValues values) in headers)
                 request.ResponseHeaders[name] = values;
             HasStarted = true;

@@ -6,6 +6,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Gossip;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Operator;
 
@@ -21,6 +22,9 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
 {
     private const int MaxBodyBytes = 16 * 1024;
     private const int MaxRelayFactor = 5;
+
+    /// <summary>Time for another datacenter to ask all its members.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
     /// <summary>The LAN pool alone, for servers of other datacenters.</summary>
     private const string OfOneDatacenter = "/v1/internal/keyring";
@@ -88,16 +92,17 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
         async Task<IReadOnlyList<KeyringPart>> AskAsync(string other)
         {
             string error;
+            using var timer = new CancellationTokenSource(s_patience, request.Services.Time);
             try
             {
-                DatacenterAnswer answer = await request.Services.Datacenters!.AskAsync(request, other, request.Method, OfOneDatacenter, body).ConfigureAwait(false);
+                DatacenterAnswer answer = await request.Services.Datacenters!.AskAsync(request, other, request.Method, OfOneDatacenter, body, timer.Token).ConfigureAwait(false);
                 if (answer.Status == 200)
                     return KeyringPart.Read(answer.Body);
                 error = answer.Text;
             }
-            catch (IOException lost)
+            catch (Exception lost) when (lost is IOException or InvalidDataException or OverloadedException or OperationCanceledException)
             {
-                error = lost.Message;
+                error = lost is OperationCanceledException ? "it does not answer" : lost.Message;
             }
 
             return [new KeyringPart(other, IsWan: false, KeyringPart.Nothing) { Error = error }];

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
 
@@ -9,6 +10,21 @@ namespace Praetor.Runtime.Acl;
 /// <param name="ExpirationTime">End of its validity; null for none.</param>
 /// <param name="Policies">Its policies in this datacenter, including those of roles and identities.</param>
 public sealed record ResolvedToken(string AccessorId, DateTimeOffset? ExpirationTime, IReadOnlyList<AclPolicyRecord> Policies);
+
+/// <summary>A question for a token: by a client agent with the secret alone, as in releases before federation, or by a server of another datacenter.</summary>
+/// <param name="Secret">The token's secret.</param>
+/// <param name="Elsewhere">The other datacenter; null for the own one.</param>
+public readonly record struct TokenQuestion(string Secret, string? Elsewhere = null)
+{
+    private const char End = '\0';
+
+    /// <summary>Encodes the question.</summary>
+    public byte[] Encode() => Encoding.UTF8.GetBytes(Elsewhere is null ? Secret : $"{Secret}{End}{Elsewhere}");
+
+    /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
+    public static TokenQuestion Decode(ReadOnlySpan<byte> question) =>
+        Encoding.UTF8.GetString(question).Split(End, 2) is [var secret, var elsewhere] ? new TokenQuestion(secret, elsewhere) : new TokenQuestion(Encoding.UTF8.GetString(question));
+}
 
 /// <summary>A server's answer to a client agent that asks for a token (acl 9).</summary>
 /// <param name="Token">The token; null if it is refused.</param>

@@ -50,12 +50,16 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>True if a token is only valid in this datacenter.</summary>
     public bool IsLocal(string secret) => root().Acl.FindSecret(secret) is { IsLocal: true };
 
-    /// <summary>Answers a client agent that asks for a token.</summary>
-    public TokenAnswer Find(string secret)
+    /// <summary>Answers a client agent, or a server of another datacenter, that asks for a token.</summary>
+    /// <param name="secret">The token's secret.</param>
+    /// <param name="elsewhere">The other datacenter: local tokens are not valid there, and other policies count. Null for the own one.</param>
+    public TokenAnswer Find(string secret, string? elsewhere = null)
     {
         AclTables tables = root().Acl;
         AclToken? token = TokenOf(tables, secret);
-        return token is not null && !token.IsExpired(time.GetUtcNow()) ? new TokenAnswer(new ResolvedToken(token.AccessorId, token.ExpirationTime, PoliciesOf(tables, token)))
+        if (elsewhere is not null && token is { IsLocal: true })
+            return new TokenAnswer(null, "ACL not found");
+        return token is not null && !token.IsExpired(time.GetUtcNow()) ? new TokenAnswer(new ResolvedToken(token.AccessorId, token.ExpirationTime, PoliciesOf(tables, token, elsewhere ?? datacenter)))
             : secret.Length == 0 ? new TokenAnswer(new ResolvedToken(AclBuiltIn.AnonymousAccessor, null, []))
             : new TokenAnswer(null, RefusalOf(tables));
     }
@@ -74,7 +78,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     private Authorizer AuthorizerOf(AclTables tables, AclToken token)
     {
-        AclPolicyRecord[] policies = PoliciesOf(tables, token);
+        AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
         // The hash alone does not see text that moves from the rules to the description (acl 2).
         string key = string.Join('\n', policies.Select(static policy => $"{policy.Id} {policy.ModifyIndex} {policy.Hash}").Order(StringComparer.Ordinal));
         if (_authorizers.TryGetValue(key, out Authorizer? known))
@@ -84,7 +88,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         return _authorizers.GetOrAdd(key, AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault));
     }
 
-    private AclPolicyRecord[] PoliciesOf(AclTables tables, AclToken token) => [.. tables.PoliciesOf(token).Where(policy => policy.CountsIn(datacenter))];
+    private static AclPolicyRecord[] PoliciesOf(AclTables tables, AclToken token, string place) => [.. tables.PoliciesOf(token).Where(policy => policy.CountsIn(place))];
 
     /// <summary>The tokens that were used since the tables changed.</summary>
     private sealed class Resolved(AclTables tables)

@@ -24,9 +24,9 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
 
     /// <summary>
     /// True if it belongs to another cluster and must not be added to this one. For an older release without a cluster id, bootstrap mode
-    /// shows that it has formed its own cluster.
+    /// shows that it has formed its own cluster. Other datacenters never had servers without one.
     /// </summary>
-    public bool IsForeignTo(string clusterId) => ClusterId.Length > 0 ? ClusterId != clusterId : IsBootstrap;
+    public bool IsForeignTo(string clusterId) => ClusterId.Length > 0 ? ClusterId != clusterId : IsBootstrap || Datacenter.Length > 0;
 
     /// <summary>Returns the server that a member represents; null if it is not a usable server (gossip-raft 3.1).</summary>
     public static DatacenterServer? Of(Member member)

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -87,7 +86,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     {
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
-        ServerMethod.ResolveToken => ResolveAsync(Encoding.UTF8.GetString(request.Span), cancellation),
+        ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
@@ -160,18 +159,20 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         return read;
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> ResolveAsync(string secret, CancellationToken cancellation)
+    private async ValueTask<ReadOnlyMemory<byte>> ResolveAsync(TokenQuestion asked, CancellationToken cancellation)
     {
+        (string secret, string? elsewhere) = asked;
         if (tokens is null)
             return new TokenAnswer(null, TokenAnswer.Disabled).Encode();
-        if (AskPrimary is not null && !tokens.Has(secret))
+        // Nobody asks the primary by way of a third datacenter.
+        if (AskPrimary is not null && elsewhere is null && !tokens.Has(secret))
             return (await AskPrimary(secret).ConfigureAwait(false)).Encode();
-        TokenAnswer answer = tokens.Find(secret);
+        TokenAnswer answer = tokens.Find(secret, elsewhere);
         if (answer.Token is null)
         {
             // The token may be new, and not applied on this server yet.
             await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-            answer = tokens.Find(secret);
+            answer = tokens.Find(secret, elsewhere);
         }
 
         return answer.Encode();

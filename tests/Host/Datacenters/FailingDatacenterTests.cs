@@ -67,6 +67,17 @@ public sealed class FailingDatacenterTests
     }
 
     [Fact]
+    public async Task Two_datacenters_that_name_each_other_as_the_primary_refuse_writes()
+    {
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc8", more: """{"primary_datacenter": "dc9"}"""));
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc9", near.Agents[0].Address, """{"primary_datacenter": "dc8"}"""));
+        HostedAgent agent = near.Agents[0];
+        await agent.UntilAsync(async () => (await DatacentersAsync(agent)).Length == 2, "both datacenters");
+
+        Assert.Equal((500, "datacenter dc9 passes no requests of others on: is primary_datacenter the same everywhere? Here it is dc8"), StatusOf(await agent.SendAsync("DELETE", "/v1/config/service-defaults/x")));
+    }
+
+    [Fact]
     public async Task Keys_are_changed_in_all_datacenters_or_the_command_says_which_one_is_missing_35()
     {
         const string Old = "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=", New = "HvY8ubRZMgafUOWvrOadwOckVa1wN3QWAo46FVKbVN8=";

@@ -64,6 +64,26 @@ public sealed class ReplicationTests(Federated cluster) : IClassFixture<Federate
     }
 
     [Fact]
+    public async Task A_token_has_the_rights_that_count_in_the_datacenter_where_it_is_used()
+    {
+        foreach (string datacenter in new[] { "dc1", "dc3" })
+            Assert.Equal(200, (await cluster.Primary.SendAsync("PUT", "/v1/acl/policy", $$"""{"Name": "only-{{datacenter}}", "Rules": "operator = \"read\"", "Datacenters": ["{{datacenter}}"]}""", Federated.Management)).Status);
+        Reply ofPrimary = await cluster.Primary.SendAsync("PUT", "/v1/acl/token", """{"Policies": [{"Name": "only-dc1"}]}""", Federated.Management);
+        Reply ofAsking = await cluster.Primary.SendAsync("PUT", "/v1/acl/token", """{"Policies": [{"Name": "only-dc3"}]}""", Federated.Management);
+        Reply local = await TokenAsync(cluster.Primary, """, "Local": true""");
+
+        Assert.Equal("200 403", await RightsAsync(ofPrimary));
+        Assert.Equal("403 200", await RightsAsync(ofAsking));
+        Assert.Equal("200 403", await RightsAsync(local));
+    }
+
+    private async Task<string> RightsAsync(Reply token)
+    {
+        const string Path = "/v1/operator/raft/configuration";
+        return $"{(await cluster.Primary.SendAsync("GET", Path, header: HeaderOf(token))).Status} {(await cluster.Asking.SendAsync("GET", Path, header: HeaderOf(token))).Status}";
+    }
+
+    [Fact]
     public async Task Without_copied_tokens_there_are_neither_local_ones_nor_logins_24_25()
     {
         Assert.Equal((500, "ACL support disabled"), StatusOf(await cluster.Copying.SendAsync("PUT", "/v1/acl/bootstrap")));
