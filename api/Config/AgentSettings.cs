@@ -48,6 +48,8 @@ public sealed class MeshSettings(ConfigReader keys)
     /// <summary>Settings of the certificate authority, as clients of the HTTP API know them. Secret.</summary>
     public byte[] CaSettings { get; } = AuthoritySettings.FromFile(keys.Root.FindPath("connect.ca_config") is { } given ? ConfigBlockValues.ToJson(given) as SortedList<string, object?> : null);
     public bool PeeringEnabled { get; } = keys.Flag("peering.enabled", true);
+    /// <summary>Imported instances turn critical this long after the last contact with their peer; zero for never.</summary>
+    public TimeSpan PeerCriticalAfter { get; } = keys.Duration("peering.critical_after");
     public bool AutoEncryptTls { get; } = keys.Flag("auto_encrypt.tls");
     public bool AutoEncryptAllowTls { get; } = keys.Flag("auto_encrypt.allow_tls");
 }

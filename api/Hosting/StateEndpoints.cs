@@ -11,6 +11,7 @@ using Praetor.Api.Http.Intentions;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Operator;
+using Praetor.Api.Http.Peering;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.PreparedQueries;
 using Praetor.Api.Http.Session;
@@ -38,6 +39,7 @@ internal static class StateEndpoints
         CatalogEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
         TxnEndpoints.Map(routes);
+        PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
         new SnapshotEndpoints(() => NewSpool(config.DataDirectory)).Map(routes);

@@ -12,13 +12,12 @@ internal static class UnsupportedSettings
     [
         ("mesh gateways", ["primary_gateways", "connect.enable_mesh_gateway_wan_federation"]),
         ("configuration of Envoy", ["xds"]),
-        ("cluster peering", ["peering.enabled"]),
         ("automatic configuration of clients", ["auto_config", "auto_encrypt"]),
-        ("gRPC API", ["ports.grpc", "ports.grpc_tls", "addresses.grpc", "addresses.grpc_tls"]),
+        ("gRPC API", ["ports.grpc", "addresses.grpc"]),
     ];
 
     /// <summary>Settings that -dev enables by itself. The operator did not choose them, so a warning would be confusing.</summary>
-    private static readonly string[] s_developmentDefaults = ["peering.enabled", "ports.grpc"];
+    private static readonly string[] s_developmentDefaults = ["ports.grpc"];
 
     /// <summary>Logs the warnings.</summary>
     /// <exception cref="AgentStartException">The agent must not start.</exception>

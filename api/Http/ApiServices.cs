@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
@@ -9,6 +10,7 @@ using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http;
@@ -39,6 +41,10 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Signs certificates of the mesh. Only on a server, as <see cref="Runtime"/>.</summary>
     public ICertificateIssuer Issuer { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
+
+    /// <summary>Creates and deletes peerings. Only on a server with <c>peering.enabled</c>.</summary>
+    [AllowNull]
+    public Peerings Peerings { get => field ?? throw new PeeringException("peering must be enabled to use this endpoint"); init; }
 
     /// <summary>What changed recently. Only on a server, as <see cref="Runtime"/>.</summary>
     public RecentChanges Changes { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }

@@ -248,6 +248,7 @@ public sealed class ReferenceTests
         new("connect.ca_config", ConfigType.OpaqueMap, null, "", "{\"x\":{\"y\":1}}"),
         new("connect.enable_mesh_gateway_wan_federation", ConfigType.Bool, null, "", "true", Context: "\"server\": true"),
         new("peering.enabled", ConfigType.Bool, static c => c.Mesh.PeeringEnabled, "true", "false"),
+        new("peering.critical_after", ConfigType.String, static c => c.Mesh.PeerCriticalAfter, "0s", "\"1m\""),
         new("auto_encrypt.tls", ConfigType.Bool, static c => c.Mesh.AutoEncryptTls, "false", "true"),
         new("auto_encrypt.allow_tls", ConfigType.Bool, static c => c.Mesh.AutoEncryptAllowTls, "false", "true", Context: "\"server\": true"),
         new("auto_encrypt.dns_san", ConfigType.StringList, null, "", "[\"x\"]"),

@@ -14,6 +14,7 @@ using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
 using Praetor.Core.State.Txn;
 using Praetor.Tests.State.Acl;
+using Praetor.Tests.State.Peering;
 
 namespace Praetor.Tests.State;
 
@@ -214,7 +215,7 @@ internal static class CommandExamples
         new() { Verb = TxnVerb.CheckSet, Check = s_check with { Node = "Node3" } },
     ];
 
-    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History());
+    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command))));
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(

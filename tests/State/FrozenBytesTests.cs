@@ -25,7 +25,7 @@ public class FrozenBytesTests
     [Fact]
     public void The_encoding_of_snapshot_records_is_frozen() => AssertFrozen(
         s_frozen.Where(static line => line.StartsWith("snapshot.", StringComparison.Ordinal)),
-        Records(Snapshot(CommandExamples.WithoutHistory())).Concat(Records(Snapshot()).Where(static record => (SnapshotTag)record[0] is SnapshotTag.KvSignedEntry or SnapshotTag.HistoryLimit or SnapshotTag.PastValue or SnapshotTag.PastStatus or SnapshotTag.ReplicaSource))
+        Records(Snapshot(CommandExamples.WithoutHistory())).Concat(Records(Snapshot()).Where(static record => (SnapshotTag)record[0] is >= SnapshotTag.KvSignedEntry and < SnapshotTag.End))
             .Select(static record => Line($"snapshot.{(SnapshotTag)record[0]}", record)));
 
     [Fact]

@@ -43,7 +43,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
-            Socket socket = await ConnectAsync(to.Address, either.Token).ConfigureAwait(false);
+            Socket socket = await ConnectAsync(to.Address, options.SourceAddress, either.Token).ConfigureAwait(false);
             return await GreetAsync(socket, to, lane, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timer.IsCancellationRequested && !cancellation.IsCancellationRequested)
@@ -60,14 +60,15 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     public static ServerCallException Failed(ServerAddress to, string reason, Exception? cause) =>
         new($"failed to connect to server {to.Id} at {to.Address}: {reason}", mayHaveRun: false, cause);
 
-    private async Task<Socket> ConnectAsync(string address, CancellationToken cancellation)
+    /// <summary>Opens a TCP connection to host:port, from a source address if one is given.</summary>
+    public static async Task<Socket> ConnectAsync(string address, IPAddress? source, CancellationToken cancellation)
     {
         IPEndPoint endPoint = await ResolveAsync(address, cancellation).ConfigureAwait(false);
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             SocketTuning.SetKeepAlive(socket);
-            if (options.SourceAddress is { } source && source.AddressFamily == endPoint.AddressFamily)
+            if (source?.AddressFamily == endPoint.AddressFamily)
                 socket.Bind(new IPEndPoint(source, 0));
             await socket.ConnectAsync(endPoint, cancellation).ConfigureAwait(false);
             return socket;

@@ -66,7 +66,7 @@ internal sealed partial class AgentFlags
         Number("check_output_max_size", "check_output_max_size", "Bytes kept of a check's output. The default is 4096.");
         Number("dns-port", "ports.dns", "Port of DNS. The default is 8600.");
         Number("grpc-port", "ports.grpc", "Accepted for compatibility: this version has no gRPC API.");
-        Number("grpc-tls-port", "ports.grpc_tls", "Accepted for compatibility: this version has no gRPC API.");
+        Number("grpc-tls-port", "ports.grpc_tls", "Port at which a server accepts peered clusters.");
         Number("http-port", "ports.http", "Port of the HTTP API. The default is 8500.");
         Number("https-port", "ports.https", "Port of the HTTPS API. Off by default.");
         Number("log-rotate-bytes", "log_rotate_bytes", "Bytes after which the log file is rotated.");

@@ -8,9 +8,6 @@ namespace Praetor.Api.Dns.Answers;
 /// <summary>DNS data of one service instance, prepared once per <see cref="ServiceView"/>. Immutable.</summary>
 public sealed class InstanceAnswers
 {
-    private const string NodeMaintenance = "_node_maintenance";
-    private const string ServiceMaintenance = "_service_maintenance:";
-
     /// <summary>Prepares an instance.</summary>
     /// <param name="instance">The instance.</param>
     /// <param name="node">DNS data of its node.</param>
@@ -103,9 +100,7 @@ public sealed class InstanceAnswers
         bool critical = false, warning = false, unknown = false;
         foreach (CheckRecord check in instance.Checks)
         {
-            bool maintenance = check.CheckId.Equals(NodeMaintenance, StringComparison.Ordinal)
-                || check.CheckId.StartsWith(ServiceMaintenance, StringComparison.Ordinal);
-            critical |= maintenance || check.Status == CheckStatus.Critical;
+            critical |= check.IsMaintenance || check.Status == CheckStatus.Critical;
             warning |= check.Status == CheckStatus.Warning;
             unknown |= check.Status is not (CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical);
         }

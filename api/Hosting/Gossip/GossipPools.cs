@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Coordinates;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
@@ -196,6 +197,7 @@ internal sealed class GossipPools
     {
         ClusterId = clusterId,
         RpcPort = config.Ports.Server,
+        GrpcTlsPort = ServerPeering.PortOf(config),
         SerfLanPort = config.Ports.SerfLan,
         SerfWanPort = config.Ports.SerfWan,
         WanAddress = config.Addresses.AdvertiseWan.ToString(),

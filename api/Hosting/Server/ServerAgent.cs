@@ -16,6 +16,7 @@ using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Transport.Rpc;
@@ -39,6 +40,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly RecentChanges _changes;
     private readonly DiskTimes _disks;
     private OwnRequests? _own;
+    private Peerings? _peerings;
 
     private ServerAgent(AgentContext context, ServerRuntime server, ServerTokens tokens, ServerDirectory directory, IRpcClient calls, ServerRpcHandler callee, GossipPools pools)
     {
@@ -94,7 +96,9 @@ internal sealed class ServerAgent : IDatacenter
         await ListenAsync(context, identity, callee, certificates, cancellation).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         pools = await GossipPools.OpenAsServerAsync(context, server.ClusterId).ConfigureAwait(false);
-        return new ServerAgent(context, server, tokens, directory, calls, callee, pools);
+        var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
+        agent._peerings = await ServerPeering.StartAsync(context, server, agent._duties.Authority.Issuer, callee, cancellation).ConfigureAwait(false);
+        return agent;
     }
 
     public void Start()
@@ -192,6 +196,7 @@ internal sealed class ServerAgent : IDatacenter
         Coordinates = _duties.Coordinates,
         Authority = _duties.Authority.Control,
         Issuer = _duties.Authority.Issuer,
+        Peerings = _peerings,
         Changes = _changes,
         DiskTimeOf = _disks.Of,
         Callers = callers,

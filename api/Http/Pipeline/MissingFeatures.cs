@@ -9,7 +9,6 @@ internal static class MissingFeatures
 {
     private static readonly Refusal s_accessControl = new(StatusCodes.Status401Unauthorized, "ACL support disabled");
     private static readonly Refusal s_disabledMesh = new(StatusCodes.Status500InternalServerError, "Connect must be enabled in order to use this endpoint");
-    private static readonly Refusal s_peering = new(StatusCodes.Status501NotImplemented, "this version of Praetor has no cluster peering");
 
     private static readonly (string Path, Refusal Refusal)[] s_endpoints =
     [
@@ -20,9 +19,6 @@ internal static class MissingFeatures
         ("/v1/agent/connect", s_disabledMesh),
         ("/v1/discovery-chain", s_disabledMesh),
         ("/v1/internal/mesh", s_disabledMesh),
-        ("/v1/peering", s_peering),
-        ("/v1/peerings", s_peering),
-        ("/v1/imported-services", s_peering),
     ];
 
     /// <summary>Returns the answer for a path, or null if it belongs to another endpoint.</summary>

@@ -109,4 +109,12 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
             Text(value);
         }
     }
+
+    /// <summary>Returns what a function writes. Not for hot paths.</summary>
+    public static byte[] ToBytes(Action<FieldWriter> write)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        write(new FieldWriter(bytes));
+        return bytes.WrittenSpan.ToArray();
+    }
 }

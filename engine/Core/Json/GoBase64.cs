@@ -5,11 +5,11 @@ using System.Globalization;
 namespace Praetor.Core.Json;
 
 /// <summary>Standard padded base64, decoded and refused as clients know it. No state.</summary>
-internal static class GoBase64
+public static class GoBase64
 {
     /// <summary>The bytes; line breaks between the digits are ignored.</summary>
     /// <exception cref="GoJsonException"><c>illegal base64 data at input byte N</c>.</exception>
-    internal static byte[] Decode(ReadOnlySpan<byte> text)
+    public static byte[] Decode(ReadOnlySpan<byte> text)
     {
         if (text.IsEmpty)
             return [];

@@ -41,7 +41,7 @@ public static class CallerRights
         ServerMethod.Raft => form == MethodForm.Message && role == CallerRole.Server,
         ServerMethod.Snapshot => form == MethodForm.Stream && role == CallerRole.Server,
         ServerMethod.Propose or ServerMethod.ReadIndex or ServerMethod.RenewSession or ServerMethod.Birth or ServerMethod.Configuration
-            or ServerMethod.RemoveServer or ServerMethod.TransferLeadership or ServerMethod.SyncTime => form == MethodForm.Call && role == CallerRole.Server,
+            or ServerMethod.RemoveServer or ServerMethod.TransferLeadership or ServerMethod.SyncTime or ServerMethod.PeeringStreams => form == MethodForm.Call && role == CallerRole.Server,
         _ => false,
     };
 

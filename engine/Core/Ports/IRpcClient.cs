@@ -66,6 +66,9 @@ public enum ServerMethod : byte
     /// <summary>Returns the root certificate of the mesh to another datacenter, or signs its intermediate certificate.</summary>
     Authority = 19,
 
+    /// <summary>Returns the status of the streams to peers. Answered by the leader.</summary>
+    PeeringStreams = 20,
+
     /// <summary>Returns how long the server's disk takes to make entries of the log durable. Nothing if that is unknown.</summary>
     SyncTime = 30,
 }

@@ -7,6 +7,7 @@ using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
@@ -37,6 +38,7 @@ internal static class StateRegistry
         new AuthoritySnapshot(),
         new HistorySnapshot(),
         new ReplicaSourceSnapshot(),
+        new PeeringSnapshot(),
     ];
 
     /// <summary>All commands that the log may contain.</summary>
@@ -84,6 +86,9 @@ internal static class StateRegistry
         new CommandType<LimitHistory>(),
         new CommandType<PurgeKeys>(),
         new CommandType<SetReplicaSource>(),
+        new CommandType<SetPeering>(),
+        new CommandType<RemovePeering>(),
+        new CommandType<ImportServices>(),
     ];
 }
 
@@ -131,6 +136,12 @@ public enum WatchTable : byte
 
     /// <summary>Virtual addresses of services in the mesh.</summary>
     VirtualIps = 14,
+
+    /// <summary>Peerings.</summary>
+    Peerings = 15,
+
+    /// <summary>The catalogs of all peers.</summary>
+    Imports = 16,
 }
 
 /// <summary>Kinds of commands in the log. Stored on disk: existing values never change.</summary>
@@ -261,6 +272,15 @@ public enum CommandKind : byte
 
     /// <summary>The cluster that a table is copied from.</summary>
     ReplicaSourceSet = 120,
+
+    /// <summary>Peering create or update.</summary>
+    PeeringSet = 128,
+
+    /// <summary>The last step in the deletion of a peering.</summary>
+    PeeringRemove = 129,
+
+    /// <summary>Services of a peer.</summary>
+    PeeringImport = 130,
 }
 
 /// <summary>Tags of snapshot records. Stored on disk: existing values never change.</summary>
@@ -305,5 +325,8 @@ internal enum SnapshotTag : byte
     PastValue = 37,
     PastStatus = 38,
     ReplicaSource = 39,
+    Peering = 40,
+    PeeringsIndex = 41,
+    Imported = 42,
     End = 255,
 }

@@ -11,6 +11,7 @@ using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
@@ -78,6 +79,9 @@ public sealed record StateRoot
     /// <summary>The certificate authority of the mesh.</summary>
     public CertificateAuthority CertificateAuthority { get; init; } = CertificateAuthority.Empty;
 
+    /// <summary>Peerings, and what is imported from them.</summary>
+    public PeeringTable Peerings { get; init; } = PeeringTable.Empty;
+
     /// <summary>What keys and checks were before.</summary>
     public HistoryTable History { get; init; } = HistoryTable.Empty;
 
@@ -102,6 +106,16 @@ public sealed record StateRoot
             Coordinates = Coordinates.VisibleTo(viewer),
         };
     }
+
+    /// <summary>
+    /// The state with the catalog of a peer in place of the local one; this state if the name is empty. The catalog is empty for an unknown peer, and for a caller who may not
+    /// read imports. Call <see cref="VisibleTo"/> first.
+    /// </summary>
+    public StateRoot OfPeer(string peer) => peer.Length == 0 ? this : this with
+    {
+        Catalog = Viewer?.SeesImports() != false && Peerings.PeerOf(peer) is { } known ? known.Catalog : PeeringTable.NothingAt(Peerings.Index),
+        Coordinates = NodeCoordinates.Empty,
+    };
 
     /// <summary>Encodes a client's command, with its author as soon as all servers understand that.</summary>
     public CommandBuffer Encode<T>(T command, string accessorId, int tailLength = 0) where T : IClientCommand<T>, allows ref struct =>
@@ -157,6 +171,8 @@ public sealed class StateBatch
 
     internal EntryBatch ConfigEntries => _tables.ConfigEntries ??= new EntryBatch(Root.ConfigEntries, Changes);
 
+    internal PeeringBatch Peerings => _tables.Peerings ??= new PeeringBatch(this);
+
     internal HistoryBatch History => _tables.History ??= new HistoryBatch(Root.History, Changes);
 
     /// <summary>
@@ -173,6 +189,7 @@ public sealed class StateBatch
         Coordinates = _tables.Coordinates?.Commit() ?? Root.Coordinates,
         Acl = _tables.Acl?.Commit() ?? Root.Acl,
         ConfigEntries = _tables.ConfigEntries?.Commit() ?? Root.ConfigEntries,
+        Peerings = _tables.Peerings?.Commit() ?? Root.Peerings,
         History = _tables.History?.Commit() ?? Root.History,
     };
 
@@ -231,6 +248,7 @@ public sealed class StateBatch
         public NodeCoordinatesBatch? Coordinates;
         public AclBatch? Acl;
         public EntryBatch? ConfigEntries;
+        public PeeringBatch? Peerings;
         public HistoryBatch? History;
     }
 }

@@ -28,6 +28,9 @@ public sealed class Visibility(Authorizer rights)
     /// <summary>True if the caller may read the whole catalog.</summary>
     internal bool SeesCatalog { get; } = rights.NodeReadAll && rights.ServiceReadAll;
 
+    /// <summary>Rules for local names say nothing about a peer's, so the caller sees all imports or none (datacenters 6.8).</summary>
+    public bool SeesImports() => Note(SeesCatalog || Rights.Allows(new AclRight(AclResource.Service, AclLevel.Write, Scope: AclScope.Any)));
+
     internal bool Sees(NodeRecord node) => Note(Rights.NodeRead(node.Name));
 
     internal bool Sees(ServiceRecord service) => Note(Rights.NodeRead(service.Node) && SeesService(service.Name));

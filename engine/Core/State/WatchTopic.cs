@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.State;
 
@@ -74,6 +75,10 @@ public readonly struct WatchTopic : IEquatable<WatchTopic>
 
     /// <summary>A whole table.</summary>
     public static WatchTopic Table(WatchTable table) => new(WatchKind.Table, [(byte)table]);
+
+    /// <summary>The same topic of the catalog in that of a peer; the topic itself if the name is empty.</summary>
+    public WatchTopic OfPeer(string peer) =>
+        peer.Length == 0 ? this : Kind == WatchKind.Table ? Table(WatchTable.Imports) : Named(Kind, PeeringTable.Qualified(peer, Encoding.UTF8.GetString(Key)));
 
     /// <inheritdoc/>
     public bool Equals(WatchTopic other) => Kind == other.Kind && Key.AsSpan().SequenceEqual(other.Key);

@@ -51,6 +51,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>The HTTP API for requests of any length; null until it is ready.</summary>
     public StreamedAnswer? HttpStream { get; set; }
 
+    /// <summary>Returns the status of the streams to peers; null until it is ready.</summary>
+    public ForwardedAnswer? PeeringStreams { get; set; }
+
     /// <summary>Measures the own disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
 
@@ -89,6 +92,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
+        ServerMethod.PeeringStreams => ForwardAsync(PeeringStreams, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
         ServerMethod.RunQuery => ForwardAsync(Queries, request, cancellation),
         ServerMethod.Replicate => ForwardAsync(Replicas, request, cancellation),

@@ -168,7 +168,7 @@ internal sealed class ServerMeters : IDisposable
         Counted(meter, "state.services", static root => root.Catalog.ServiceNameCount);
         Counted(meter, "state.service_instances", static root => root.Catalog.ServiceCount);
         Counted(meter, "state.kv_entries", static root => root.Kv.Count);
-        Counted(meter, "state.peerings", static _ => 0);
+        Counted(meter, "state.peerings", static root => root.Peerings.Count);
         Counted(meter, "state.billable_service_instances", static root => root.Catalog.Services().Count(IsBillable));
         meter.CreateObservableGauge("state.connect_instances", ConnectInstances);
     }

@@ -163,6 +163,11 @@ public sealed class RouteRightsTests
         DELETE /v1/operator/raft/peer|?id=x||operator:write
         POST /v1/operator/raft/transfer-leader|||operator:write
         GET /v1/operator/usage|||operator:read
+        GET /v1/peering/{rest}|named||peering:read
+        DELETE /v1/peering/{rest}|named||peering:write
+        POST /v1/peering/establish||{"PeerName":"x","PeeringToken":"y"}|peering:write
+        POST /v1/peering/token||{"PeerName":"x"}|peering:write
+        GET /v1/peerings|||peering:read
         GET /v1/query|||200 []
         POST /v1/query||{"Name":"x","Service":{"Service":"x"}}|query:write x
         GET /v1/query/{rest}|{query}||403 Permission denied

@@ -113,7 +113,6 @@ public class RoutingTests(ProbeServer probe) : IClassFixture<ProbeServer>
     [Theory]
     [InlineData("/v1/acl/tokens", 401, "ACL support disabled")]
     [InlineData("/v1/connect/ca/roots", 500, "Connect must be enabled in order to use this endpoint")]
-    [InlineData("/v1/peerings", 501, "this version of Praetor has no cluster peering")]
     [InlineData("/v1/connected", 404, "Invalid URL path: not a recognized HTTP API endpoint\n")]
     public async Task An_endpoint_of_a_missing_feature_names_the_feature(string path, int status, string text)
     {

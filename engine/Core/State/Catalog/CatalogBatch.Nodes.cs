@@ -1,3 +1,5 @@
+using Praetor.Core.Mvcc;
+
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>Registration of nodes: names, ids, renames and takeovers (http-agent 5.2).</summary>
@@ -14,6 +16,22 @@ internal sealed partial class CatalogBatch
 
     /// <summary>Finds a service instance, including writes of this batch.</summary>
     public ServiceRecord? FindService(string node, string serviceId) => _services.TryGet(CatalogKey.Of(node, serviceId), out ServiceRecord? service) ? service : null;
+
+    /// <summary>True if there is any service instance.</summary>
+    public bool HasServices => _services.Count > 0;
+
+    /// <summary>True if a node has any service instance.</summary>
+    public bool HasServicesOn(string node)
+    {
+        using OrderedIndexScan<ServiceRecord>.Enumerator services = _services.Scan(CatalogKey.Below(node)).GetEnumerator();
+        return services.MoveNext();
+    }
+
+    /// <summary>Returns the instances of a service, including writes of this batch.</summary>
+    public List<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);
+
+    /// <summary>Returns all nodes, including writes of this batch.</summary>
+    public List<NodeEntry> AllNodes() => Collect(_nodes.Scan([]));
 
     /// <summary>The planned change of a node.</summary>
     /// <param name="Existing">The current record with this name, if any.</param>
@@ -82,7 +100,8 @@ internal sealed partial class CatalogBatch
     {
         _nodes.Set(CatalogKey.Of(node.Name), new NodeEntry(node, lastChange, lastChange));
         _nodesByAddress.Set(CatalogKey.Of(node.Address, node.Name), node);
-        if (node.Id.Length > 0)
+        // A peer's nodes are never renamed by id: the peer removes the instances of the old name itself.
+        if (node.Id.Length > 0 && node.PeerName.Length == 0)
             _nodesById.Set(CatalogKey.Of(node.Id), node.Name);
     }
 

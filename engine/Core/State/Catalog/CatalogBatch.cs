@@ -214,6 +214,12 @@ internal sealed partial class CatalogBatch
                 RemoveCheck(index, check);
         }
 
+        RemoveUnchecked(index, service);
+    }
+
+    /// <summary>Removes an instance that has no checks.</summary>
+    public void RemoveUnchecked(long index, ServiceRecord service)
+    {
         _services.Remove(CatalogKey.Of(service.Node, service.Id));
         _virtualIps.Leave(index, service);
         LeaveGroups(index, service, replacement: null);

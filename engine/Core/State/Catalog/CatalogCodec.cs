@@ -148,7 +148,8 @@ public static class CatalogCodec
     public static bool SameContent(NodeRecord left, NodeRecord right) => SameBytes(left, right, static (writer, record) => Write(writer, record, withIndexes: false));
 
     /// <summary>True if the records are equal except for their indexes.</summary>
-    public static bool SameContent(ServiceRecord left, ServiceRecord right) => SameBytes(left, right, static (writer, record) => Write(writer, record, withIndexes: false));
+    public static bool SameContent(ServiceRecord left, ServiceRecord right) =>
+        left.Proxy?.PeerMeta == right.Proxy?.PeerMeta && SameBytes(left, right, static (writer, record) => Write(writer, record, withIndexes: false));
 
     /// <summary>True if the records are equal except for their indexes.</summary>
     public static bool SameContent(CheckRecord left, CheckRecord right) => SameBytes(left, right, static (writer, record) => Write(writer, record, withIndexes: false));

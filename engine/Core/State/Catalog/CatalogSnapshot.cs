@@ -12,41 +12,47 @@ internal sealed class CatalogSnapshot : ISnapshotTable
         new(SnapshotTag.Service, static (ref from, state) => state.Catalog.RestoreService(CatalogCodec.ReadService(ref from, withIndexes: true)), "Register"),
         new(SnapshotTag.Check, static (ref from, state) => state.Catalog.RestoreCheck(CatalogCodec.ReadCheck(ref from, withIndexes: true)), "Register"),
         new(SnapshotTag.ServiceGroup, static (ref from, state) => state.Catalog.RestoreGroup(from.Text(), from.Index()), "KindServiceName"),
-        new(SnapshotTag.CatalogIndexes, static (ref from, state) =>
-            state.Catalog.RestoreIndexes(new CatalogIndexes(from.Index(), from.Index(), from.Index(), from.Index(), from.Index()))),
+        new(SnapshotTag.CatalogIndexes, static (ref from, state) => state.Catalog.RestoreIndexes(ReadIndexes(ref from))),
         new(SnapshotTag.VirtualIp, static (ref from, state) => state.Catalog.VirtualIps.Restore(VirtualIp.Read(ref from)), "ServiceVirtualIP"),
         new(SnapshotTag.FreeVirtualIps, RestoreFreeVirtualIps, "FreeVirtualIP"),
     ];
 
     public void Write(StateRoot root, SnapshotWriter to)
     {
-        CatalogTables catalog = root.Catalog;
+        Write(root.Catalog, CatalogCodec.Write, to.Begin);
+        WriteVirtualIps(root.Catalog.VirtualIps, to);
+    }
+
+    /// <summary>Writes the records of the local catalog or of a peer's.</summary>
+    public static void Write(CatalogTables catalog, Action<FieldWriter, ServiceRecord, bool> writeService, Func<SnapshotTag, FieldWriter> begin)
+    {
         foreach ((_, NodeEntry entry) in catalog.NodesByName.Scan([]))
         {
-            FieldWriter node = to.Begin(SnapshotTag.Node);
+            FieldWriter node = begin(SnapshotTag.Node);
             CatalogCodec.Write(node, entry.Node, withIndexes: true);
             node.Int(entry.Index);
         }
 
         foreach ((_, ServiceRecord service) in catalog.ServicesByNode.Scan([]))
-            CatalogCodec.Write(to.Begin(SnapshotTag.Service), service, withIndexes: true);
+            writeService(begin(SnapshotTag.Service), service, true);
         foreach ((_, CheckRecord check) in catalog.ChecksByNode.Scan([]))
-            CatalogCodec.Write(to.Begin(SnapshotTag.Check), check, withIndexes: true);
+            CatalogCodec.Write(begin(SnapshotTag.Check), check, withIndexes: true);
         foreach ((_, ServiceGroup group) in catalog.ByName.Groups.Scan([]))
         {
-            FieldWriter record = to.Begin(SnapshotTag.ServiceGroup);
+            FieldWriter record = begin(SnapshotTag.ServiceGroup);
             record.Text(group.Name);
             record.Int(group.Index);
         }
 
-        FieldWriter indexes = to.Begin(SnapshotTag.CatalogIndexes);
+        FieldWriter indexes = begin(SnapshotTag.CatalogIndexes);
         indexes.Int(catalog.Indexes.Nodes);
         indexes.Int(catalog.Indexes.Services);
         indexes.Int(catalog.Indexes.Checks);
         indexes.Int(catalog.Indexes.ServiceVanished);
         indexes.Int(catalog.Indexes.NodeRemoved);
-        WriteVirtualIps(catalog.VirtualIps, to);
     }
+
+    public static CatalogIndexes ReadIndexes(ref FieldReader from) => new(from.Index(), from.Index(), from.Index(), from.Index(), from.Index());
 
     private static void WriteVirtualIps(VirtualIps ips, SnapshotWriter to)
     {

@@ -32,6 +32,8 @@ public sealed record NodeRecord
     public IReadOnlyDictionary<string, string>? Meta { get; init; }
     /// <summary>Region and zone.</summary>
     public Locality? Locality { get; init; }
+    /// <summary>The peer that it is imported from; empty in the local catalog. Not encoded.</summary>
+    public string PeerName { get; init; } = "";
     /// <summary>Raft index of creation.</summary>
     public long CreateIndex { get; init; }
     /// <summary>Raft index of the last change.</summary>
@@ -74,6 +76,8 @@ public sealed record ServiceRecord
     public ServiceProxy? Proxy { get; init; }
     /// <summary>Connect.Native.</summary>
     public bool ConnectNative { get; init; }
+    /// <summary>The peer that it is imported from; empty in the local catalog. Not encoded.</summary>
+    public string PeerName { get; init; } = "";
     /// <summary>Raft index of creation.</summary>
     public long CreateIndex { get; init; }
     /// <summary>Raft index of the last change.</summary>
@@ -117,6 +121,21 @@ public sealed record ServiceProxy
     public AccessLogs? AccessLogs { get; init; }
     /// <summary>EnvoyExtensions.</summary>
     public EnvoyExtension[]? EnvoyExtensions { get; init; }
+    /// <summary>Connect.PeerMeta, which only proxies of peers have.</summary>
+    public PeerMeta? PeerMeta { get; init; }
+}
+
+/// <summary>How a service of a peer is called through that peer's mesh gateways (mesh 10).</summary>
+/// <param name="Sni">The name in the TLS hello.</param>
+/// <param name="SpiffeIds">The identities that may answer.</param>
+/// <param name="Protocol">tcp, http, http2 or grpc.</param>
+public sealed record PeerMeta(string Sni, IReadOnlyList<string> SpiffeIds, string Protocol)
+{
+    /// <summary>Compares the content.</summary>
+    public bool Equals(PeerMeta? other) => other is not null && Sni == other.Sni && Protocol == other.Protocol && SpiffeIds.SequenceEqual(other.SpiffeIds);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Sni.GetHashCode(StringComparison.Ordinal);
 }
 
 /// <summary>One upstream of a proxy.</summary>
@@ -206,10 +225,15 @@ public sealed record CheckRecord
     public int ExposedPort { get; init; }
     /// <summary>Definition given to catalog register; null = {}.</summary>
     public CheckDefinitionRecord? Definition { get; init; }
+    /// <summary>The peer that it is imported from; empty in the local catalog. Not encoded.</summary>
+    public string PeerName { get; init; } = "";
     /// <summary>Raft index of creation.</summary>
     public long CreateIndex { get; init; }
     /// <summary>Raft index of the last change.</summary>
     public long ModifyIndex { get; init; }
+
+    /// <summary>True for the check that puts a node or service into maintenance.</summary>
+    public bool IsMaintenance => CheckId == "_node_maintenance" || CheckId.StartsWith("_service_maintenance:", StringComparison.Ordinal);
 }
 
 /// <summary>The Definition object of a catalog check. Durations are in nanoseconds.</summary>

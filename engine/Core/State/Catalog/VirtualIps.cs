@@ -4,6 +4,7 @@ using System.Net;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.State.Catalog;
 
@@ -80,11 +81,14 @@ public sealed class VirtualIps
     public static bool IsNeededBy(string entryKind, string entryName) => entryName != ServiceIntentions.Wildcard
         && entryKind is ("service-defaults" or "service-router" or "service-splitter" or "service-resolver" or "service-intentions");
 
-    /// <summary>Returns the addresses of all services, sorted by lower-case name.</summary>
+    /// <summary>Returns the addresses of all local services, sorted by lower-case name.</summary>
     public IEnumerable<VirtualIp> All()
     {
         foreach (KeyValuePair<ReadOnlyMemory<byte>, VirtualIp> pair in ByService.Scan([]))
-            yield return pair.Value;
+        {
+            if (!PeeringTable.IsQualified(pair.Value.Service))
+                yield return pair.Value;
+        }
     }
 
     /// <summary>Returns the error in addresses from an operator, or null (mesh, virtual IPs).</summary>
@@ -136,6 +140,8 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
     /// </summary>
     public ServiceRecord Take(long index, ServiceRecord given, ServiceRecord? replaced)
     {
+        if (given.PeerName.Length > 0)
+            return given;
         string? before = replaced is null ? null : CountedFor(replaced);
         string? destination = given.MeshDestination;
         bool isSame = before is not null && destination is not null && CatalogKey.Lower(before) == CatalogKey.Lower(destination);
@@ -154,6 +160,13 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
 
     /// <summary>Counts a config entry that needs the address.</summary>
     public void Hold(long index, string service) => Count(index, service);
+
+    /// <summary>Counts an imported instance, and returns it with its address. Peers have no range of their own; <see cref="Release"/> is the reverse.</summary>
+    public ServiceRecord Lend(long index, string qualifiedName, ServiceRecord imported) => WithTags(imported, Count(index, qualifiedName));
+
+    /// <summary>Returns a service without any virtual address.</summary>
+    public static ServiceRecord WithoutAny(ServiceRecord service) => service.TaggedAddresses is not { } all ? service
+        : WithAddresses(service, all.Where(static tagged => tagged.Key != VirtualIps.Tag && !IsLink(tagged.Key)));
 
     /// <summary>Counts a config entry less.</summary>
     public void Release(long index, string service) => GiveBack(index, service);

@@ -1,0 +1,93 @@
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
+using Praetor.Core.Json;
+using Praetor.Runtime.Peering;
+
+namespace Praetor.Api.Http.Peering;
+
+/// <summary>Cluster peering (mesh 10). It is always that of this datacenter (datacenters 2.6). Stateless.</summary>
+internal static class PeeringEndpoints
+{
+    private const int MaxBodyBytes = 512 * 1024;
+
+    /// <summary>Maps the routes.</summary>
+    public static void Map(RouteTable routes)
+    {
+        RouteRules here = RouteRules.State with { HasDatacenter = false };
+        RouteRules read = here.Needing(AclResource.Peering, AclLevel.Read), write = here.Needing(AclResource.Peering, AclLevel.Write);
+        routes.Map("POST", "/v1/peering/token", static request => CreateAsync(request, isDialer: false), write);
+        routes.Map("POST", "/v1/peering/establish", static request => CreateAsync(request, isDialer: true), write);
+        routes.Map("GET", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : new PeeringsQuery(request.Tail).AnswerAsync(request), read);
+        routes.Map("DELETE", "/v1/peering/", static request => request.Tail.Length == 0 ? NoNameAsync(request) : DeleteAsync(request), write);
+        routes.Map("GET", "/v1/peerings", static request => new PeeringsQuery(null).AnswerAsync(request), read);
+    }
+
+    private static ValueTask NoNameAsync(ApiRequest request) => request.RespondErrorAsync(400, "Must specify a name to fetch.");
+
+    private static async ValueTask DeleteAsync(ApiRequest request)
+    {
+        await request.Services.Peerings.DeleteAsync(request.Tail, CancellationToken.None).ConfigureAwait(false);
+        await request.RespondEmptyAsync().ConfigureAwait(false);
+    }
+
+    private static async ValueTask CreateAsync(ApiRequest request, bool isDialer)
+    {
+        try
+        {
+            Body body = Body.Read(await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false) ?? throw new GoJsonException("http: request body too large"), isDialer);
+            if (body.Name.Length == 0 || (isDialer && body.Token.Length == 0))
+            {
+                string field = body.Name.Length == 0 ? "PeerName" : "PeeringToken";
+                await request.RespondErrorAsync(400, $"{field} is required in the payload when {(isDialer ? "establishing a peering" : "generating a new peering token")}.").ConfigureAwait(false);
+                return;
+            }
+
+            if (body.Partition is not ("" or "default"))
+                throw new PeeringException("Partitions are a Consul Enterprise feature");
+            string token = "";
+            // A client that hangs up must not leave a used secret without its result.
+            if (isDialer)
+                await request.Services.Peerings.EstablishAsync(body.Name, body.Meta, body.Token, CancellationToken.None).ConfigureAwait(false);
+            else
+                token = await request.Services.Peerings.GenerateTokenAsync(body.Name, body.Meta, body.Addresses ?? [], CancellationToken.None).ConfigureAwait(false);
+            await request.RespondJsonAsync(json =>
+            {
+                json.BeginObject();
+                json.MemberIfNotEmpty("PeeringToken"u8, token);
+                json.EndObject();
+            }).ConfigureAwait(false);
+        }
+        catch (GoJsonException malformed)
+        {
+            await request.RespondErrorAsync(400, $"Body decoding failed: {malformed.ClientText}").ConfigureAwait(false);
+        }
+        catch (PeeringException refused)
+        {
+            await request.RespondErrorAsync(refused.IsDenied ? 403 : 500, refused.Message).ConfigureAwait(false);
+        }
+    }
+
+    private sealed record Body(string Name = "", string Token = "", string Partition = "", SortedList<string, string>? Meta = null, string[]? Addresses = null)
+    {
+        /// <exception cref="GoJsonException">Malformed, or with an unknown field.</exception>
+        public static Body Read(byte[] bytes, bool isDialer)
+        {
+            var body = new Body();
+            var json = new GoJsonReader(bytes);
+            for (bool isObject = json.BeginObject(); isObject && json.NextField(out string name);)
+            {
+                switch (name)
+                {
+                    case "peername": body = body with { Name = json.ReadString() }; break;
+                    case "partition": body = body with { Partition = json.ReadString() }; break;
+                    case "meta": body = body with { Meta = json.ReadStringMap() }; break;
+                    case "peeringtoken" when isDialer: body = body with { Token = json.ReadString() }; break;
+                    case "serverexternaladdresses" when !isDialer: body = body with { Addresses = json.ReadStringList() }; break;
+                    default: json.UnknownField(); break;
+                }
+            }
+
+            return body;
+        }
+    }
+}

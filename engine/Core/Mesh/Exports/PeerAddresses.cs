@@ -1,0 +1,47 @@
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
+
+namespace Praetor.Core.Mesh.Exports;
+
+/// <summary>Where peers reach this cluster, and how they recognize it (mesh 10, datacenters 6.7). Pure.</summary>
+public static class PeerAddresses
+{
+    /// <summary>True if peerings pass the mesh gateways.</summary>
+    public static bool IsThroughGateways(StateRoot root) => root.ConfigEntries.All(MeshSettings.Description).Any(static mesh => mesh.Peering?.PeerThroughMeshGateways == true);
+
+    /// <summary>What peers get to know of this cluster, without exported names.</summary>
+    public static PeerFacts FactsOf(StateRoot root, string datacenter) => new()
+    {
+        Datacenter = datacenter,
+        TrustDomain = root.CertificateAuthority.TrustDomain,
+        Roots = [.. root.CertificateAuthority.Roots.Select(static each => each.Certificate)],
+        Addresses = [.. (IsThroughGateways(root) ? Gateways(root, GatewayNames(root)).Select(WanOf).Select(Text) : OfServers(root, null)).Take(ImportRules.MaxListed)],
+    };
+
+    /// <summary>The addresses of the servers that accept peers: of all, or of the one with this id.</summary>
+    public static IEnumerable<string> OfServers(StateRoot root, string? nodeId) => root.Catalog.Service(ServiceRecord.OfServers).Instances
+        .Where(server => nodeId is null || server.Node.Id == nodeId)
+        .Select(static server => int.TryParse(server.Service.Meta?.GetValueOrDefault("grpc_tls_port"), out int port) ? Text(WanOf(server) with { Port = port }) : null).OfType<string>();
+
+    /// <summary>The addresses of the local mesh gateways, if peerings pass them.</summary>
+    public static IEnumerable<string> OfLocalGateways(StateRoot root) => !IsThroughGateways(root) ? [] : Gateways(root, GatewayNames(root)).Where(static gateway => gateway.NotCritical)
+        .Select(static gateway => Text(new ServiceAddress(gateway.Service.Address.Length > 0 ? gateway.Service.Address : gateway.Node.Address, gateway.Service.Port)));
+
+    internal static IEnumerable<string> GatewayNames(StateRoot root) =>
+        root.Catalog.Services().Where(static service => service.Kind == ServiceKinds.MeshGateway).Select(static service => CatalogKey.Lower(service.Name)).Distinct();
+
+    internal static ServiceInstance[] Gateways(StateRoot root, IEnumerable<string> names) =>
+        [.. names.SelectMany(name => root.Catalog.Service(name).Instances).Where(static instance => instance.Service.Kind == ServiceKinds.MeshGateway)];
+
+    internal static ServiceAddress WanOf(ServiceInstance instance)
+    {
+        (NodeRecord node, ServiceRecord service, _) = instance;
+        ServiceAddress? wan = service.TaggedAddresses?.GetValueOrDefault("wan");
+        string? address = Array.Find([wan?.Address, service.Address, node.TaggedAddresses?.GetValueOrDefault("wan")], static address => !string.IsNullOrEmpty(address));
+        return new ServiceAddress(address ?? node.Address, wan is { Port: > 0 } ? wan.Port : service.Port);
+    }
+
+    private static string Text(ServiceAddress at) => at.Address.Contains(':') ? $"[{at.Address}]:{at.Port}" : $"{at.Address}:{at.Port}";
+}

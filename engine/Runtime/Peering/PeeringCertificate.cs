@@ -1,0 +1,53 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Mesh.Identities;
+using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Peering;
+using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Peering;
+
+/// <summary>The certificate by which peers recognize this server (mesh 1). It is signed at the first connection, and again after half its life or a change of the roots. Thread-safe.</summary>
+public sealed class PeeringCertificate(ServerRuntime server, ICertificateIssuer issuer, TimeProvider time)
+{
+    internal const string NoAuthority = "Connect CA is not yet initialized";
+
+    /// <summary>Callers have proven nothing, so they must not cause a request to the authority each.</summary>
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private Task<SslStreamCertificateContext>? _current;
+    private long _rootsIndex;
+    private DateTimeOffset _renewAt;
+
+    /// <summary>Returns the certificate with its key and chain. The task fails if the authority cannot sign.</summary>
+    public Task<SslStreamCertificateContext> GetAsync()
+    {
+        CertificateAuthority authority = server.Root.CertificateAuthority;
+        lock (_gate)
+        {
+            if (_current is not null && (!_current.IsCompleted || (_rootsIndex == authority.RootsIndex && time.GetUtcNow() < _renewAt)))
+                return _current;
+            (_rootsIndex, _renewAt) = (authority.RootsIndex, time.GetUtcNow() + s_retryPause);
+            return _current = Task.Run(() => SignAsync(authority.TrustDomain));
+        }
+    }
+
+    private async Task<SslStreamCertificateContext> SignAsync(string trustDomain)
+    {
+        if (trustDomain.Length == 0)
+            throw new PeeringException(NoAuthority);
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("", key, HashAlgorithmName.SHA256);
+        string name = new PeerFacts { Datacenter = server.Datacenter, TrustDomain = trustDomain }.ServerName;
+        request.CertificateExtensions.Add(CertificateForm.Identity(SpiffeId.OfServer(trustDomain, server.Datacenter).ToString(), [name]));
+        IssuedCertificate issued = await issuer.SignOwnAsync(request.CreateSigningRequest(), CancellationToken.None).ConfigureAwait(false);
+        var chain = new X509Certificate2Collection();
+        chain.ImportFromPem(issued.Chain);
+        lock (_gate)
+            _renewAt = issued.ValidAfter + ((issued.ValidBefore - issued.ValidAfter) / 2);
+        return SslStreamCertificateContext.Create(chain[0].CopyWithPrivateKey(key), chain, offline: true);
+    }
+}

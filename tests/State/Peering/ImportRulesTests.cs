@@ -1,0 +1,69 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Peering;
+using static Praetor.Tests.State.StateHarness;
+
+namespace Praetor.Tests.State.Peering;
+
+/// <summary>What a hostile peer cannot put into the state.</summary>
+public sealed class ImportRulesTests
+{
+    private readonly PeeredStates _both = new();
+
+    [Theory]
+    [InlineData("", "a", "web", 80, "a name is empty, too long or not printable")]
+    [InlineData("n1", "", "web", 80, "a name is empty, too long or not printable")]
+    [InlineData("\0north\0n1", "a", "web", 80, "a name is empty, too long or not printable")]
+    [InlineData("n1", "a", "db", 80, "it belongs to another service")]
+    [InlineData("n1", "a", "web", -1, "its port or a weight is out of range")]
+    public void A_malformed_instance_is_left_out_and_the_others_are_imported(string node, string id, string name, int port, string reason)
+    {
+        Assert.Equal($"an instance of \"web\" is not imported: {reason}", _both.Import(Web(On(node, Service(name, id, port)), On("good", Service("web")))));
+        Assert.Equal("good", Assert.Single(_both.Imported.Services()).Node);
+    }
+
+    [Fact]
+    public void An_endless_list_ends_at_the_limit_and_health_is_still_followed()
+    {
+        ServiceRecord large = Service("web") with { Tags = [new string('x', 100_000)] };
+        string? problem = Enumerable.Range(0, 700).Select(i => _both.Import(Web(On($"n{i}", large)))).FirstOrDefault(static problem => problem is not null);
+
+        Assert.EndsWith("the services of one peer may have 64 MB", problem);
+        Assert.Null(_both.Import(Web(On("n0", large, SharedHealth.Critical))));
+    }
+
+    [Fact]
+    public void A_node_has_a_limited_number_of_instances()
+    {
+        Assert.Null(_both.Import(Web([.. Enumerable.Range(0, ImportRules.MaxTogether).Select(static i => On("n1", Service("web", $"w{i}")))])));
+        Assert.EndsWith("its node has more than 4096 instances", _both.Import(Web(On("n1", Service("web")))));
+    }
+
+    [Fact]
+    public void A_message_cannot_change_a_node_again_and_again() => Assert.Throws<InvalidDataException>(() => _both.Import(Web(On("n1", Service("web")), On("N1", Service("web")))));
+
+    [Fact]
+    public void A_peer_cannot_send_gateways_or_virtual_addresses()
+    {
+        _both.Import(Web(On("n1", Service("web") with { Kind = ServiceKinds.MeshGateway, ConnectNative = true, TaggedAddresses = new SortedList<string, ServiceAddress> { [VirtualIps.Tag] = new("240.0.0.1", 80) } })));
+        Assert.True(Assert.Single(_both.Imported.Services()) is { Kind: "", ConnectNative: false, TaggedAddresses: null, PeerName: "east" });
+    }
+
+    [Theory]
+    [InlineData("local.consul", "local root")]
+    [InlineData("east.consul", "east root")]
+    public void A_peer_with_the_trust_domain_of_another_cluster_adds_no_root_to_it(string trustDomain, string genuine)
+    {
+        _both.West.Apply(new SetPeering(ImportRules.WithFacts(_both.West.Root, _both.Peering, new PeerFacts { TrustDomain = "east.consul", Roots = ["east root"] })).Encode());
+        StateRoot root = _both.West.Root with { CertificateAuthority = new CertificateAuthority { ClusterId = "local", Roots = [new AuthorityRoot { Id = "1", Certificate = "local root" }] } };
+        PeeringRecord Claim(params string[] roots) => ImportRules.WithFacts(root, new PeeringRecord { Id = "2", Name = "north" }, new PeerFacts { TrustDomain = trustDomain, Roots = roots });
+
+        Assert.Contains("of another cluster", Assert.Throws<InvalidDataException>(() => Claim("forged")).Message);
+        Assert.Equal([genuine], Claim("forged", genuine).Remote.Roots);
+    }
+
+    private static SharedInstance On(string node, ServiceRecord service, SharedHealth health = SharedHealth.Passing) => new(new NodeRecord { Name = node }, service, health);
+
+    private static ServiceUpdate Web(params SharedInstance[] instances) => new("web", instances, null);
+}

@@ -1,0 +1,49 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Ports;
+using Praetor.Transport.Rpc;
+
+namespace Praetor.Transport.Peering;
+
+/// <summary>Connects to servers of other clusters. Thread-safe.</summary>
+public sealed class PeeringDialer(TimeProvider time)
+{
+    /// <inheritdoc cref="DialPeer"/>
+    public async Task<IPeeringConnection> DialAsync(string address, string serverName, IReadOnlyList<string> roots, CancellationToken cancellation)
+    {
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        SslStream? stream = null;
+        try
+        {
+            foreach (string root in roots)
+                trust.CustomTrustStore.ImportFromPem(root);
+            stream = new SslStream(new NetworkStream(await Dialer.ConnectAsync(address, source: null, cancellation).ConfigureAwait(false), ownsSocket: true));
+            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+            {
+                TargetHost = serverName,
+                CertificateChainPolicy = trust,
+                ApplicationProtocols = [PeeringConnection.Protocol],
+                AllowRenegotiation = false,
+                AllowTlsResume = false,
+            }, cancellation).ConfigureAwait(false);
+            // Every service of the peer has a certificate of the same root. Only servers get this exact name.
+            if (stream.RemoteCertificate is not X509Certificate2 shown || !shown.MatchesHostname(serverName, allowWildcards: false, allowCommonName: false))
+                throw new IOException($"the certificate is not valid for {serverName}");
+            var connection = new PeeringConnection(stream, time);
+            stream = null;
+            return connection;
+        }
+        catch (Exception cause) when (cause is SocketException or AuthenticationException or CryptographicException or FormatException or ArgumentException)
+        {
+            throw new IOException(cause.GetBaseException().Message, cause);
+        }
+        finally
+        {
+            if (stream is not null)
+                await stream.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}
