@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Load.Relaying;
 using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Executable;
@@ -10,11 +11,12 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
     private readonly TemporaryDirectory _data = new();
     private readonly List<AgentProcess> _ended = [];
+    private readonly string _relayed = FreshPrefix();
 
     private ClusterOfProcesses(string prefix) => Prefix = prefix;
 
-    /// <summary>What lies between the agents, if a test wants to cut it: they then advertise the addresses of this network.</summary>
-    public SplittableNetwork? Network { get; private init; }
+    /// <summary>What lies between the agents, if a test wants to cut it: each agent is a site of its name.</summary>
+    public Relay? Network { get; private init; }
 
     /// <summary>Program of another release that the next agents run; null for this release.</summary>
     public string? Program { get; set; }
@@ -30,9 +32,13 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     public static async Task<ClusterOfProcesses> StartAsync(bool splittable = false, string? program = null)
     {
         string prefix = FreshPrefix();
-        var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new SplittableNetwork(prefix, FreshPrefix(), 5) : null, Program = program };
+        var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program };
         for (int i = 0; i < cluster.Agents.Length; i++)
+        {
+            cluster.Network?.Add(NameOf(i), $"{prefix}.{i + 1}", $"{cluster._relayed}.{i + 1}", 8300, 8301);
             cluster.Start(i);
+        }
+
         await cluster.WaitUntilWholeAsync();
         return cluster;
     }
@@ -41,7 +47,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     public void Start(int number)
     {
         string address = $"{Prefix}.{number + 1}";
-        string known = Network?.Prefix ?? Prefix;
+        string known = Network is null ? Prefix : _relayed;
         string[] common =
         [
             $"-data-dir={DataOf(number)}", $"-bind={address}", $"-advertise={known}.{number + 1}", $"-client={address}", $"-node={NameOf(number)}",

@@ -77,7 +77,7 @@ public sealed class ClusterTests
         await history.UntilAcknowledgedAsync(50);
         int leader = await cluster.LeaderAsync();
 
-        cluster.Network!.CutOff(leader);
+        cluster.Network!.CutOff(ClusterOfProcesses.NameOf(leader));
         await history.UntilAcknowledgedAsync(50);
         using HttpResponseMessage alone = await cluster.Agents[leader].Http.GetAsync("/v1/kv/alone?consistent");
         Assert.Equal(System.Net.HttpStatusCode.InternalServerError, alone.StatusCode);
@@ -95,7 +95,7 @@ public sealed class ClusterTests
         history.Start();
         int leader = await cluster.LeaderAsync();
 
-        cluster.Network!.CutOff((leader + 1) % 3, 4);
+        cluster.Network!.CutOff(ClusterOfProcesses.NameOf((leader + 1) % 3), "c2");
         await history.UntilAcknowledgedAsync(200);
         await cluster.Agents[leader].WaitAsync(async () => await ClusterOfProcesses.AliveAsync(cluster.Agents[leader]) == 3, "two members declared failed");
         cluster.Network.Heal();
