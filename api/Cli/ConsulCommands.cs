@@ -9,6 +9,7 @@ using Praetor.Api.Cli.Commands.Entries;
 using Praetor.Api.Cli.Commands.Intentions;
 using Praetor.Api.Cli.Commands.Kv;
 using Praetor.Api.Cli.Commands.Operator;
+using Praetor.Api.Cli.Commands.Peering;
 using Praetor.Api.Cli.Commands.Services;
 using Praetor.Api.Cli.Commands.Snapshot;
 using Praetor.Api.Cli.Commands.Tls;
@@ -71,6 +72,7 @@ public static class ConsulCommands
         new("operator raft transfer-leader", "Transfer raft leadership to another node", () => new RaftTransferLeaderCommand()),
         new("operator usage", "Provides cluster-level usage information", UsageInstancesCommand.Group),
         new("operator usage instances", "Display service instance usage information", () => new UsageInstancesCommand()),
+        .. PeeringCommands.All,
         new("reload", "Triggers the agent to reload configuration files", () => new ReloadCommand()),
         new("rtt", "Estimates network round trip time between nodes", () => new RttCommand()),
         new("services", "Interact with services", ServicesGroup.Group),

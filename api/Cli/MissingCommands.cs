@@ -5,7 +5,7 @@ internal static class MissingCommands
 {
     private static readonly string[] s_paths =
     [
-        "connect envoy", "connect proxy", "connect redirect-traffic", "peering", "resource", "troubleshoot proxy", "troubleshoot upstreams",
+        "connect envoy", "connect proxy", "connect redirect-traffic", "resource", "troubleshoot proxy", "troubleshoot upstreams",
     ];
 
     /// <summary>The missing command that the words call; null if they call none.</summary>

@@ -15,7 +15,6 @@ public class DispatchOutputTests
     }
 
     [Theory]
-    [InlineData("peering list", "peering")]
     [InlineData("connect envoy -sidecar-for web", "connect envoy")]
     [InlineData("troubleshoot proxy -upstream-ip 1", "troubleshoot proxy")]
     [InlineData("resource -h", "resource")]

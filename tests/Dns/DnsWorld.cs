@@ -151,7 +151,7 @@ internal sealed class DnsWorld
         return Apply(command);
     }
 
-    private DnsWorld Apply(CommandBuffer command)
+    public DnsWorld Apply(CommandBuffer command)
     {
         CommandResult[] results = new CommandResult[1];
         _machine.Apply([new LogEntry(++_index, 1, LogEntryKind.Command, command.Memory)], results, new ChangeSet());

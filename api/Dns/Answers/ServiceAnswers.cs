@@ -21,6 +21,8 @@ public sealed class ServiceAnswers
     public ServiceAnswers(IReadOnlyList<ServiceInstance> instances, DnsZone zone)
     {
         Zone = zone;
+        if (instances is [{ Node.PeerName: { Length: > 0 } peer }, ..])
+            (zone, IsImported) = (zone.OfPeer(peer), true);
         Instances = new InstanceAnswers[instances.Count];
         _ipv4Ids = new int[instances.Count];
         _ipv6Ids = new int[instances.Count];
@@ -53,6 +55,9 @@ public sealed class ServiceAnswers
 
     /// <summary>Upper limit of all numbers.</summary>
     public int IdCount { get; }
+
+    /// <summary>True for the instances of a peer.</summary>
+    public bool IsImported { get; }
 
     private DnsZone Zone { get; }
 

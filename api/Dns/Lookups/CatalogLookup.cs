@@ -52,6 +52,8 @@ public sealed class CatalogLookup
     /// <summary>Names in the mesh need the right to read the service itself (acl 8). Questions are in lower case, but rules are for the registered name.</summary>
     private static bool MayRead(LookupScope scope, Question question)
     {
+        if (!question.Parts.Peer.IsEmpty)
+            return scope.Root.Viewer?.SeesImports() != false;
         if (scope.Rights.ServiceReadAll)
             return true;
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];

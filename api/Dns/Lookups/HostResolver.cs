@@ -28,7 +28,8 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
     /// <param name="host">An address with a host name.</param>
     /// <param name="answers">Receives the records.</param>
     /// <param name="depth">Number of host names followed so far.</param>
-    public void Resolve(LookupScope scope, AddressChoice host, RecordList answers, int depth)
+    /// <param name="isImported">True for an address from a peer.</param>
+    public void Resolve(LookupScope scope, AddressChoice host, RecordList answers, int depth, bool isImported = false)
     {
         Span<byte> lowerName = stackalloc byte[DnsLimits.NameBytes];
         lowerName = lowerName[..host.HostName.Length];
@@ -39,6 +40,9 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
             return;
         }
 
+        // A peer means its own catalog. It could also make one question cost a large lookup for each of its instances.
+        if (isImported)
+            return;
         if (depth >= MaxDepth)
         {
             DnsLog.InfiniteRecursion(logger, NameText.ToText(host.HostName));

@@ -149,6 +149,9 @@ public sealed class Question
     /// <summary>Returns labels as lower-case text; see <see cref="NameText.Write"/>.</summary>
     public ReadOnlySpan<char> Text(LabelRun run, Span<char> buffer) => buffer[..NameText.Write(LowerName, run, buffer)];
 
+    /// <summary>The peer in the name; empty if there is none.</summary>
+    public string PeerName() => Text(Parts.Peer, stackalloc char[DnsLimits.NameChars]).ToString();
+
     /// <summary>True unless the name contains another datacenter.</summary>
     public bool IsLocal(DnsZone zone)
     {

@@ -20,11 +20,10 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
             return LookupOutcome.Answered; // other types are empty for every name, even an unknown one
         if (!question.IsLocal(scope.Zone))
             return LookupOutcome.Invalid;
-        if (!question.Parts.Peer.IsEmpty)
-            return LookupOutcome.NotFound;
 
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
-        if (_nodes.Find(scope.Tables, question.Text(question.Parts.Subject, buffer)) is not { } node)
+        ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
+        if ((question.Parts.Peer.IsEmpty ? _nodes.Find(scope.Tables, name) : OfPeer(scope, question.PeerName(), name.ToString())) is not { } node)
             return LookupOutcome.NotFound;
 
         uint ttlS = scope.Settings.NodeTtlS;
@@ -44,6 +43,8 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
             section.Add(new AnswerRecord { Type = RecordType.Txt, Owner = owner, Data = text, TtlS = ttlS });
     }
 
+    private static NodeAnswers? OfPeer(LookupScope scope, string peer, string name) => scope.Root.OfPeer(peer).Catalog.FindNode(name) is { } record ? new NodeAnswers(record, scope.Zone) : null;
+
     private void AddAddress(LookupScope scope, Question question, NodeAnswers node, uint ttlS, RecordList answers, int depth)
     {
         AddressChoice address = node.For(question.Type);
@@ -55,7 +56,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
         if (address.Form == AddressForm.Host && (node.Registered ?? address) is { } host)
         {
             answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = host.Target, TtlS = ttlS });
-            hosts.Resolve(scope, host, answers, depth);
+            hosts.Resolve(scope, host, answers, depth, isImported: !question.Parts.Peer.IsEmpty);
         }
     }
 }

@@ -19,13 +19,13 @@ internal static class OmissionLookup
     {
         var omitted = new List<Omission>();
         int count = 0;
-        if (question.Parts is { Kind: NameKind.Service or NameKind.Connect or NameKind.Ingress, Peer.IsEmpty: true } && question.IsLocal(scope.Zone))
+        if (question.Parts is { Kind: NameKind.Service or NameKind.Connect or NameKind.Ingress } && question.IsLocal(scope.Zone))
         {
             Span<char> buffer = stackalloc char[DnsLimits.NameChars];
             string name = question.Text(question.Parts.Subject, buffer).ToString();
             ReadOnlySpan<char> tag = question.Text(question.Parts.Tag, buffer);
-            HashSet<(string, string)> visible = isDenied ? [] : [.. InstancesOf(scope.Root, question.Parts.Kind, name).Instances.Select(KeyOf)];
-            foreach (InstanceAnswers each in ServiceAnswers.Of(InstancesOf(scope.VisibleTo(Authorizer.Everything), question.Parts.Kind, name), scope.Zone).Instances)
+            HashSet<(string, string)> visible = isDenied ? [] : [.. InstancesOf(scope.Root.OfPeer(question.PeerName()), question.Parts.Kind, name).Instances.Select(KeyOf)];
+            foreach (InstanceAnswers each in ServiceAnswers.Of(InstancesOf(scope.VisibleTo(Authorizer.Everything).OfPeer(question.PeerName()), question.Parts.Kind, name), scope.Zone).Instances)
             {
                 OmissionReason reason = visible.Contains(KeyOf(each.Instance)) ? Selection.ReasonToOmit(each, tag, scope.Settings.Options.OnlyPassing) : OmissionReason.Hidden;
                 if (reason != OmissionReason.None && ++count <= AnswerNotes.MaxOmitted)

@@ -28,13 +28,12 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
             root = scope.VisibleTo(owner.Authorizer);
         }
 
-        QueryResult result = scope.FoundElsewhere ?? QueryExecution.Run(root, query, new QuerySource(scope.Agent, scope.Address), limit: 0, Random.Shared);
+        QueryResult result = QueryExecution.Run(root, query, new QuerySource(scope.Agent, scope.Address), limit: 0, Random.Shared);
+        if (scope.FoundElsewhere is null && result.Preferred(query) is { } preferred && backend.State.Failover?.IsWorthwhile(preferred) == true)
+            scope.FailedQuery = preferred;
+        result = result.After(scope.FoundElsewhere);
         if (result.Instances.Count == 0)
-        {
-            if (scope.FoundElsewhere is null && backend.State.Failover?.IsWorthwhile(query) == true)
-                scope.FailedQuery = query;
             return LookupOutcome.NotFound;
-        }
 
         DnsZone zone = result.Datacenter.Length > 0 ? new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, result.Datacenter) : backend.Zone;
         services.Add(scope, question, new ServiceAnswers(result.Instances, zone), TtlS(scope, query), answers, additional, depth);

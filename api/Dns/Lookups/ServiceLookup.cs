@@ -38,8 +38,6 @@ public sealed class ServiceLookup
     {
         if (!question.IsLocal(scope.Zone))
             return LookupOutcome.Invalid;
-        if (!question.Parts.Peer.IsEmpty)
-            return LookupOutcome.NotFound;
 
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
@@ -49,6 +47,7 @@ public sealed class ServiceLookup
             // Answers with gateways depend on more than the catalog, so they are not kept.
             NameKind.Connect when MeshView.HasTerminatingGateways(scope.Root) => OfGateways(name.ToString(), MeshView.Endpoints(scope.Root, name.ToString())),
             NameKind.Connect => _meshEndpoints.Find(scope.Tables, name),
+            _ when !question.Parts.Peer.IsEmpty => Load(null, name.ToString(), AnswersOf(scope.Root.OfPeer(question.PeerName()).Catalog.Service(name.ToString()), _zone)),
             _ => _services.Find(scope.Tables, name),
         };
         if (service is null)
@@ -103,7 +102,7 @@ public sealed class ServiceLookup
         if (answers.Count == before && firstHost is not null)
         {
             answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = firstHost.Target, TtlS = ttlS });
-            ResolveHost(scope, firstHost, ttlS, answers, depth);
+            ResolveHost(scope, source, firstHost, ttlS, answers, depth);
         }
     }
 
@@ -119,7 +118,7 @@ public sealed class ServiceLookup
                 continue;
             int glue = additional.Count;
             if (address.Form == AddressForm.Host)
-                ResolveHost(scope, address, ttlS, additional, depth);
+                ResolveHost(scope, source, address, ttlS, additional, depth);
             else
                 additional.Add(new AnswerRecord { Type = address.Type, Owner = address.Target, Data = address.Data, TtlS = ttlS });
             answers.Add(new AnswerRecord
@@ -138,10 +137,10 @@ public sealed class ServiceLookup
     }
 
     /// <summary>Adds the records of a host name. For a service, only addresses and aliases are kept, with the TTL of the service.</summary>
-    private void ResolveHost(LookupScope scope, AddressChoice host, uint ttlS, RecordList section, int depth)
+    private void ResolveHost(LookupScope scope, ServiceAnswers source, AddressChoice host, uint ttlS, RecordList section, int depth)
     {
         int from = section.Count;
-        _hosts.Resolve(scope, host, section, depth);
+        _hosts.Resolve(scope, host, section, depth, source.IsImported);
         int kept = from;
         for (int i = from; i < section.Count; i++)
         {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
 
 namespace Praetor.Api.Dns.Lookups;
 
@@ -13,11 +14,12 @@ public sealed class VirtualLookup
     // The buffer is only needed until the reply is written.
     private readonly byte[] _address = new byte[4];
 
-    /// <summary>Adds the address for any record type. Services without a virtual address, and those of peers, have none.</summary>
+    /// <summary>Adds the address for any record type. Services without a virtual address have none.</summary>
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, int depth)
     {
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
-        if (!question.Parts.Peer.IsEmpty || _assigned.Find(scope.Tables, question.Text(question.Parts.Subject, buffer)) is not { } assigned)
+        ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
+        if (_assigned.Find(scope.Tables, question.Parts.Peer.IsEmpty ? name : PeeringTable.Qualified(question.PeerName(), name.ToString())) is not { } assigned)
             return LookupOutcome.Answered;
         byte[] address = depth > 0 ? new byte[4] : _address;
         BinaryPrimitives.WriteUInt32BigEndian(address, assigned.Bits);

@@ -82,13 +82,23 @@ public sealed class DnsZone
     public WireName DatacenterName { get; }
 
     /// <summary><c>node.dc1.(domain of the question)</c></summary>
-    public WireName Nodes { get; }
+    public WireName Nodes { get; private set; }
 
     /// <summary><c>addr.dc1.(domain of the question)</c></summary>
-    public WireName Addresses { get; }
+    public WireName Addresses { get; private set; }
 
     /// <summary>Length of the longer domain in wire format, including the root.</summary>
     public int LongestDomainBytes { get; }
+
+    /// <summary>Returns a copy with the names for SRV targets in a peer (dns 5).</summary>
+    public DnsZone OfPeer(string peer)
+    {
+        var copy = (DnsZone)MemberwiseClone();
+        // The length of the domain is checked when a node or an address is put in front.
+        copy.Nodes = DomainNames.Require(WireName.TryCreate($"node.{peer}.peer", WireName.Domain), peer);
+        copy.Addresses = DomainNames.Require(WireName.TryCreate("addr", WireName.Domain), peer);
+        return copy;
+    }
 
     /// <summary>Returns the served domain of a name, the longer one if both match; null if it is in none.</summary>
     /// <param name="lowerName">Complete name in wire format and lower case.</param>

@@ -64,9 +64,7 @@ public static class CatalogEndpoints
         if (!TryReadName(request, "Missing service name", out string service, out refusal)
             || !TryReadSelection(request, useTags: true, out InstanceSelection? selection, out refusal))
             return false;
-        query = IsImported(request)
-            ? new NoRowsQuery()
-            : new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/service", request.Query)) { Source = InstanceSource.Service, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/service", request.Query)) { Source = InstanceSource.Service, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
         return true;
     }
 
@@ -76,9 +74,7 @@ public static class CatalogEndpoints
         if (!TryReadName(request, "Missing service name", out string service, out refusal)
             || !TryReadSelection(request, useTags: false, out InstanceSelection? selection, out refusal))
             return false;
-        query = IsImported(request)
-            ? new NoRowsQuery()
-            : new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
         return true;
     }
 
@@ -114,9 +110,6 @@ public static class CatalogEndpoints
         refusal = name.Length == 0 ? new Refusal(400, missing) : default;
         return name.Length > 0;
     }
-
-    /// <summary>The request asks for what a peer exported to this cluster.</summary>
-    internal static bool IsImported(ApiRequest request) => request.Query.HasValue("peer");
 
     private static bool TryReadSelection(ApiRequest request, bool useTags, [NotNullWhen(true)] out InstanceSelection? selection, out Refusal refusal)
     {

@@ -24,6 +24,7 @@ public static partial class CatalogJson
         json.Member("Interval"u8, check.Interval);
         json.Member("Timeout"u8, check.Timeout);
         json.Member("ExposedPort"u8, check.ExposedPort);
+        json.MemberIfNotEmpty("PeerName"u8, check.PeerName);
         json.Name("Definition"u8);
         Definition(json, check.Definition);
         json.Member("CreateIndex"u8, check.CreateIndex);

@@ -17,6 +17,7 @@ public static partial class CatalogJson
         json.Member("Node"u8, node.Name);
         json.Member("Address"u8, node.Address);
         json.Member("Datacenter"u8, node.Datacenter);
+        json.MemberIfNotEmpty("PeerName"u8, node.PeerName);
         json.Name("TaggedAddresses"u8);
         json.StringMap(node.TaggedAddresses);
         json.Name("Meta"u8);
@@ -65,7 +66,7 @@ public static partial class CatalogJson
         Proxy(json, service.Proxy);
         json.Name("Connect"u8);
         Connect(json, service);
-        json.Member("PeerName"u8, "");
+        json.Member("PeerName"u8, service.PeerName);
         json.Member("CreateIndex"u8, service.CreateIndex);
         json.Member("ModifyIndex"u8, service.ModifyIndex);
         json.EndObject();
@@ -111,6 +112,7 @@ public static partial class CatalogJson
             json.Null();
         else
             Locality(json, service.Locality);
+        json.MemberIfNotEmpty("PeerName"u8, service.PeerName);
         json.Member("CreateIndex"u8, service.CreateIndex);
         json.Member("ModifyIndex"u8, service.ModifyIndex);
         json.EndObject();
@@ -166,11 +168,23 @@ public static partial class CatalogJson
         json.EndObject();
     }
 
-    /// <summary><c>{"Native":true}</c> or <c>{}</c>.</summary>
+    /// <summary><c>{"Native":true}</c>, <c>{}</c>, or how the proxy of a peer is called (mesh 10).</summary>
     public static void Connect(GoJsonWriter json, ServiceRecord service)
     {
         json.BeginObject();
         json.MemberIfTrue("Native"u8, service.ConnectNative);
+        if (service.Proxy?.PeerMeta is { } meta)
+        {
+            json.Name("PeerMeta"u8);
+            json.BeginObject();
+            json.Name("SNI"u8);
+            json.StringList([meta.Sni]);
+            json.Name("SpiffeID"u8);
+            json.StringList(meta.SpiffeIds);
+            json.Member("Protocol"u8, meta.Protocol);
+            json.EndObject();
+        }
+
         json.EndObject();
     }
 }

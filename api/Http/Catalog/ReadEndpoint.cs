@@ -35,6 +35,7 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
             return kept.Query.AnswerAsync(request);
         if (!make(request, out BlockingQuery? query, out Refusal refusal))
             return request.RefuseAsync(refusal);
+        query = ImportedQuery.IfWanted(request, query);
         if (MayBeKept(request))
             slot = new Kept(target, query);
         return query.AnswerAsync(request);

@@ -1,4 +1,5 @@
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.PreparedQueries;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -20,6 +21,13 @@ internal static class WanAddresses
 
     /// <summary>True if the agent that was asked wants them, and is in another datacenter.</summary>
     public static bool AreWanted(ApiRequest request) => request.Query.TryGet(Parameter, out string? datacenter) && datacenter != request.Options.Datacenter;
+
+    /// <summary>True if the agent that was asked wants them, and a prepared query has found instances outside its datacenter.</summary>
+    public static bool AreWantedFor(ApiRequest request, QueryResult found)
+    {
+        string asking = request.IsForwarded || !request.Options.TranslateWanAddresses ? request.Query.Get(Parameter) : request.Options.Datacenter;
+        return asking.Length > 0 && asking != found.DatacenterOr(request.Options.Datacenter);
+    }
 
     /// <summary>A node at its WAN address, if it has one.</summary>
     public static NodeRecord Of(NodeRecord node) => node.TaggedAddresses?.TryGetValue(Wan, out string? address) == true && address.Length > 0 ? node with { Address = address } : node;

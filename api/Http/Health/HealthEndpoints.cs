@@ -64,9 +64,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: true, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = CatalogEndpoints.IsImported(request)
-            ? new NoRowsQuery()
-            : new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/service", request.Query)) { Source = InstanceSource.Service, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/service", request.Query)) { Source = InstanceSource.Service, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
         return true;
     }
 
@@ -75,9 +73,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: false, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = CatalogEndpoints.IsImported(request)
-            ? new NoRowsQuery() { Guard = ReaderOf(service) }
-            : new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
         return true;
     }
 
@@ -89,9 +85,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: false, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = CatalogEndpoints.IsImported(request)
-            ? new NoRowsQuery() { Guard = ReaderOf(service) }
-            : new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/ingress", request.Query)) { Source = InstanceSource.Ingress, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/ingress", request.Query)) { Source = InstanceSource.Ingress, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
         return true;
     }
 
@@ -111,7 +105,7 @@ public static class HealthEndpoints
         service = "";
         selection = null;
         bool hasGroup = request.Query.HasValue("sg") || request.Query.HasValue("sameness-group");
-        if (hasGroup && CatalogEndpoints.IsImported(request))
+        if (hasGroup && request.Query.HasValue("peer"))
         {
             refusal = new Refusal(400, "peer-name and sameness-group are mutually exclusive");
             return false;

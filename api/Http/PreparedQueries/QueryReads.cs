@@ -88,7 +88,7 @@ internal sealed class ExplainQuery(string idOrName, ReadConsistency consistency)
 /// <summary>query/:id/execute: the instances it finds.</summary>
 internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool connect, int limit, string datacenter, ReadConsistency consistency) : ResolvedQuery(idOrName)
 {
-    private QueryResult? _elsewhere;
+    private QueryResult? _result;
     private bool _isForWan;
 
     public override bool Cacheable => true;
@@ -100,15 +100,18 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
         StateRoot visible = request.Services.Callers is { } callers && query is { Token.Length: > 0 }
             ? root.VisibleTo((await callers.ResolveAsync(query.Token, request.Aborted).ConfigureAwait(false)).Authorizer)
             : await base.VisibleAsync(root, request).ConfigureAwait(false);
-        if (query is not null && request.Services.Failover is { } failover && failover.IsWorthwhile(query) && Run(visible, query).Instances.Count == 0)
-            _elsewhere = await failover.RunAsync(Wanted(query), request.Token, limit, consistency, request.Aborted).ConfigureAwait(false);
-        _isForWan = WanAddresses.AreWanted(request) || (_elsewhere is not null && request.Options.TranslateWanAddresses);
+        if (query is null)
+            return visible;
+        _result = QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared);
+        if (request.Services.Failover is { } failover && _result.Preferred(Wanted(query)) is { } preferred && failover.IsWorthwhile(preferred))
+            _result = _result.After(await failover.RunAsync(preferred, request.Token, limit, consistency, request.Aborted).ConfigureAwait(false));
+        _isForWan = WanAddresses.AreWantedFor(request, _result);
         return visible;
     }
 
     protected override ReadOutcome Render(StateRoot root, PreparedQuery query, GoJsonWriter json)
     {
-        QueryResult result = _elsewhere ?? Run(root, query);
+        QueryResult result = _result!;
         json.BeginObject();
         json.Member("Service"u8, query.Service.Name);
         json.Name("Nodes"u8);
@@ -118,8 +121,8 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
         json.EndArray();
         json.Name("DNS"u8);
         QueryJson.WriteDns(json, query);
-        json.Member("Datacenter"u8, result.Datacenter.Length > 0 ? result.Datacenter : datacenter);
-        json.Member("PeerName"u8, "");
+        json.Member("Datacenter"u8, result.DatacenterOr(datacenter));
+        json.Member("PeerName"u8, result.Peer);
         json.Member("Failovers"u8, result.Failovers);
         AnswerMetadata.Write(json, IndexOf(root), AnswerMetadata.NameOf(consistency), root.Viewer is { HasHidden: true });
         json.EndObject();
@@ -127,6 +130,4 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
     }
 
     private PreparedQuery Wanted(PreparedQuery query) => connect ? query with { Service = query.Service with { Connect = true } } : query;
-
-    private QueryResult Run(StateRoot root, PreparedQuery query) => QueryExecution.Run(root, Wanted(query), source, limit, Random.Shared);
 }

@@ -59,7 +59,7 @@ internal abstract class WatchTarget
     private static bool TryReadService(ApiRequest request, string service, [NotNullWhen(true)] out WatchTarget? target, out Refusal refusal) =>
         TryMake(request, CatalogSelectors.CheckServiceNode, filter => new InstancesQuery(service, CatalogJson.CheckServiceNode,
             new InstanceSelection(request.Query.All("tag"), NodeMetaFilter.Read(request.Query), filter.Matches, onlyPassing: request.Query.Get("passingonly") is "true" or "1" || request.Query.Has("passing")),
-            ShareKeys.Of("watch/service", request.Query))
+            ShareKeys.Of("watch/service", request.Query.Get("passingonly"), request.Query))
         { Source = InstanceSource.Service, WithChecks = true }, out target, out refusal);
 
     private static bool TryReadChecks(ApiRequest request, [NotNullWhen(true)] out WatchTarget? target, out Refusal refusal)
@@ -74,7 +74,7 @@ internal abstract class WatchTarget
         }
 
         NodeMetaFilter meta = NodeMetaFilter.Read(request.Query);
-        string share = ShareKeys.Of("watch/checks", request.Query);
+        string share = ShareKeys.Of("watch/checks", state, request.Query);
         return TryMake<CheckRecord>(request, CatalogSelectors.HealthCheck,
             filter => service.Length > 0 ? new ServiceChecksQuery(service, meta, filter, share) : new StateChecksQuery(state.Length > 0 ? state : "any", meta, filter, share), out target, out refusal);
     }
@@ -82,7 +82,7 @@ internal abstract class WatchTarget
     private static bool TryMake<T>(ApiRequest request, SelectorSchema<T> selectors, Func<Filter<T>, BlockingQuery> make, [NotNullWhen(true)] out WatchTarget? target, out Refusal refusal)
     {
         bool compiles = RowFilters.TryRead(request.Query, selectors, out Filter<T>? filter, out refusal);
-        target = compiles ? new ListWatchTarget(make(filter!)) : null;
+        target = compiles ? new ListWatchTarget(ImportedQuery.IfWanted(request, make(filter!))) : null;
         return compiles;
     }
 

@@ -114,7 +114,10 @@ public sealed record StateRoot
     public StateRoot OfPeer(string peer) => peer.Length == 0 ? this : this with
     {
         Catalog = Viewer?.SeesImports() != false && Peerings.PeerOf(peer) is { } known ? known.Catalog : PeeringTable.NothingAt(Peerings.Index),
+        // These tables are about local nodes and services, which may have the same names.
         Coordinates = NodeCoordinates.Empty,
+        ConfigEntries = EntryTable.Empty,
+        History = HistoryTable.Empty,
     };
 
     /// <summary>Encodes a client's command, with its author as soon as all servers understand that.</summary>

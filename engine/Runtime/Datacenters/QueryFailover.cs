@@ -24,7 +24,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
 
     /// <summary>True if a query without a result here may have one elsewhere.</summary>
-    public bool IsWorthwhile(PreparedQuery query) => Candidates(query.Service).Any(static target => target.Datacenter.Length > 0);
+    public bool IsWorthwhile(PreparedQuery query) => Candidates(query.Service).Any(static target => target.Peer.Length == 0);
 
     /// <summary>Asks the datacenters of the query in turn, until one has instances. Errors count as tries.</summary>
     /// <param name="query">The query; not a template, or rendered.</param>
@@ -39,18 +39,22 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         using var timer = new CancellationTokenSource(s_patience, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         int tries = 0;
-        string last = "";
-        foreach ((_, string datacenter) in Candidates(query.Service))
+        FailoverTarget last = new(query.Service.Peer, "");
+        foreach ((string peer, string datacenter) in Candidates(query.Service))
         {
             tries++;
-            // Nothing is imported from cluster peers.
-            if (datacenter.Length == 0)
+            // The caller has already found nothing among the imports of this peer.
+            if (peer.Length > 0)
+            {
+                last = new(peer, "");
                 continue;
+            }
+
             try
             {
                 ReadOnlyMemory<byte> answer = await federation.AskAsync(datacenter, ServerMethod.RunQuery, request, isRead: true, TimeSpan.Zero, s_patience, either.Token).ConfigureAwait(false);
                 ServiceInstance[] found = RemoteQuery.DecodeInstances(answer.Span);
-                last = datacenter;
+                last = new("", datacenter);
                 if (found.Length > 0)
                     return new QueryResult(found, tries) { Datacenter = datacenter };
             }
@@ -61,7 +65,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
             }
         }
 
-        return new QueryResult([], tries) { Datacenter = last };
+        return new QueryResult([], tries) { Datacenter = last.Datacenter, Peer = last.Peer };
     }
 
     /// <summary>Runs the query of another datacenter.</summary>
@@ -71,8 +75,8 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         StateRoot root = await server.ReadAsync(asked.Consistency, cancellation).ConfigureAwait(false);
         if (callers is not null)
             root = root.VisibleTo((await callers.ResolveAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer);
-        // Where the client is means nothing here, and nothing is searched a second time.
-        var query = new PreparedQuery { Service = asked.Service with { Near = "", FailoverTargets = null } };
+        // The place of the client and the names of its peers mean nothing here, and nothing is searched a second time.
+        var query = new PreparedQuery { Service = asked.Service with { Near = "", Peer = "", FailoverTargets = null } };
         return RemoteQuery.EncodeInstances(QueryExecution.Run(root, query, new QuerySource("", null), asked.Limit, random).Instances);
     }
 

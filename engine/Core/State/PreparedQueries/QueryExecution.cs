@@ -17,10 +17,25 @@ public sealed record QueryResult(IReadOnlyList<ServiceInstance> Instances, int F
 {
     /// <summary>The datacenter that answered, if it is another one.</summary>
     public string Datacenter { get; init; } = "";
+
+    /// <summary>The peer whose imports answered. Optional.</summary>
+    public string Peer { get; init; } = "";
+
+    /// <summary>The datacenter that answered; empty for a peer.</summary>
+    public string DatacenterOr(string local) => Peer.Length > 0 ? "" : Texts.FirstOf(Datacenter, local);
+
+    /// <summary>Returns the query with the failover targets that come before this result; null if it needs no failover (datacenters 3).</summary>
+    public PreparedQuery? Preferred(PreparedQuery query) => Instances.Count == 0 ? query : Failovers == 0 ? null
+        : query with { Service = query.Service with { FailoverTargets = [.. query.Service.FailoverTargets!.TakeWhile(target => target.Peer != Peer)] } };
+
+    /// <summary>Returns the final result.</summary>
+    /// <param name="preferred">What other datacenters found for <see cref="Preferred"/>; null if they were not asked.</param>
+    public QueryResult After(QueryResult? preferred) =>
+        preferred is null ? this : preferred.Instances.Count > 0 || Instances.Count == 0 ? preferred : this with { Failovers = preferred.Failovers + 1 };
 }
 
 /// <summary>
-/// Executes a prepared query on a root (http-core 9.3): filter, shuffle, sort, limit, failover. Pure except for the random order.
+/// Executes a prepared query on a root (http-core 9.3): filter, shuffle, sort, limit, failover to peers. Pure except for the random order.
 /// </summary>
 public static class QueryExecution
 {
@@ -42,26 +57,24 @@ public static class QueryExecution
     /// <param name="random">Random numbers for the order.</param>
     public static QueryResult Run(StateRoot root, PreparedQuery query, QuerySource source, int limit, Random random)
     {
-        ServiceInstance[] found = [.. Candidates(root, query.Service).Where(instance => Keeps(query.Service, instance))];
+        (string peer, int tries) = (query.Service.Peer, 0);
+        ServiceInstance[] found = Find(root.OfPeer(peer), query.Service);
+        foreach (FailoverTarget target in query.Service.FailoverTargets ?? [])
+        {
+            if (found.Length == 0 && target.Peer.Length > 0)
+                (found, peer, tries) = (Find(root.OfPeer(target.Peer), query.Service), target.Peer, tries + 1);
+        }
+
         random.Shuffle(found);
-        if (NodeOf(root, source, query.Service.Near) is { } node)
+        if (peer.Length == 0 && NodeOf(root, source, query.Service.Near) is { } node)
             found = Sorted(root, node, found);
         if (limit > 0 && found.Length > limit)
             found = found[..limit];
-        return new QueryResult(found, found.Length > 0 ? 0 : Failovers(query.Service));
+        return new QueryResult(found, tries) { Peer = peer };
     }
 
-    /// <summary>
-    /// Returns the number of failover targets tried. Cluster peers count, although nothing is imported from them.
-    /// </summary>
-    private static int Failovers(QueriedService service) => service.FailoverTargets?.Count(static target => target.Peer.Length > 0) ?? 0;
-
-    private static IEnumerable<ServiceInstance> Candidates(StateRoot root, QueriedService service)
-    {
-        if (service.Peer.Length > 0)
-            return [];
-        return (service.Connect ? MeshView.Endpoints(root, service.Name).View : root.Catalog.Service(service.Name)).Instances;
-    }
+    private static ServiceInstance[] Find(StateRoot root, QueriedService service) =>
+        [.. (service.Connect ? MeshView.Endpoints(root, service.Name).View : root.Catalog.Service(service.Name)).Instances.Where(instance => Keeps(service, instance))];
 
     private static bool Keeps(QueriedService wanted, ServiceInstance instance) =>
         IsHealthy(wanted, instance)
