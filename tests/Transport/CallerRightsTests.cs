@@ -6,8 +6,8 @@ namespace Praetor.Tests.Transport;
 public sealed class CallerRightsTests : IDisposable
 {
     private const string Nothing = "";
-    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken, HttpStream";
-    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns RenewSession WithToken ResolveToken SyncTime, Snapshot HttpStream, Raft";
+    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority, HttpStream";
+    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams SyncTime, Snapshot HttpStream, Raft";
 
     private readonly TlsFiles _files = new();
 
@@ -44,7 +44,7 @@ public sealed class CallerRightsTests : IDisposable
         List<string> calls = [];
         List<string> streams = [];
         // Include unknown values around the known ones.
-        for (int method = 0; method <= 20; method++)
+        for (int method = 0; method <= 31; method++)
         {
             if (await IsAnsweredAsync(() => pair.Client.CallAsync(pair.To, (ServerMethod)method, default, TimeSpan.FromSeconds(30), default).AsTask()))
                 calls.Add($"{(ServerMethod)method}");
@@ -89,7 +89,7 @@ public sealed class CallerRightsTests : IDisposable
     private static async Task<string> MessagesAsync(RpcPair pair)
     {
         List<string> arrived = [];
-        for (int method = 0; method <= 20; method++)
+        for (int method = 0; method <= 31; method++)
         {
             await using var client = new RpcClient(pair.ClientIdentity, new RpcOptions(), pair.ClientTls, TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
             var ended = new TaskCompletionSource();

@@ -82,6 +82,9 @@ public sealed record Hello
     /// <summary>Id of the caller's cluster; empty if it belongs to none. Older builds do not send it.</summary>
     public string ClusterId { get; init; } = "";
 
+    /// <summary>True if the caller only asks for its certificate. It names no datacenter here: the request does.</summary>
+    public bool IsNewcomer => WantedDatacenter.Length == 0 && Lane == Lane.Calls;
+
     /// <summary>The caller as the server's handlers see it.</summary>
     public Caller Caller => new(NodeId, ClusterId);
 

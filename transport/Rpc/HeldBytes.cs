@@ -13,8 +13,11 @@ internal sealed class HeldBytes(RpcOptions options)
     private readonly RoleRoom _ofClients = new(options);
     private readonly RoleRoom _ofServers = new(options);
 
+    // Newcomers have proven nothing, and their requests and answers are short.
+    private readonly RoleRoom _ofNewcomers = new(options with { MaxHeldBytes = 8 << 20, MaxHeldBytesPerAddress = 1 << 20, MaxUnsentBytes = 8 << 20, MaxUnsentBytesPerAddress = 1 << 20 });
+
     /// <summary>The share of a source address.</summary>
-    public HeldShare Of(CallerRole role, IPAddress address) => (role == CallerRole.Server ? _ofServers : _ofClients).Of(address);
+    public HeldShare Of(CallerRole role, IPAddress address) => (role == CallerRole.Server ? _ofServers : role == CallerRole.Newcomer ? _ofNewcomers : _ofClients).Of(address);
 
     private sealed class RoleRoom
     {

@@ -7,7 +7,7 @@ namespace Praetor.Transport.Rpc;
 /// <summary>Identity of this node towards others.</summary>
 /// <param name="NodeId">Node id.</param>
 /// <param name="NodeName">Node name.</param>
-/// <param name="Datacenter">Datacenter.</param>
+/// <param name="Datacenter">Datacenter; empty for a <see cref="CallerRole.Newcomer"/>.</param>
 /// <param name="IsServer">True for servers.</param>
 public sealed record NodeIdentity(string NodeId, string NodeName, string Datacenter, bool IsServer)
 {

@@ -18,10 +18,11 @@ namespace Praetor.Transport.Rpc;
 internal sealed record AcceptedConnection(Hello Hello, string? NotServer, PipeReader Input, Stream Output)
 {
     /// <summary>The role that the caller has proven.</summary>
-    public CallerRole Role => NotServer is null ? CallerRole.Server : CallerRole.Client;
+    public CallerRole Role => Hello.IsNewcomer ? CallerRole.Newcomer : NotServer is null ? CallerRole.Server : CallerRole.Client;
 
     /// <summary>Returns null if the caller may use the method, otherwise the reason for the caller.</summary>
     public string? Refusal(MethodForm form, byte method) => CallerRights.Allow(Role, form, (ServerMethod)method) ? null
+        : Role == CallerRole.Newcomer ? "a caller without a certificate may only ask for one"
         : CallerRights.Allow(CallerRole.Server, form, (ServerMethod)method) ? $"{(ServerMethod)method} is for servers only: {NotServer}"
         : $"method {method} is not known";
 }
@@ -34,6 +35,9 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
 {
     // First byte of a TLS handshake record.
     private const byte TlsHandshake = 0x16;
+
+    // The highest role that the caller may claim. Without verify_incoming, claims need no proof.
+    private CallerRole _proven = CallerRole.Newcomer;
 
     /// <summary>Returns null if the connection was refused. The reason is counted, logged and, if possible, sent to the caller.</summary>
     public async Task<AcceptedConnection?> AcceptAsync(ConnectionContext transport)
@@ -51,12 +55,13 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
                     return null;
                 }
 
+                _proven = CallerRole.Server;
                 Stream plain = transport.Transport.Output.AsStream(leaveOpen: true);
-                return await GreetAsync(transport, transport.Transport.Input, plain, null, timeout.Token).ConfigureAwait(false);
+                return await GreetAsync(transport, transport.Transport.Input, plain, timeout.Token).ConfigureAwait(false);
             }
 
             SslStream? secured = await SecureAsync(transport, timeout.Token).ConfigureAwait(false);
-            return secured is null ? null : await GreetAsync(transport, PipeReader.Create(secured), secured, secured, timeout.Token).ConfigureAwait(false);
+            return secured is null ? null : await GreetAsync(transport, PipeReader.Create(secured), secured, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
@@ -87,7 +92,7 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
         var secured = new SslStream(new PipeStream(transport.Transport));
         try
         {
-            await secured.AuthenticateAsServerAsync(tls.ServerOptions(), cancellation).ConfigureAwait(false);
+            await secured.AuthenticateAsServerAsync(tls.NodeOptions(role => _proven = role), cancellation).ConfigureAwait(false);
             return secured;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
@@ -99,12 +104,12 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
         }
     }
 
-    private async Task<AcceptedConnection?> GreetAsync(ConnectionContext transport, PipeReader input, Stream output, SslStream? secured, CancellationToken cancellation)
+    private async Task<AcceptedConnection?> GreetAsync(ConnectionContext transport, PipeReader input, Stream output, CancellationToken cancellation)
     {
         (Hello? hello, RpcDrop drop, string reason) = await ReadHelloAsync(input, cancellation).ConfigureAwait(false);
         string? notServer = null;
         if (hello is not null)
-            (drop, reason) = Judge(hello, secured, out notServer);
+            (drop, reason) = Judge(hello, out notServer);
         var answer = new FrameBuffer();
         if (hello is null || reason.Length > 0)
         {
@@ -175,9 +180,13 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
     /// <summary>
     /// Checks a hello. An empty reason accepts the caller. <paramref name="notServer"/> is that of <see cref="AcceptedConnection"/>.
     /// </summary>
-    private (RpcDrop Drop, string Reason) Judge(Hello hello, SslStream? secured, out string? notServer)
+    private (RpcDrop Drop, string Reason) Judge(Hello hello, out string? notServer)
     {
-        (RpcDrop whyNotServer, notServer) = JudgeRole(hello, secured);
+        (RpcDrop whyNotServer, notServer) = JudgeRole(hello);
+        if (hello.IsNewcomer)
+            return (default, "");
+        if (_proven == CallerRole.Newcomer)
+            return (RpcDrop.TlsFailed, "the caller has no certificate");
         if (hello.WantedDatacenter != identity.Datacenter)
             return (RpcDrop.WrongDatacenter, $"wrong datacenter: this server is in {Quoted(identity.Datacenter)}, the caller wants {Quoted(hello.WantedDatacenter)}");
         if (hello.WantedServerId.Length > 0 && hello.WantedServerId != identity.NodeId)
@@ -191,7 +200,7 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
     /// Returns the reason why the caller does not count as a server of this datacenter, or null. Where certificates are required, the hello
     /// alone is no proof.
     /// </summary>
-    private (RpcDrop Drop, string? Reason) JudgeRole(Hello hello, SslStream? secured)
+    private (RpcDrop Drop, string? Reason) JudgeRole(Hello hello)
     {
         if (!hello.IsServer)
             return (RpcDrop.NotAServer, "the caller is no server");
@@ -199,7 +208,7 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
             return (RpcDrop.WrongDatacenter, $"wrong datacenter: this server is in {Quoted(identity.Datacenter)}, the caller in {Quoted(hello.Datacenter)}");
         if (identity.OtherCluster(Quoted(hello.NodeName), hello.ClusterId) is { } otherCluster)
             return (RpcDrop.WrongCluster, otherCluster);
-        return tls is null || tls.MaySpeakAsServer(secured?.RemoteCertificate)
+        return tls is null || _proven == CallerRole.Server
             ? (default, null)
             : (RpcDrop.NotAServer, $"the caller's certificate is not valid for {tls.Settings.ServerHostname}");
     }

@@ -1,6 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Ports;
+using Praetor.Core.State.Mesh;
 
 namespace Praetor.Transport.Tls;
 
@@ -10,9 +12,18 @@ namespace Praetor.Transport.Tls;
 /// </summary>
 public sealed class TlsContext
 {
+    private readonly Lock _gate = new();
+    private TlsMaterial _files;
+    private ReceivedTls? _received;
     private TlsMaterial _material;
 
-    private TlsContext(TlsMaterial material) => _material = material;
+    private TlsContext(TlsMaterial material) => _material = _files = material;
+
+    /// <summary>
+    /// Returns the authority of the mesh, if this server issues certificates to client agents. The server port then accepts those, and callers that ask for one.
+    /// Set it before the port opens.
+    /// </summary>
+    public Func<CertificateAuthority>? AgentAuthority { get; set; }
 
     /// <summary>The current settings.</summary>
     public TlsSettings Settings => Volatile.Read(ref _material).Settings;
@@ -33,23 +44,47 @@ public sealed class TlsContext
 
     /// <summary>Reloads the files, possibly with other settings. A failure changes nothing.</summary>
     /// <exception cref="TlsSettingsException">As for <see cref="Load"/>.</exception>
-    public void Reload(TlsSettings settings) => Volatile.Write(ref _material, TlsMaterial.Load(settings));
+    public void Reload(TlsSettings settings)
+    {
+        TlsMaterial files = TlsMaterial.Load(settings);
+        lock (_gate)
+            Combine(files, _received);
+    }
 
-    /// <summary>Options for the listening side.</summary>
+    /// <summary>Uses what the servers have sent for new connections, also after a reload.</summary>
+    /// <exception cref="CryptographicException">It is malformed. Nothing has changed.</exception>
+    public void Use(ReceivedTls received)
+    {
+        lock (_gate)
+            Combine(_files, received);
+    }
+
+    /// <summary>Returns a copy that verifies servers in the same way, and presents no certificate.</summary>
+    public TlsContext WithoutCertificate() => new(Volatile.Read(ref _material).WithoutCertificate());
+
+    /// <summary>Options for a listener whose callers have no roles, such as HTTPS.</summary>
     public SslServerAuthenticationOptions ServerOptions()
     {
         TlsMaterial material = Volatile.Read(ref _material);
-        return new SslServerAuthenticationOptions
+        return ListenerOptions(material, (_, certificate, chain, _) =>
+            !material.Settings.VerifyIncoming || TlsMaterial.Verify(material.Authorities, certificate, chain, TlsMaterial.ClientPurpose, out _));
+    }
+
+    /// <summary>Options for one connection to the server port.</summary>
+    /// <param name="proven">Receives the highest role that the caller may claim, during the handshake.</param>
+    internal SslServerAuthenticationOptions NodeOptions(Action<CallerRole> proven)
+    {
+        TlsMaterial material = Volatile.Read(ref _material);
+        SslServerAuthenticationOptions options = ListenerOptions(material, (_, certificate, chain, _) =>
         {
-            ServerCertificateContext = material.Certificate,
-            ClientCertificateRequired = material.Settings.VerifyIncoming,
-            EnabledSslProtocols = material.Protocols,
-            CipherSuitesPolicy = material.CipherSuites,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            AllowRenegotiation = false,
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                !material.Settings.VerifyIncoming || material.IsTrusted(certificate, chain, TlsMaterial.ClientPurpose),
-        };
+            if (RoleOf(material, certificate, chain) is not { } role)
+                return false;
+            proven(role);
+            return true;
+        });
+        // A resumed session lacks the caller's intermediate certificates.
+        options.AllowTlsResume = false;
+        return options;
     }
 
     /// <summary>Options for the connecting side. The chain is always verified; the name only if the settings require it.</summary>
@@ -67,18 +102,40 @@ public sealed class TlsContext
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                material.IsTrusted(certificate, chain, TlsMaterial.ServerPurpose) && (!material.Settings.VerifyServerHostname || IsServer(certificate, hostname)),
+                material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) && (!material.Settings.VerifyServerHostname || IsServer(certificate, hostname)),
         };
     }
 
-    /// <summary>
-    /// True if the other side may act as a server. With verify_incoming and verify_server_hostname, its certificate must carry the servers'
-    /// name (gossip-raft 8.1).
-    /// </summary>
-    public bool MaySpeakAsServer(X509Certificate? certificate)
+    private static SslServerAuthenticationOptions ListenerOptions(TlsMaterial material, RemoteCertificateValidationCallback accept) => new()
     {
-        TlsSettings settings = Settings;
-        return !settings.VerifyIncoming || !settings.VerifyServerHostname || IsServer(certificate, settings.ServerHostname);
+        ServerCertificateContext = material.Certificate,
+        ClientCertificateRequired = material.Settings.VerifyIncoming,
+        EnabledSslProtocols = material.Protocols,
+        CipherSuitesPolicy = material.CipherSuites,
+        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        AllowRenegotiation = false,
+        RemoteCertificateValidationCallback = accept,
+    };
+
+    /// <summary>Returns the highest role that a certificate allows; null refuses the connection (gossip-raft 8.1, datacenters 7).</summary>
+    private CallerRole? RoleOf(TlsMaterial material, X509Certificate? certificate, X509Chain? sent)
+    {
+        TlsSettings settings = material.Settings;
+        if (!settings.VerifyIncoming)
+            return CallerRole.Server;
+        if (material.IsOfOperator(certificate, sent, TlsMaterial.ClientPurpose))
+            return !settings.VerifyServerHostname || IsServer(certificate, settings.ServerHostname) ? CallerRole.Server : CallerRole.Client;
+        if (AgentAuthority is null)
+            return null;
+        if (certificate is null)
+            return CallerRole.Newcomer;
+        return certificate is X509Certificate2 leaf && MeshCertificates.IsAgent(leaf, sent, AgentAuthority(), settings.Datacenter) ? CallerRole.Client : null;
+    }
+
+    private void Combine(TlsMaterial files, ReceivedTls? received)
+    {
+        Volatile.Write(ref _material, files.With(received));
+        (_files, _received) = (files, received);
     }
 
     private static bool IsServer(X509Certificate? certificate, string hostname)
@@ -92,118 +149,13 @@ public sealed class TlsContext
     }
 }
 
+/// <summary>What a client agent has instead of files (datacenters 7). Texts are PEM.</summary>
+/// <param name="Chain">Its certificate, then the intermediates.</param>
+/// <param name="PrivateKey">The certificate's key. Secret.</param>
+/// <param name="Authorities">More CAs to trust.</param>
+/// <param name="VerifyServerHostname">True to verify the name of servers, even if the settings do not require it.</param>
+public sealed record ReceivedTls(string Chain, string PrivateKey, string Authorities = "", bool VerifyServerHostname = false);
+
 /// <summary>The TLS settings are invalid.</summary>
 /// <param name="message">Reason, for operators.</param>
 public sealed class TlsSettingsException(string message, Exception? cause = null) : Exception(message, cause);
-
-/// <summary>Settings with the content of their files. Immutable.</summary>
-internal sealed class TlsMaterial
-{
-    public static readonly Oid ServerPurpose = new("1.3.6.1.5.5.7.3.1");
-    public static readonly Oid ClientPurpose = new("1.3.6.1.5.5.7.3.2");
-
-    private readonly X509Certificate2Collection _authorities;
-
-    private TlsMaterial(TlsSettings settings, X509Certificate2Collection authorities, SslStreamCertificateContext? certificate)
-    {
-        Settings = settings;
-        _authorities = authorities;
-        Certificate = certificate;
-        Protocols = TlsNames.Protocols(settings.MinVersion);
-        CipherSuites = TlsNames.CipherSuites(settings.CipherSuites);
-    }
-
-    public TlsSettings Settings { get; }
-
-    public X509Certificate2Collection Authorities => _authorities;
-
-    public SslStreamCertificateContext? Certificate { get; }
-
-    public System.Security.Authentication.SslProtocols Protocols { get; }
-
-    public CipherSuitesPolicy? CipherSuites { get; }
-
-    public static TlsMaterial Load(TlsSettings settings)
-    {
-        X509Certificate2Collection authorities = LoadAuthorities(settings);
-        SslStreamCertificateContext? certificate = LoadCertificate(settings);
-        if (settings.VerifyIncoming && authorities.Count == 0)
-            throw new TlsSettingsException("VerifyIncoming set but no CA certificates were provided");
-        if (settings.VerifyIncoming && certificate is null)
-            throw new TlsSettingsException("VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled");
-        if (settings.IsOutgoing && authorities.Count == 0)
-            throw new TlsSettingsException("VerifyOutgoing set but no CA certificates were provided");
-        return new TlsMaterial(settings, authorities, certificate);
-    }
-
-    /// <summary>
-    /// True if the certificate was issued by one of the CAs for this purpose. Certificates sent by the peer may serve as intermediates.
-    /// </summary>
-    public bool IsTrusted(X509Certificate? certificate, X509Chain? sent, Oid purpose)
-    {
-        if (certificate is null)
-            return false;
-        using var chain = new X509Chain();
-        X509ChainPolicy policy = chain.ChainPolicy;
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        policy.CustomTrustStore.AddRange(_authorities);
-        policy.RevocationMode = X509RevocationMode.NoCheck;
-        policy.DisableCertificateDownloads = true;
-        policy.ApplicationPolicy.Add(purpose);
-        if (sent is not null)
-            policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        X509Certificate2 leaf = certificate as X509Certificate2 ?? new X509Certificate2(certificate);
-        bool isTrusted = chain.Build(leaf);
-        foreach (X509ChainElement element in chain.ChainElements)
-            element.Certificate.Dispose();
-        return isTrusted;
-    }
-
-    private static X509Certificate2Collection LoadAuthorities(TlsSettings settings)
-    {
-        var authorities = new X509Certificate2Collection();
-        if (settings.CaFile.Length > 0)
-            AddAuthorities(authorities, settings.CaFile, "Error loading CA File");
-        if (settings.CaPath.Length == 0)
-            return authorities;
-        if (!Directory.Exists(settings.CaPath))
-            throw new TlsSettingsException($"Error loading from CAPath: {settings.CaPath}: no such directory");
-        foreach (string file in Directory.EnumerateFiles(settings.CaPath).Order(StringComparer.Ordinal))
-            AddAuthorities(authorities, file, "Error loading from CAPath");
-        return authorities.Count > 0 ? authorities : throw new TlsSettingsException("Error loading from CAPath: no CAs found");
-    }
-
-    private static void AddAuthorities(X509Certificate2Collection authorities, string file, string failure)
-    {
-        int before = authorities.Count;
-        try
-        {
-            authorities.ImportFromPemFile(file);
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw new TlsSettingsException($"{failure}: {file}: {cause.Message}", cause);
-        }
-
-        if (authorities.Count == before)
-            throw new TlsSettingsException($"{failure}: {file}: no certificates in it");
-    }
-
-    private static SslStreamCertificateContext? LoadCertificate(TlsSettings settings)
-    {
-        if (settings.CertFile.Length == 0 && settings.KeyFile.Length == 0)
-            return null;
-        try
-        {
-            X509Certificate2 leaf = X509Certificate2.CreateFromPemFile(settings.CertFile, settings.KeyFile);
-            var intermediates = new X509Certificate2Collection();
-            intermediates.ImportFromPemFile(settings.CertFile);
-            intermediates.RemoveAt(0);
-            return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
-        }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
-        {
-            throw new TlsSettingsException($"Failed to load cert/key pair: {cause.Message}", cause);
-        }
-    }
-}

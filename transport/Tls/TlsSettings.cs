@@ -15,6 +15,9 @@ public sealed record TlsSettings
     /// <summary>key_file: the certificate's private key.</summary>
     public string KeyFile { get; init; } = "";
 
+    /// <summary>True if the servers issue a certificate to this node, so that it needs no file (datacenters 7).</summary>
+    public bool ExpectsCertificate { get; init; }
+
     /// <summary>verify_incoming: refuse plain connections and callers without a certificate of the CA.</summary>
     public bool VerifyIncoming { get; init; }
 

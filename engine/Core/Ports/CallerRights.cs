@@ -8,6 +8,9 @@ public enum CallerRole
 
     /// <summary>A server of this datacenter.</summary>
     Server,
+
+    /// <summary>A client agent that asks for its certificate, and has proven nothing (datacenters 7).</summary>
+    Newcomer,
 }
 
 /// <summary>How a method is transported.</summary>
@@ -32,6 +35,8 @@ public static class CallerRights
     /// <summary>True if a caller with this role may use the method in this form.</summary>
     public static bool Allow(CallerRole role, MethodForm form, ServerMethod method) => method switch
     {
+        _ when role == CallerRole.Newcomer => form == MethodForm.Call && method is ServerMethod.AutoEncrypt or ServerMethod.AutoConfig,
+
         // Client agents forward the requests of their own clients, and register and deregister on their node. So do servers of other datacenters.
         ServerMethod.Http or ServerMethod.Dns or ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
@@ -54,6 +59,7 @@ public static class CallerRights
     {
         ServerMethod.Raft or ServerMethod.Propose or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
         ServerMethod.ReadNode or ServerMethod.ResolveToken => 4 * 1024,
+        ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         _ => 1024 * 1024,
     };
 }

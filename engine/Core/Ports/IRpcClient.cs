@@ -69,6 +69,12 @@ public enum ServerMethod : byte
     /// <summary>Returns the status of the streams to peers. Answered by the leader.</summary>
     PeeringStreams = 20,
 
+    /// <summary>Signs the first certificate of a client agent, for its agent token.</summary>
+    AutoEncrypt = 24,
+
+    /// <summary>Returns the first certificate, settings and a token of a client agent, for its intro token.</summary>
+    AutoConfig = 25,
+
     /// <summary>Returns how long the server's disk takes to make entries of the log durable. Nothing if that is unknown.</summary>
     SyncTime = 30,
 }

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
-using Praetor.Core.Filtering;
 
 namespace Praetor.Core.State.Acl;
 
@@ -25,8 +24,8 @@ public sealed partial record LoginBinding(string Type, string Name, string Varia
     /// <param name="example">A login with all fields that the auth method can have.</param>
     public static string? Refusal(BindingRule rule, LoginFields example)
     {
-        if (!Filter.TryCompile(rule.Selector, example.Schema, out _, out FilterRefusal? selector))
-            return $"invalid Binding Rule: Selector is invalid: {selector.Detail}";
+        if (LoginGrants.SelectorRefusal(rule.Selector, example) is { } selector)
+            return $"invalid Binding Rule: Selector is invalid: {selector}";
         if (rule.BindType.Length == 0)
             return "Invalid Binding Rule: no BindType is set";
         if (rule.BindName.Length == 0)

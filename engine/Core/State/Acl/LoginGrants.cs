@@ -52,16 +52,19 @@ public static class LoginGrants
     /// <summary>Applies the binding rules of an auth method one after another.</summary>
     public static IEnumerable<LoginOutcome> Outcomes(LoginFields login, string authMethod, AclTables tables) =>
         tables.BindingRules.All().Where(rule => rule.AuthMethod.Equals(authMethod, StringComparison.OrdinalIgnoreCase)).Select(rule =>
-            !Matches(rule, login) ? new LoginOutcome(rule)
+            !Matches(rule.Selector, login) ? new LoginOutcome(rule)
             : LoginBinding.TryBind(rule, login, out LoginBinding? binding, out string? refusal) ? new LoginOutcome(rule, binding)
             : new LoginOutcome(rule, Refusal: refusal));
 
-    /// <summary>A selector that takes too long does not match.</summary>
-    private static bool Matches(BindingRule rule, LoginFields login)
+    /// <summary>Returns why a selector is invalid for logins like the example, or null.</summary>
+    public static string? SelectorRefusal(string expression, LoginFields example) => Filter.TryCompile(expression, example.Schema, out _, out FilterRefusal? refusal) ? null : refusal.Detail;
+
+    /// <summary>True if the selector matches. One that is invalid or takes too long does not.</summary>
+    public static bool Matches(string expression, LoginFields login)
     {
         try
         {
-            return Filter.TryCompile(rule.Selector, login.Schema, out Filter<LoginFields>? selector, out _) && selector.Matches(login);
+            return Filter.TryCompile(expression, login.Schema, out Filter<LoginFields>? selector, out _) && selector.Matches(login);
         }
         catch (RegexMatchTimeoutException)
         {
