@@ -6,6 +6,7 @@ using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Intentions;
 
@@ -73,7 +74,7 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
             services[text] = name.Name;
         }
 
-        return new IntentionMatchQuery(services, by == "destination")
+        return new IntentionMatchQuery(services, by == "destination", request.Query.Has(ConnectionDecisions.PeerDomainsParameter))
         {
             Guard = guarded =>
             {

@@ -7,6 +7,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Intentions;
 
@@ -58,15 +59,18 @@ internal sealed class IntentionListQuery(Filter<Intention> filter, Authorizer ri
     }
 }
 
-/// <summary>The intentions that apply to some services, by the names as the client gave them.</summary>
-internal sealed class IntentionMatchQuery(SortedList<string, string> services, bool isByDestination) : IntentionQuery
+/// <summary>The intentions that apply to some services, by the names as the client gave them. Agents also ask for the trust domains of peers (mesh 14).</summary>
+internal sealed class IntentionMatchQuery(SortedList<string, string> services, bool isByDestination, bool withPeerDomains) : IntentionQuery
 {
     public override bool Cacheable => true;
 
     /// <summary>Intentions of a destination are in two entries. Those of a source can be in any.</summary>
     public override WatchTopic Topic => isByDestination ? TopicOf(ServiceIntentions.Wildcard) : base.Topic;
 
-    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => isByDestination ? [.. services.Values.Distinct().Select(TopicOf)] : [];
+    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) =>
+        [.. isByDestination ? services.Values.Distinct().Select(TopicOf) : [], .. withPeerDomains ? new[] { WatchTopic.Table(WatchTable.Peerings) } : []];
+
+    public override long IndexOf(StateRoot root) => Math.Max(base.IndexOf(root), withPeerDomains ? root.Peerings.Index : 0);
 
     public override object ContentOf(StateRoot root) => Convert.ToBase64String(Blake2b.Hash256(CompactJson.BytesOf(json => WriteAll(json, root, hasIndexes: false))));
 
@@ -81,6 +85,12 @@ internal sealed class IntentionMatchQuery(SortedList<string, string> services, b
     private void WriteAll(GoJsonWriter json, StateRoot root, bool hasIndexes)
     {
         json.BeginObject();
+        if (withPeerDomains)
+        {
+            json.Name(ConnectionDecisions.PeerDomainsMember);
+            json.StringList([.. root.Peerings.All().Select(static peering => peering.Remote.TrustDomain).Where(domain => domain.Length > 0 && domain != root.CertificateAuthority.TrustDomain)]);
+        }
+
         foreach ((string given, string service) in services)
         {
             json.Name(given);

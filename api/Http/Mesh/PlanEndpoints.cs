@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Intentions;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
@@ -26,6 +27,15 @@ public sealed class PlanEndpoints(IntentionDecision otherwise)
         return new ProxyPlanQuery(new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed), request.Caller.Authorizer).AnswerAsync(request);
     }
 
+    /// <summary>Reads <c>peer:east/web</c>, or the name of a local service, for which the caller needs the right.</summary>
+    private static IntentionName ServiceOf(ApiRequest request, string text)
+    {
+        if (IntentionName.TryParse("", text, out IntentionName? name, out _, canHavePeer: true) && name.Peer.Length > 0)
+            return name;
+        request.Require(new AclRight(AclResource.Service, AclLevel.Read, text));
+        return new IntentionName(text, "", "", "");
+    }
+
     private async ValueTask ExplainAsync(ApiRequest request)
     {
         string source = request.Query.Get("source"), destination = request.Query.Get("destination"), path = request.Query.Get("path"), method = request.Query.Get("method");
@@ -35,10 +45,19 @@ public sealed class PlanEndpoints(IntentionDecision otherwise)
             return;
         }
 
-        request.Require(new AclRight(AclResource.Service, AclLevel.Read, source));
-        request.Require(new AclRight(AclResource.Service, AclLevel.Read, destination));
+        IntentionName from = ServiceOf(request, source), to = ServiceOf(request, destination);
+        if (from.Peer.Length > 0 && to.Peer.Length > 0)
+        {
+            await request.RespondErrorAsync(400, "Source or destination must belong to this cluster").ConfigureAwait(false);
+            return;
+        }
+
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
-        var call = new CallQuestion(source, destination, path.StartsWith('/') ? path : "/" + path, method.Length > 0 ? method.ToUpperInvariant() : "GET", request.Options.Datacenter, otherwise);
+        var call = new CallQuestion(from.Name, to.Name, path.StartsWith('/') ? path : "/" + path, method.Length > 0 ? method.ToUpperInvariant() : "GET", request.Options.Datacenter, otherwise)
+        {
+            SourcePeer = from.Peer,
+            DestinationPeer = to.Peer,
+        };
         StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
         // Others have written the regular expressions of routes and intentions.
         await request.RespondFilteredAsync(json => CallExplainer.Explain(visible, call, FilterTime.Regexes).Write(json)).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Mesh;
@@ -17,7 +18,7 @@ public sealed class PlanTests : IAsyncLifetime
     {
         _server = await TestServer.StartAsync(new TestServerOptions
         {
-            FeatureLevel = FeatureLevel.Mesh,
+            FeatureLevel = FeatureLevel.Federation,
             Http = new HttpOptions { JitterSeed = 1, FilterTime = TimeSpan.FromMilliseconds(200) },
             Map = static (routes, _) =>
             {
@@ -37,6 +38,8 @@ public sealed class PlanTests : IAsyncLifetime
         GET /v1/internal/mesh/plan/||400|=Missing proxy ID
         GET /v1/internal/mesh/plan/x?node=n1||404|=no proxy with ID "x" on node "n1"
         GET /v1/internal/mesh/plan/web-proxy?node=n1||200|{"Node":"n1","ID":"web-proxy","Kind":"connect-proxy","Service":"web","Datacenter":"dc1"
+        GET /v1/internal/mesh/explain?source=peer:a/web&destination=peer:b/api||400|=Source or destination must belong to this cluster
+        GET /v1/internal/mesh/explain?source=web&destination=peer:b/api||200|the roots of peer b are not known
         GET /v1/internal/mesh/explain?source=web||400|=Missing source or destination
         GET /v1/internal/mesh/explain?source=web&destination=api||200|{"Source":"web","Destination":"api","Arrives":false,"Protocol":"tcp","Route":"","Parts":[{"Target":"api.default.default.dc1","Percent":100,"Failover":false,"Arrives":true
         GET /v1/internal/mesh/explain?source=web&destination=api||200|"Obstacles":["the certificate authority of the mesh is not set up"]
@@ -69,6 +72,22 @@ public sealed class PlanTests : IAsyncLifetime
 
         Assert.Contains("\"Healthy\":false", second.Body, StringComparison.Ordinal);
         Assert.Equal(_server.Runtime.Root.Index, second.Index);
+    }
+
+    [Fact]
+    public async Task A_wait_ends_when_roots_or_services_of_a_peer_arrive_and_when_a_last_instance_goes()
+    {
+        const string Plan = "/v1/internal/mesh/plan/shop-proxy?node=n1";
+        await RegisterAsync("shop", "passing", """, "Upstreams": [{"DestinationName": "api", "LocalBindPort": 9100}, {"DestinationName": "pay", "DestinationPeer": "east", "LocalBindPort": 9200}]""");
+        foreach (CommandBuffer change in new[] { TestPeer.Create(), TestPeer.Import(TestPeer.Proxy("pay")), TestPeer.Remove("pay-sidecar-proxy"), new DeregisterRequest("n1", "api-proxy", "").Encode() })
+        {
+            Task<Reply> waiting = _server.GetAsync($"{Plan}&index={(await _server.GetAsync(Plan)).Index}");
+            while (_server.Runtime.Watches.Count == 0)
+                await Task.Yield();
+            await _server.ApplyAsync(change);
+
+            Assert.Equal(_server.Runtime.Root.Index, (await waiting).Index);
+        }
     }
 
     private async Task RegisterAsync(string service, string status, string proxy) => Assert.Equal(200, (await _server.PutAsync("/v1/catalog/register", $$$"""

@@ -22,6 +22,8 @@ internal sealed class MeshState
 
     public void Write(string entry) => _state.Write(entry);
 
+    public void Apply(CommandBuffer command) => Assert.True(_state.Apply(command).IsApplied);
+
     /// <summary>An operator gives an address to a service.</summary>
     public void SetAddress(string service, string address) => Assert.True(_state.Apply(new SetVirtualIps(service, [address]).Encode()).IsApplied);
 

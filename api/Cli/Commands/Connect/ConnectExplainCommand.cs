@@ -31,6 +31,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
 
             $ consul connect explain web api
             $ consul connect explain -path=/admin web api
+            $ consul connect explain web peer:east/api
         """;
 
     /// <inheritdoc/>

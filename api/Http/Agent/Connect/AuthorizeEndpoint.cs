@@ -21,7 +21,7 @@ internal sealed class AuthorizeEndpoint(ConnectionDecisions decisions)
         }
 
         request.Require(new AclRight(AclResource.Service, AclLevel.Write, question.Target));
-        (var decision, var read) = await decisions.DecideAsync(client!.Name, question.Target, request.Token, request.Aborted).ConfigureAwait(false);
+        (var decision, var read) = await decisions.DecideAsync(client!, question.Target, request.Token, request.Aborted).ConfigureAwait(false);
         if (decision is null)
         {
             await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);

@@ -162,6 +162,9 @@ public readonly record struct TargetName(string Service, string Subset, string D
 
     private string Prefix => Subset.Length > 0 ? $"{Subset}." : "";
 
+    /// <summary>The service of a peer.</summary>
+    public static TargetName InPeer(string service, string peer) => new(service, "", "", peer);
+
     /// <summary>Server name for TLS inside the mesh, which is also the name of the cluster.</summary>
     public string SniIn(string trustDomain) => Peer.Length > 0 ? "" : $"{Prefix}{Service}.default.{Datacenter}.internal.{trustDomain}";
 

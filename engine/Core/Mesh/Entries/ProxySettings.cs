@@ -125,6 +125,14 @@ public sealed class PassiveHealthCheck
     /// <summary>Time out of use, in nanoseconds; it is multiplied by the number of times. Optional.</summary>
     public long? BaseEjectionTimeNs { get; private set; }
 
+    /// <summary>The settings for calls to a peer, all of whose gateways may be taken out of use (dataplane 6.2).</summary>
+    internal static PassiveHealthCheck ForPeer(PassiveHealthCheck? given)
+    {
+        PassiveHealthCheck check = (PassiveHealthCheck?)given?.MemberwiseClone() ?? new();
+        check.MaxEjectionPercent = 100;
+        return check;
+    }
+
     /// <summary>Reports values out of range.</summary>
     internal void Validate(string prefix, EntryProblems problems)
     {

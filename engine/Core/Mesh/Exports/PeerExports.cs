@@ -69,7 +69,7 @@ public sealed class PeerExports
         IEnumerable<SpiffeId> targets = DiscoveryChain.HasRequests(chain.Protocol) ? []
             : chain.Targets.Values.Where(static target => target.Name.Peer.Length == 0).Select(target => SpiffeId.OfService(trustDomain, target.Name.Datacenter, target.Name.Service));
         SpiffeId[] answering = [SpiffeId.OfService(trustDomain, chain.Datacenter, chain.Service), .. targets, SpiffeId.OfMeshGateway(trustDomain, chain.Datacenter)];
-        return new PeerMeta($"{chain.Service}.default.default.{peer}.external.{trustDomain}", [.. answering.Select(static id => id.ToString()).Distinct()], chain.Protocol);
+        return new PeerMeta(Importers.SniOf(chain.Service, peer, trustDomain), [.. answering.Select(static id => id.ToString()).Distinct()], chain.Protocol);
     }
 }
 

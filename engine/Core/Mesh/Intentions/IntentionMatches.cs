@@ -31,14 +31,15 @@ public static class IntentionMatches
     internal static ServiceIntentions? EntryOf(IConfigEntries entries, string id) =>
         entries.All(ServiceIntentions.Description).FirstOrDefault(entry => entry.Sources?.Any(source => source.LegacyId == id) == true);
 
-    /// <summary>Decides whether a service of this cluster may call another one.</summary>
+    /// <summary>Decides whether a service may call one of this cluster.</summary>
     /// <param name="ofDestination">The intentions of the called service, from <see cref="OfDestination"/>.</param>
     /// <param name="source">The calling service.</param>
     /// <param name="otherwise">The decision without a matching intention.</param>
-    public static IntentionDecision Decide(IEnumerable<Intention> ofDestination, string source, IntentionDecision otherwise) =>
-        ofDestination.FirstOrDefault(intention => IsFrom(intention.SourceName, intention.SourcePeer, source)) is { } first ? IntentionDecision.By(first) : otherwise;
+    /// <param name="peer">The peer of the calling service; empty for this cluster.</param>
+    public static IntentionDecision Decide(IEnumerable<Intention> ofDestination, string source, IntentionDecision otherwise, string peer = "") =>
+        ofDestination.FirstOrDefault(intention => IsFrom(intention.SourceName, intention.SourcePeer, source, peer)) is { } first ? IntentionDecision.By(first) : otherwise;
 
-    private static bool IsFrom(string name, string peer, string service) => peer.Length == 0 && (name == service || name == ServiceIntentions.Wildcard);
+    private static bool IsFrom(string name, string peer, string service, string ofPeer = "") => peer == ofPeer && (name == service || name == ServiceIntentions.Wildcard);
 
     private static IEnumerable<Intention> Of(ServiceIntentions? entry, Func<IntentionSource, bool>? isWanted = null) =>
         entry?.Sources?.Where(source => isWanted?.Invoke(source) != false).Select(source => Intention.Of(entry, source)) ?? [];

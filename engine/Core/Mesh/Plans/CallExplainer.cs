@@ -3,6 +3,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
@@ -18,7 +19,20 @@ namespace Praetor.Core.Mesh.Plans;
 /// <param name="Method">Method of the request.</param>
 /// <param name="Datacenter">Datacenter of the servers.</param>
 /// <param name="Otherwise">The decision without a matching intention.</param>
-public sealed record CallQuestion(string Source, string Destination, string Path, string Method, string Datacenter, IntentionDecision Otherwise);
+public sealed record CallQuestion(string Source, string Destination, string Path, string Method, string Datacenter, IntentionDecision Otherwise)
+{
+    /// <summary>The peer of the calling service. Optional.</summary>
+    public string SourcePeer { get; init; } = "";
+
+    /// <summary>The peer of the called service. Optional.</summary>
+    public string DestinationPeer { get; init; } = "";
+
+    internal string FullSource => NameOf(SourcePeer, Source);
+
+    internal string FullDestination => NameOf(DestinationPeer, Destination);
+
+    private static string NameOf(string peer, string service) => peer.Length > 0 ? $"peer:{peer}/{service}" : service;
+}
 
 /// <summary>Says whether one service reaches another now, by which entries, and if not, why not. Use once.</summary>
 public sealed class CallExplainer
@@ -37,6 +51,13 @@ public sealed class CallExplainer
     private CallExplanation Explain()
     {
         bool canCall = CanCall();
+        if (_call.DestinationPeer.Length > 0)
+        {
+            PeerService imported = Imported(TargetName.InPeer(_call.Destination, _call.DestinationPeer));
+            CallPart all = PartOf(imported, 100, isFailover: false);
+            return new CallExplanation(_call, canCall && all.Arrives, imported.Protocol, "", [all], [], _obstacles);
+        }
+
         var request = new ChainRequest(_call.Destination, _call.Datacenter, _root.CertificateAuthority.TrustDomain);
         CompiledChain compiled = _root.ConfigEntries.Compile(request);
         foreach (ConfigEntry entry in compiled.Entries)
@@ -72,20 +93,49 @@ public sealed class CallExplainer
         if (_root.CertificateAuthority.TrustDomain.Length == 0)
             Hinder("the certificate authority of the mesh is not set up");
         ServiceInstance[] proxies = _root.Catalog.EndpointsOf(_call.Source).Instances;
-        if (Array.Exists(_root.Catalog.Service(_call.Source).Instances, static instance => instance.Service.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway))
+        if (_call.SourcePeer.Length > 0)
+            CheckExport();
+        else if (Array.Exists(_root.Catalog.Service(_call.Source).Instances, static instance => instance.Service.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway))
         {
-            if (!GatewayServices.BehindEntrance(_root, _call.Source).Contains(_call.Destination, StringComparer.OrdinalIgnoreCase))
-                Hinder($"no listener of {_call.Source} leads to {_call.Destination}");
+            if (!GatewayServices.BehindEntrance(_root, _call.Source).Contains(_call.FullDestination, StringComparer.OrdinalIgnoreCase))
+                Hinder($"no listener of {_call.Source} leads to {_call.FullDestination}");
         }
         else if (proxies.Length == 0)
             Hinder($"{_call.Source} has no proxy in the mesh{AsFarAsVisible}");
         else if (!Array.Exists(proxies, proxy => Leads(proxy.Service)))
-            Hinder($"no proxy of {_call.Source} has an upstream {_call.Destination}, and none is in transparent mode");
+            Hinder($"no proxy of {_call.Source} has an upstream {_call.FullDestination}, and none is in transparent mode");
         return _obstacles.Count == 0;
     }
 
+    /// <summary>The proxies of a peer are not known here, only what this cluster must do for them.</summary>
+    private void CheckExport()
+    {
+        if (PeerService.TrustIn(_root, _call.SourcePeer) is null)
+            Hinder(PeerService.NoTrust(_call.SourcePeer));
+        if (Importers.Of(_root.ConfigEntries, _call.Destination).Peers.Contains(_call.SourcePeer))
+            _entries.Add($"{ExportedServices.Description.Name}/{ExportedServices.Default}");
+        else
+            Hinder($"{_call.Destination} is not exported to peer {_call.SourcePeer}");
+        CheckGateways();
+    }
+
+    private bool CheckGateways()
+    {
+        bool isHealthy = Array.Exists(PeerAddresses.Gateways(_root, PeerAddresses.GatewayNames(_root)), static gateway => gateway.NotCritical);
+        if (!isHealthy)
+            Hinder($"this datacenter has no healthy mesh gateway{AsFarAsVisible}");
+        return isHealthy;
+    }
+
+    /// <summary>True if the caller's proxies reach a peer through the local mesh gateways.</summary>
+    private bool UsesLocalGateways() => Array.Exists(_root.Catalog.EndpointsOf(_call.Source).Instances, proxy => new CentralConfig(proxy.Service, _root.ConfigEntries)
+        .CallsTo(UpstreamOf(proxy.Service) ?? new ServiceUpstream { DestinationName = _call.Destination, DestinationPeer = _call.DestinationPeer }).Overrides.MeshGatewayMode == "local");
+
     private bool Leads(ServiceRecord proxy) => proxy.ConnectNative || new CentralConfig(proxy, _root.ConfigEntries).Proxy.Mode == CentralConfig.Transparent
-        || proxy.Proxy?.Upstreams?.Any(upstream => string.Equals(upstream.DestinationName, _call.Destination, StringComparison.OrdinalIgnoreCase)) == true;
+        || UpstreamOf(proxy) is not null;
+
+    private ServiceUpstream? UpstreamOf(ServiceRecord proxy) => proxy.Proxy?.Upstreams?.FirstOrDefault(upstream =>
+        upstream.DestinationPeer == _call.DestinationPeer && string.Equals(upstream.DestinationName, _call.Destination, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Finds the route of the example request.</summary>
     private (string Route, ChainNode Next) RouteOf(DiscoveryChain chain)
@@ -102,6 +152,8 @@ public sealed class CallExplainer
     {
         ChainTarget primary = chain.Targets[node.Resolver!.Target];
         ChainTarget target = (node.Resolver.Failover ?? []).Select(id => chain.Targets[id]).Prepend(primary).FirstOrDefault(each => InstancesOf(each).Any(static instance => instance.IsHealthy)) ?? primary;
+        if (IsInPeer(target))
+            return PartOf(Imported(target.Name), percent, target != primary);
         CallInstance[] instances = [.. InstancesOf(target)];
         bool isHealthy = Array.Exists(instances, static instance => instance.IsHealthy);
         if (!isHealthy)
@@ -109,23 +161,40 @@ public sealed class CallExplainer
                 : instances.Length == 0 ? $"{target.Id} has no instance in the mesh{AsFarAsVisible}" : $"{target.Id} has no healthy instance{AsFarAsVisible}");
         (bool isAllowed, string reason) = Access(target.Name.Service, chain.Protocol);
         if (!isAllowed)
-            Hinder(reason.Length > 0 ? $"{target.Name.Service} does not allow {_call.Source}: {reason}" : $"whether {target.Name.Service} allows {_call.Source} is not known, because the token may not read its intentions");
+            Hinder(reason.Length > 0 ? $"{target.Name.Service} does not allow {_call.FullSource}: {reason}" : $"whether {target.Name.Service} allows {_call.FullSource} is not known, because the token may not read its intentions");
         return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed, reason, instances);
     }
 
-    private IEnumerable<CallInstance> InstancesOf(ChainTarget target) => target.Name.Datacenter != _call.Datacenter ? []
-        : EndpointPlans.Select(MeshView.Endpoints(_root, target.Name.Service).View, target.Subset, _regexes).Select(instance =>
-        {
-            PlanEndpoint endpoint = EndpointPlans.Of(instance, target.Subset);
-            return new CallInstance(instance.Node.Name, instance.Service.Id, endpoint.Address, endpoint.Port, endpoint.IsHealthy);
-        });
+    private CallPart PartOf(PeerService service, double percent, bool isFailover)
+    {
+        bool isHealthy = Array.Exists(service.Endpoints, static endpoint => endpoint.IsHealthy);
+        if (!isHealthy)
+            Hinder(_root.Viewer?.SeesImports() == false ? "the token may not read the services of peers" : Texts.FirstOf(service.Problem, $"peer {service.Name.Peer} has no healthy mesh gateway"));
+        bool arrives = isHealthy && (!UsesLocalGateways() || CheckGateways());
+        return new CallPart(service.Name.Id, percent, isFailover, arrives, $"Behind its mesh gateways, the intentions of peer {service.Name.Peer} decide", [.. Shown(service.Instances, null)]);
+    }
+
+    private PeerService Imported(TargetName name) => new(name, PeerService.TrustIn(_root, name.Peer), _root.OfPeer(name.Peer).Catalog.EndpointsOf(name.Service));
+
+    /// <summary>A call from a peer is never passed on to a peer (dataplane 7.1).</summary>
+    private bool IsInPeer(ChainTarget target) => target.Name.Peer.Length > 0 && _call.SourcePeer.Length == 0;
+
+    private IEnumerable<CallInstance> InstancesOf(ChainTarget target) => IsInPeer(target) ? Shown(Imported(target.Name).Instances, null)
+        : target.Name.Datacenter != _call.Datacenter ? []
+        : Shown(EndpointPlans.Select(MeshView.Endpoints(_root, target.Name.Service).View, target.Subset, _regexes), target.Subset);
+
+    private static IEnumerable<CallInstance> Shown(IEnumerable<ServiceInstance> instances, ResolverSubset? subset) => instances.Select(instance =>
+    {
+        PlanEndpoint endpoint = EndpointPlans.Of(instance, subset);
+        return new CallInstance(instance.Node.Name, instance.Service.Id, endpoint.Address, endpoint.Port, endpoint.IsHealthy);
+    });
 
     /// <summary>Decides about the example request (dataplane 11.3).</summary>
     private (bool IsAllowed, string Reason) Access(string service, string protocol)
     {
         if (_root.Viewer?.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, service)) == false)
             return (false, "");
-        IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(_root.ConfigEntries, service), _call.Source, _call.Otherwise);
+        IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(_root.ConfigEntries, service), _call.Source, _call.Otherwise, _call.SourcePeer);
         if (decision.Intention is { } intention)
             _entries.Add($"{ServiceIntentions.Description.Name}/{intention.DestinationName}");
         if (decision.Intention?.Permissions is not { } permissions || !DiscoveryChain.HasRequests(protocol))

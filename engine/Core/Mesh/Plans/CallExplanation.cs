@@ -17,8 +17,8 @@ public sealed record CallExplanation(
     public void Write(GoJsonWriter json)
     {
         json.BeginObject();
-        json.Member("Source"u8, Call.Source);
-        json.Member("Destination"u8, Call.Destination);
+        json.Member("Source"u8, Call.FullSource);
+        json.Member("Destination"u8, Call.FullDestination);
         json.Member("Arrives"u8, Arrives);
         json.Member("Protocol"u8, Protocol);
         json.Member("Route"u8, Route);

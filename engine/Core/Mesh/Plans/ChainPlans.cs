@@ -1,6 +1,5 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -15,14 +14,18 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
     private const int TotalWeight = 10_000;
     private const int WeightSteps = 100;
 
-    /// <summary>Returns the entrance for calls that follow a chain, and adds its clusters.</summary>
-    public static PlanEntrance EntranceTo(PlanBuilder builder, DiscoveryChain chain, string caller, UpstreamSettings? settings = null)
+    /// <summary>True in a mesh gateway, for calls from peers. They stay in this datacenter (dataplane 7.1).</summary>
+    public bool IsExported { get; init; }
+
+    /// <summary>Returns the entrance for the calls of a sidecar that follow a chain, and adds its clusters.</summary>
+    public static PlanEntrance EntranceTo(PlanBuilder builder, DiscoveryChain chain, string caller, UpstreamSettings? settings = null) =>
+        new ChainPlans(builder, chain, caller, settings?.Limits, settings?.PassiveHealthCheck).Entrance();
+
+    /// <summary>Returns the entrance for the chain, and adds its clusters.</summary>
+    public PlanEntrance Entrance()
     {
-        var plans = new ChainPlans(builder, chain, caller, settings?.Limits, settings?.PassiveHealthCheck);
-        plans.AddClusters();
-        return DiscoveryChain.HasRequests(chain.Protocol)
-            ? new PlanEntrance { Protocol = chain.Protocol, Hosts = [PlanHost.All(plans.Routes())] }
-            : new PlanEntrance { Cluster = plans.Cluster };
+        AddClusters();
+        return DiscoveryChain.HasRequests(chain.Protocol) ? new PlanEntrance { Protocol = chain.Protocol, Hosts = [PlanHost.All(Routes())] } : new PlanEntrance { Cluster = Cluster };
     }
 
     /// <summary>Adds the clusters of all targets.</summary>
@@ -67,8 +70,8 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
     /// <summary>A chain with overrides has clusters of its own, because the same targets may have other settings elsewhere (dataplane 4).</summary>
     private string NameOf(ChainTarget target)
     {
-        string name = target.ClusterName.Length > 0 ? target.ClusterName : target.Id;
-        return chain.CustomizationHash.Length > 0 ? $"{chain.CustomizationHash}~{name}" : name;
+        string name = target.Name.Peer.Length > 0 ? builder.Peers.Find(target.Name).Cluster : target.ClusterName;
+        return IsExported ? $"exported~{name}" : chain.CustomizationHash.Length > 0 ? $"{chain.CustomizationHash}~{name}" : name;
     }
 
     private void AddCluster(ChainResolver resolver, LoadBalancer? balancer)
@@ -92,29 +95,26 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         builder.Add(new PlanCluster(name) { Protocol = chain.Protocol, ConnectTimeoutNs = target.ConnectTimeoutNs, Members = members });
     }
 
-    private PlanCluster MakeCluster(string name, ChainTarget target, LoadBalancer? balancer) => new(name)
+    private PlanCluster MakeCluster(string name, ChainTarget target, LoadBalancer? balancer)
     {
-        Protocol = chain.Protocol,
-        ConnectTimeoutNs = target.ConnectTimeoutNs,
-        LoadBalancer = balancer,
-        Limits = limits,
-        PassiveHealthCheck = healthCheck,
-        Endpoints = EndpointsOf(target),
-        Tls = builder.TlsIntoMesh(target.Sni, caller, builder.IdentityOf(target.Name.Service, target.Name.Datacenter)),
-    };
+        var cluster = new PlanCluster(name) { Protocol = chain.Protocol, ConnectTimeoutNs = target.ConnectTimeoutNs, LoadBalancer = balancer, Limits = limits, PassiveHealthCheck = healthCheck };
+        if (IsExported && target.Name.Datacenter != builder.Request.Datacenter)
+            return cluster;
+        if (target.Name.Peer.Length > 0)
+            return builder.Peers.Lead(cluster, builder.Peers.Find(target.Name), caller, target.MeshGatewayMode);
+        PlanClientTls? tls = builder.TlsIntoMesh(target.Sni, caller, builder.IdentityOf(target.Name.Service, target.Name.Datacenter));
+        // Without requests, the TLS of the caller passes through the gateway.
+        if (IsExported)
+            tls = DiscoveryChain.HasRequests(chain.Protocol) ? tls with { Certificate = MeshGatewayPlanner.Certificate } : null;
+        return cluster with { Endpoints = EndpointsOf(target), Tls = tls };
+    }
 
     private IReadOnlyList<PlanEndpoint> EndpointsOf(ChainTarget target)
     {
-        if (target.Name.Peer.Length > 0)
-        {
-            builder.AddProblem($"target {target.Id} belongs to a peer, and this version has no cluster peering");
-            return [];
-        }
-
         if (target.Name.Datacenter == builder.Request.Datacenter)
             return builder.Endpoints(target.Name.Service, target.Subset);
         if (target.MeshGatewayMode == "local")
-            return [.. builder.ServicesWith("mesh gateways", static instance => instance.Kind == ServiceKinds.MeshGateway).SelectMany(gateway => EndpointPlans.Of(builder.Instances(gateway, inMesh: false), null))];
+            return builder.MeshGateways();
         builder.AddProblem($"target {target.Id} is in another datacenter, whose instances are not known here");
         return [];
     }

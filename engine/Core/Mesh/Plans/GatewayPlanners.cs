@@ -1,34 +1,12 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
 
 namespace Praetor.Core.Mesh.Plans;
-
-/// <summary>Plans a mesh gateway (dataplane 7.1). It does not open TLS: the server name that a client sends is the name of the cluster.</summary>
-internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord registration)
-{
-    public void AddParts()
-    {
-        builder.Add(new PlanListener("default", builder.BindAddress, registration.Port) { IsInbound = true, Entrances = [new PlanEntrance { IsByServerName = true }] });
-        foreach (VirtualIp service in builder.VirtualAddresses())
-        {
-            ServiceResolver? resolver = builder.Find(ServiceResolver.Description, service.Service);
-            foreach ((string subset, ResolverSubset? definition) in PlanBuilder.SubsetsOf(resolver))
-                Add(service.Service, subset, definition, resolver);
-        }
-    }
-
-    private void Add(string service, string subset, ResolverSubset? definition, ServiceResolver? resolver) =>
-        builder.Add(new PlanCluster(new TargetName(service, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain))
-        {
-            ConnectTimeoutNs = resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs : DiscoveryChain.DefaultConnectTimeoutNs,
-            LoadBalancer = resolver?.LoadBalancer is { IsHashBased: false } balancer ? balancer : null,
-            Endpoints = EndpointPlans.Of(builder.Instances(service, inMesh: true), definition),
-        });
-}
 
 /// <summary>Plans a terminating gateway (dataplane 7.4). It has the certificates of all linked services, and checks who may call them.</summary>
 internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord registration)
@@ -67,7 +45,8 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
             });
             _entrances.Add(PlanEntrance.To(sni, protocol, resolver?.RequestTimeoutNs ?? 0, rewritesHost: !link.DisableAutoHostRewrite) with
             {
-                ServerNames = [sni],
+                // Mesh gateways pass the TCP connections of peers through, with their server names.
+                ServerNames = subset.Length > 0 ? [sni] : [sni, .. Importers.Of(builder, name).Peers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
                 Tls = builder.TlsFromMesh(name),
                 Access = access,
             });

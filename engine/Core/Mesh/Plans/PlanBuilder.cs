@@ -6,6 +6,7 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
+using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -41,6 +42,8 @@ internal sealed class PlanBuilder : IConfigEntries
     public string TrustDomain { get; }
 
     public MeshSettings? Mesh { get; }
+
+    public PeerPlans Peers => field ??= new PeerPlans(this);
 
     public IReadOnlyList<PlanAnswer> Answers => _answers;
 
@@ -87,6 +90,30 @@ internal sealed class PlanBuilder : IConfigEntries
         return _root.Viewer is { } viewer ? _root.Catalog.VirtualIps.All().Where(address => viewer.Rights.ServiceRead(address.Service)) : _root.Catalog.VirtualIps.All();
     }
 
+    /// <summary>Visits the services in the meshes of all peers, with their addresses.</summary>
+    public void ForEachImport(Action<TargetName, VirtualIp> visit)
+    {
+        Ask(new VirtualAddressesRead());
+        if (_root.Peerings.Count == 0 || _root.Viewer?.SeesImports() == false)
+            return;
+        foreach ((_, VirtualIp address) in _root.Catalog.VirtualIps.ByService.Scan([]))
+        {
+            if (PeeringTable.Unqualified(address.Service) is (string peer, string service))
+                visit(TargetName.InPeer(service, peer), address);
+        }
+    }
+
+    /// <summary>Returns all peerings.</summary>
+    public IEnumerable<PeeringRecord> Peerings()
+    {
+        Ask(new PeeringsRead());
+        return _root.Peerings.All();
+    }
+
+    /// <summary>Returns the endpoints of the local mesh gateways.</summary>
+    public PlanEndpoint[] MeshGateways() =>
+        [.. ServicesWith("mesh gateways", static instance => instance.Kind == ServiceKinds.MeshGateway).SelectMany(gateway => EndpointPlans.Of(Instances(gateway, inMesh: false), null))];
+
     /// <summary>Returns the names of all services with such an instance. They are collected once for each change of the catalog.</summary>
     /// <param name="instances">Names the kind of instances, for the collected list.</param>
     /// <param name="isWanted">Selects the instances.</param>
@@ -112,10 +139,10 @@ internal sealed class PlanBuilder : IConfigEntries
         return compiled.Chain;
     }
 
-    /// <summary>Returns who may call a service.</summary>
+    /// <summary>Returns who may call a service. Intentions for peers that cannot call it are left out (dataplane 5.4).</summary>
     public PlanAccess AccessTo(string service)
     {
-        IReadOnlyList<Intention> intentions = IntentionMatches.OfDestination(this, service);
+        Intention[] intentions = [.. IntentionMatches.OfDestination(this, service).Where(intention => intention.SourcePeer.Length == 0 || Peers.CallersOf(service).Contains(intention.SourcePeer))];
         foreach (string name in intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(intention.Jwt))
             .SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name).Distinct(StringComparer.Ordinal))
         {
@@ -149,7 +176,7 @@ internal sealed class PlanBuilder : IConfigEntries
     public static string LeafOf(string service) => $"leaf/{service}";
 
     /// <summary>Returns the TLS of callers from the mesh.</summary>
-    public PlanServerTls TlsFromMesh(string service) => new(LeafOf(service), RequiresClient: true, Mesh?.Tls?.Incoming);
+    public PlanServerTls TlsFromMesh(string service) => new(LeafOf(service), RequiresClient: true, Mesh?.Tls?.Incoming) { Peers = Peers.CallersOf(service) };
 
     /// <summary>Returns the TLS of calls within the mesh.</summary>
     /// <param name="serverName">Server name to send.</param>
@@ -181,6 +208,7 @@ internal sealed class PlanBuilder : IConfigEntries
         TrustDomain = TrustDomain,
         Identity = identity,
         Roots = [.. _root.CertificateAuthority.Roots.Select(static root => root.Id)],
+        Peers = Peers.Trusted,
         Listeners = [.. _listeners.Values],
         Clusters = [.. _clusters.Values],
         TokenProviders = [.. _providers.Values],
@@ -190,7 +218,8 @@ internal sealed class PlanBuilder : IConfigEntries
         Problems = _problems,
     };
 
-    private object? Ask(PlanRead read)
+    /// <summary>Asks the state, and notes the answer.</summary>
+    public object? Ask(PlanRead read)
     {
         object? answer = read.Ask(_root);
         _answers.Add(new PlanAnswer(read, answer));

@@ -46,6 +46,9 @@ public sealed record PlanClientTls(string ServerName, string Certificate, IReadO
     /// <summary>Versions and cipher suites. Optional.</summary>
     public TlsSettings? Versions { get; init; }
 
+    /// <summary>The peer whose roots count in place of the local ones. Optional.</summary>
+    public string Peer { get; init; } = "";
+
     /// <summary>File with the roots of a server outside the mesh. Optional.</summary>
     public string RootsFile { get; init; } = "";
 

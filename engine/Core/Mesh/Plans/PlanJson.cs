@@ -21,6 +21,14 @@ public static class PlanJson
         json.Member("Identity"u8, plan.Identity);
         json.Name("Roots"u8);
         json.StringListOrEmpty(plan.Roots);
+        Items(json, "Peers"u8, plan.Peers, static (json, peer) =>
+        {
+            json.BeginObject();
+            json.Member("Name"u8, peer.Name);
+            json.Member("TrustDomain"u8, peer.TrustDomain);
+            WriteTexts(json, "Roots"u8, peer.Roots);
+            json.EndObject();
+        });
         Items(json, "Listeners"u8, plan.Listeners, Write);
         Items(json, "Clusters"u8, plan.Clusters, Write);
         Items(json, "TokenProviders"u8, plan.TokenProviders, static (json, provider) =>
@@ -74,6 +82,7 @@ public static class PlanJson
             json.BeginObject();
             json.Member("Certificate"u8, tls.Certificate);
             json.MemberIfTrue("RequiresClient"u8, tls.RequiresClient);
+            WriteTexts(json, "Peers"u8, tls.Peers);
             Part(json, "Versions"u8, TlsSettings.Fields, tls.Versions);
             json.EndObject();
         }
@@ -140,6 +149,7 @@ public static class PlanJson
             json.MemberIfNotEmpty("ServerName"u8, tls.ServerName);
             json.MemberIfNotEmpty("Certificate"u8, tls.Certificate);
             WriteTexts(json, "Identities"u8, tls.Identities);
+            json.MemberIfNotEmpty("Peer"u8, tls.Peer);
             json.MemberIfNotEmpty("RootsFile"u8, tls.RootsFile);
             json.MemberIfNotEmpty("CertificateFile"u8, tls.CertificateFile);
             json.MemberIfNotEmpty("KeyFile"u8, tls.KeyFile);

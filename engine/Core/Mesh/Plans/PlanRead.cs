@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -29,15 +30,15 @@ internal sealed class RegistrationRead(string node, string id) : PlanRead
 }
 
 /// <summary>The instances of a service, or its endpoints in the mesh, with their checks. Null if there are none.</summary>
-internal sealed class InstancesRead(string service, bool inMesh) : PlanRead
+internal sealed class InstancesRead(string service, bool inMesh, string peer = "") : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Named(inMesh ? WatchKind.Endpoints : WatchKind.Service, service);
+    public override WatchTopic Topic => WatchTopic.Named(inMesh ? WatchKind.Endpoints : WatchKind.Service, service).OfPeer(peer);
 
     public override object? Ask(StateRoot root) => ViewOf(root) is { Instances.Length: > 0 } view ? view : null;
 
-    public override long IndexOf(StateRoot root) => ViewOf(root) is { Instances.Length: > 0 } view ? view.Index : 0;
+    public override long IndexOf(StateRoot root) => ViewOf(root).Index;
 
-    private ServiceView ViewOf(StateRoot root) => inMesh ? root.Catalog.EndpointsOf(service) : root.Catalog.Service(service);
+    private ServiceView ViewOf(StateRoot root) => inMesh ? root.OfPeer(peer).Catalog.EndpointsOf(service) : root.OfPeer(peer).Catalog.Service(service);
 }
 
 /// <summary>What is computed from config entries. All of them have one topic, because a plan depends on hundreds.</summary>
@@ -64,6 +65,28 @@ internal sealed class SingleEntryRead(EntryKind kind, string name) : EntriesRead
 internal sealed class EntryKindRead(EntryKind kind) : EntriesRead
 {
     public override object Ask(StateRoot root) => root.ConfigEntries.IndexOf(kind.Name);
+}
+
+/// <summary>The peers whose calls can arrive at a service.</summary>
+internal sealed class ImportersRead(ChainRequest service) : EntriesRead
+{
+    public override object Ask(StateRoot root) => Importers.Reaching(root.ConfigEntries, service);
+}
+
+/// <summary>All peerings.</summary>
+internal class PeeringsRead : PlanRead
+{
+    public override WatchTopic Topic => WatchTopic.Table(WatchTable.Peerings);
+
+    public override object? Ask(StateRoot root) => root.Peerings.Index;
+
+    public override long IndexOf(StateRoot root) => root.Peerings.Index;
+}
+
+/// <summary>Trust domain and roots of a peer.</summary>
+internal sealed class PeerTrustRead(string peer) : PeeringsRead
+{
+    public override object? Ask(StateRoot root) => PeerService.TrustIn(root, peer);
 }
 
 /// <summary>Trust domain and roots.</summary>

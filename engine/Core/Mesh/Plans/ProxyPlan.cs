@@ -35,6 +35,9 @@ public sealed record ProxyPlan
     /// <summary>Ids of all roots that the proxy trusts.</summary>
     public required IReadOnlyList<string> Roots { get; init; }
 
+    /// <summary>The peers that TLS settings and intentions of this plan name, sorted by name.</summary>
+    public IReadOnlyList<PlanPeer> Peers { get; init; } = [];
+
     /// <summary>What the proxy listens on, sorted by name.</summary>
     public required IReadOnlyList<PlanListener> Listeners { get; init; }
 
@@ -56,6 +59,12 @@ public sealed record ProxyPlan
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 }
+
+/// <summary>How the certificates of a cluster peer are recognized.</summary>
+/// <param name="Name">What this cluster calls it.</param>
+/// <param name="TrustDomain">Its trust domain. Its roots count for no other.</param>
+/// <param name="Roots">Its root certificates in PEM: proxies have no other way to get them.</param>
+public sealed record PlanPeer(string Name, string TrustDomain, IReadOnlyList<string> Roots);
 
 /// <summary>An address on which a proxy accepts connections.</summary>
 /// <param name="Id">What it is for, such as <c>public_listener</c> or the name of an upstream.</param>
@@ -122,10 +131,14 @@ public sealed record PlanEntrance
 }
 
 /// <summary>TLS of accepted connections.</summary>
-/// <param name="Certificate">Name of the certificate: <c>leaf/SERVICE</c>, or kind and name of a config entry.</param>
+/// <param name="Certificate">Name of the certificate: <c>leaf/SERVICE</c>, <c>mesh-gateway</c>, or kind and name of a config entry.</param>
 /// <param name="RequiresClient">True if clients must have a certificate of the mesh.</param>
 /// <param name="Versions">Versions and cipher suites. Optional.</param>
-public sealed record PlanServerTls(string Certificate, bool RequiresClient, TlsSettings? Versions);
+public sealed record PlanServerTls(string Certificate, bool RequiresClient, TlsSettings? Versions)
+{
+    /// <summary>The peers whose certificates are accepted, too. Their HTTP requests come through a local mesh gateway (dataplane 11.3).</summary>
+    public IReadOnlyList<string> Peers { get; init; } = [];
+}
 
 /// <summary>Who may call a service.</summary>
 /// <param name="AllowsByDefault">The decision without a matching intention, and for requests without a matching permission.</param>

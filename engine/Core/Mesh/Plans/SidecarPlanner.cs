@@ -2,6 +2,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -27,14 +28,12 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         var explicitly = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         foreach (ServiceUpstream upstream in _proxy.Upstreams ?? [])
         {
-            if (upstream.DestinationPeer.Length > 0)
-                builder.AddProblem($"upstream {upstream.DestinationName} belongs to a peer, and this version has no cluster peering");
-            else if (upstream.DestinationType == "prepared_query")
+            if (upstream.DestinationType == "prepared_query")
                 AddQuery(upstream);
             else if (upstream.LocalBindPort > 0 || upstream.LocalBindSocketPath.Length > 0)
                 AddUpstream(upstream);
             if (upstream.LocalBindPort > 0)
-                explicitly.Add(upstream.DestinationName);
+                explicitly.Add(upstream.DestinationPeer.Length > 0 ? PeeringTable.Qualified(upstream.DestinationPeer, upstream.DestinationName) : upstream.DestinationName);
         }
 
         if (_proxy.Mode == CentralConfig.Transparent)
@@ -88,7 +87,9 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
     private void AddUpstream(ServiceUpstream upstream)
     {
         CallSettings settings = central.CallsTo(upstream);
-        if (builder.Compile(upstream.DestinationName, upstream.Datacenter, settings.Overrides) is { } chain)
+        if (upstream.DestinationPeer.Length > 0)
+            builder.Add(ListenerOf(upstream, $"{upstream.DestinationName}?peer={upstream.DestinationPeer}", builder.Peers.EntranceTo(upstream, service, settings)));
+        else if (builder.Compile(upstream.DestinationName, upstream.Datacenter, settings.Overrides) is { } chain)
             builder.Add(ListenerOf(upstream, upstream.Datacenter.Length > 0 ? $"{upstream.DestinationName}?dc={upstream.Datacenter}" : upstream.DestinationName, ChainPlans.EntranceTo(builder, chain, service, settings.Known)));
     }
 
@@ -102,7 +103,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         builder.Add(new PlanCluster(cluster)
         {
             Protocol = protocol,
-            ConnectTimeoutNs = settings.Overrides.ConnectTimeoutNs > 0 ? settings.Overrides.ConnectTimeoutNs : DiscoveryChain.DefaultConnectTimeoutNs,
+            ConnectTimeoutNs = settings.ConnectTimeoutNs,
             Query = upstream.DestinationName,
             Limits = settings.Known.Limits,
             PassiveHealthCheck = settings.Known.PassiveHealthCheck,

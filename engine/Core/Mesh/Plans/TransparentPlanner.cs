@@ -26,6 +26,13 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
                 AddService(address);
         }
 
+        // The intentions for these calls are those of the peers.
+        builder.ForEachImport((name, address) =>
+        {
+            var upstream = new ServiceUpstream { DestinationName = name.Service, DestinationPeer = name.Peer };
+            if (!explicitly.Contains(address.Service))
+                _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = [address.Address] });
+        });
         AddDestinations(mayCall);
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
         {

@@ -21,6 +21,9 @@ internal sealed class CallSettings(SortedList<string, object?> config)
     /// <summary>Empty, none, local or remote.</summary>
     public required string MeshGatewayMode { get; init; }
 
+    /// <summary>Time to connect for calls without a discovery chain, in nanoseconds.</summary>
+    public long ConnectTimeoutNs => Overrides.ConnectTimeoutNs > 0 ? Overrides.ConnectTimeoutNs : DiscoveryChain.DefaultConnectTimeoutNs;
+
     /// <summary>What the discovery chain must follow, whatever its entries say.</summary>
     public ChainOverrides Overrides => field ??= new(
         Texts.FirstOf(Known.MeshGateway?.Mode, MeshGatewayMode), Known.Protocol.ToLowerInvariant(), Known.ConnectTimeoutMs * NanosecondsPerMillisecond);

@@ -36,6 +36,9 @@ public sealed class PeeringTable
     /// <summary>True for a result of <see cref="Qualified"/>.</summary>
     public static bool IsQualified(string name) => name.StartsWith('\0');
 
+    /// <summary>The reverse of <see cref="Qualified"/>; null for any other name.</summary>
+    public static (string Peer, string Name)? Unqualified(string name) => IsQualified(name) && name.Split('\0') is [_, var peer, var rest] ? (peer, rest) : null;
+
     internal Peer? PeerOf(string name) => ByName.TryGet(CatalogKey.Of(name), out Peer? peer) ? peer : null;
 
     /// <summary>A catalog without records. It has an index, so that the indexes of a peer do not go back when it is deleted.</summary>

@@ -1,4 +1,5 @@
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Datacenters;
 
@@ -14,19 +15,33 @@ public readonly record struct ConnectionDecision(IntentionDecision? Decision, Wa
 /// <param name="otherwise">The decision without a matching intention.</param>
 public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecision otherwise)
 {
-    /// <summary>Decides about a connection.</summary>
+    /// <summary>Asks for the trust domains of all peers with the intentions, so that one wait keeps both current.</summary>
+    public const string PeerDomainsParameter = "peer-domains";
+
+    /// <summary>Their name in the answer. No service has it.</summary>
+    public const string PeerDomainsMember = "";
+
+    private static readonly IntentionDecision s_fromPeer = new(false, "The client belongs to a cluster peer");
+
+    /// <summary>Decides about a connection. The service of a peer never counts as the local one of that name.</summary>
     /// <param name="source">The calling service.</param>
     /// <param name="target">The called service.</param>
     /// <param name="token">A token that may read the intentions of the called service. Secret.</param>
     /// <param name="cancellation">Ends the wait for the intentions.</param>
-    public async ValueTask<ConnectionDecision> DecideAsync(string source, string target, string token, CancellationToken cancellation)
+    public async ValueTask<ConnectionDecision> DecideAsync(SpiffeId source, string target, string token, CancellationToken cancellation)
     {
-        string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}";
+        string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}&{PeerDomainsParameter}";
         WatchedRead read = await answers.ReadAsync(path, token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
-        return new ConnectionDecision(read.Answer.Status == 200 ? IntentionMatches.Decide(read.Answer.Read(ReadMatches), source, otherwise) : null, read);
+        if (read.Answer.Status != 200)
+            return new ConnectionDecision(null, read);
+        Matches matches = read.Answer.Read(ReadMatches);
+        return new ConnectionDecision(matches.PeerDomains.Contains(source.TrustDomain) ? s_fromPeer : IntentionMatches.Decide(matches.Intentions, source.Name, otherwise), read);
     }
 
-    /// <summary>Reads the only list of the answer, which is named after the service.</summary>
-    private static IReadOnlyList<Intention> ReadMatches(ReadOnlyMemory<byte> answer) =>
-        new GoJsonReader(answer.Span).ReadAny() is SortedList<string, object?> { Count: 1 } byName ? Intention.ReadAll(byName.GetValueAtIndex(0)) : [];
+    /// <summary>The intentions are named after the service, and so come last. Older servers send nothing else.</summary>
+    private static Matches ReadMatches(ReadOnlyMemory<byte> answer) => new GoJsonReader(answer.Span).ReadAny() is SortedList<string, object?> { Count: > 0 } byName
+        ? new(Intention.ReadAll(byName.Values[^1]), byName.GetValueOrDefault(PeerDomainsMember) as IEnumerable<object?> ?? [])
+        : new([], []);
+
+    private sealed record Matches(IReadOnlyList<Intention> Intentions, IEnumerable<object?> PeerDomains);
 }

@@ -1,0 +1,76 @@
+using System.Globalization;
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Exports;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
+
+namespace Praetor.Core.Mesh.Plans;
+
+/// <summary>Plans a mesh gateway (dataplane 7.1). Except for exported services, the server name that a client sends is the name of the cluster.</summary>
+internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord registration)
+{
+    /// <summary>Name of the certificate with the identity of mesh gateways.</summary>
+    public const string Certificate = "mesh-gateway";
+
+    private readonly List<PlanEntrance> _entrances = [];
+
+    public void AddParts()
+    {
+        foreach (VirtualIp service in builder.VirtualAddresses())
+        {
+            ServiceResolver? resolver = builder.Find(ServiceResolver.Description, service.Service);
+            foreach ((string subset, ResolverSubset? definition) in PlanBuilder.SubsetsOf(resolver))
+                Add(service.Service, subset, definition, resolver);
+            AddExport(service.Service);
+        }
+
+        builder.ForEachImport((name, _) =>
+        {
+            if (builder.Peers.Find(name) is { Meta: { } meta } imported)
+                Pass(meta.Sni, imported.Endpoints);
+        });
+        AddServers(builder.Peerings());
+        builder.Add(new PlanListener("default", builder.BindAddress, registration.Port) { IsInbound = true, Entrances = [.. _entrances, new PlanEntrance { IsByServerName = true }] });
+    }
+
+    /// <summary>Peers do not know the chain of a service, so the gateway follows it. For routes it must open TLS.</summary>
+    private void AddExport(string service)
+    {
+        string[] peers = [.. Importers.Of(builder, service).Peers.Where(builder.Peers.Trusts)];
+        if (peers.Length == 0 || builder.Compile(service) is not { } chain)
+            return;
+        _entrances.Add(new ChainPlans(builder, chain, registration.Name) { IsExported = true }.Entrance() with
+        {
+            ServerNames = [.. peers.Select(peer => Importers.SniOf(service, peer, builder.TrustDomain))],
+            Tls = DiscoveryChain.HasRequests(chain.Protocol) ? new PlanServerTls(Certificate, RequiresClient: true, builder.Mesh?.Tls?.Incoming) { Peers = peers } : null,
+        });
+    }
+
+    /// <summary>The streams of peerings, in both directions (datacenters 6.7).</summary>
+    private void AddServers(IEnumerable<PeeringRecord> peerings)
+    {
+        if (builder.Mesh?.Peering?.PeerThroughMeshGateways != true)
+            return;
+        Pass(new PeerFacts { Datacenter = builder.Request.Datacenter, TrustDomain = builder.TrustDomain }.ServerName, (builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? [])
+            .Select(static server => EndpointPlans.Of(server, null) with { Port = PortOf(server.Service.Meta?.GetValueOrDefault("grpc_tls_port")) }));
+        foreach (PeeringRecord peering in peerings.Where(static peering => peering is { IsDialer: true, HasEnded: false }))
+            Pass(peering.Remote.ServerName, (peering.ManualAddresses.Count > 0 ? peering.ManualAddresses : peering.Remote.Addresses).Select(EndpointOf));
+    }
+
+    private static PlanEndpoint EndpointOf(string address) =>
+        address.LastIndexOf(':') is > 0 and var colon ? new(address[..colon].Trim('[', ']'), PortOf(address[(colon + 1)..]), true, 1) : new(address, 0, false, 1);
+
+    private static int PortOf(string? text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
+
+    private void Pass(string serverName, IEnumerable<PlanEndpoint> endpoints) =>
+        builder.Add(new PlanCluster(serverName) { ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs, Endpoints = [.. endpoints.Where(static endpoint => endpoint.Port > 0)] });
+
+    private void Add(string service, string subset, ResolverSubset? definition, ServiceResolver? resolver) =>
+        builder.Add(new PlanCluster(new TargetName(service, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain))
+        {
+            ConnectTimeoutNs = resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs : DiscoveryChain.DefaultConnectTimeoutNs,
+            LoadBalancer = resolver?.LoadBalancer is { IsHashBased: false } balancer ? balancer : null,
+            Endpoints = EndpointPlans.Of(builder.Instances(service, inMesh: true), definition),
+        });
+}

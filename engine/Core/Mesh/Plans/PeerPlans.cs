@@ -1,0 +1,73 @@
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
+
+namespace Praetor.Core.Mesh.Plans;
+
+/// <summary>The parts of one plan that concern cluster peers: calls to their services, and trust in their callers (dataplane 5.1, 6.2). Use once.</summary>
+internal sealed class PeerPlans(PlanBuilder builder)
+{
+    private readonly SortedList<string, PlanPeer> _trusted = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string[]> _importers = [];
+
+    /// <summary>The peers whose roots the plan needs so far.</summary>
+    public IReadOnlyList<PlanPeer> Trusted => [.. _trusted.Values];
+
+    /// <summary>Finds a service of a peer.</summary>
+    public PeerService Find(TargetName name) => new(name, TrustIn(name.Peer), (ServiceView?)builder.Ask(new InstancesRead(name.Service, inMesh: true, name.Peer)));
+
+    /// <summary>Returns the peers whose calls can arrive at a service.</summary>
+    public string[] CallersOf(string service)
+    {
+        if (_importers.TryGetValue(service, out string[]? known))
+            return known;
+        // A wait keeps its topics, and an export to a peer without roots does not end it. So peerings are watched from the start.
+        TrustIn("");
+        var importers = (Importers)builder.Ask(new ImportersRead(new ChainRequest(service, builder.Request.Datacenter, builder.TrustDomain)))!;
+        return _importers[service] = [.. importers.Peers.Where(Trusts)];
+    }
+
+    /// <summary>Adds the roots of a peer to the plan. False if they are not known.</summary>
+    public bool Trusts(string peer)
+    {
+        if (!_trusted.ContainsKey(peer) && TrustIn(peer) is { } facts)
+            _trusted.Add(peer, new PlanPeer(peer, facts.TrustDomain, facts.Roots));
+        return _trusted.ContainsKey(peer);
+    }
+
+    /// <summary>Returns the entrance for an upstream in a peer, and adds its cluster. It has no chain: the peer says what the protocol is.</summary>
+    public PlanEntrance EntranceTo(ServiceUpstream upstream, string caller, CallSettings settings)
+    {
+        PeerService service = Find(TargetName.InPeer(upstream.DestinationName, upstream.DestinationPeer));
+        builder.Add(Lead(new PlanCluster(service.Cluster)
+        {
+            Protocol = service.Protocol,
+            ConnectTimeoutNs = settings.ConnectTimeoutNs,
+            Limits = settings.Known.Limits,
+            PassiveHealthCheck = PassiveHealthCheck.ForPeer(settings.Known.PassiveHealthCheck),
+        }, service, caller, settings.Overrides.MeshGatewayMode));
+        return PlanEntrance.To(service.Cluster, service.Protocol);
+    }
+
+    /// <summary>Returns a cluster with the endpoints and the TLS of a peer's service. It stays empty if that cannot be called.</summary>
+    public PlanCluster Lead(PlanCluster cluster, PeerService service, string caller, string gatewayMode)
+    {
+        if (service.Meta is not { } meta || !Trusts(service.Name.Peer))
+        {
+            builder.AddProblem(service.Problem);
+            return cluster;
+        }
+
+        return cluster with
+        {
+            // Healthy local gateways must not hide from a failover that the peer has none.
+            Endpoints = gatewayMode != "local" ? service.Endpoints : Array.Exists(service.Endpoints, static endpoint => endpoint.IsHealthy) ? builder.MeshGateways() : [],
+            Tls = builder.TlsIntoMesh(meta.Sni, caller, meta.SpiffeIds) with { Peer = service.Name.Peer },
+        };
+    }
+
+    private PeerFacts? TrustIn(string peer) => (PeerFacts?)builder.Ask(new PeerTrustRead(peer));
+}
