@@ -96,6 +96,6 @@ public sealed class ClusterSimulationTests
         Assert.Fail($"{MaxSeedsOfSabotage} seeds live with {sabotage}");
     }
 
-    private static int Setting(string name, int otherwise) =>
+    internal static int Setting(string name, int otherwise) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : otherwise;
 }

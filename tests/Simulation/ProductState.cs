@@ -32,11 +32,15 @@ internal sealed class ProductState
     /// <summary>What the last command changed.</summary>
     public ChangeSet Changes { get; } = new();
 
+    /// <summary>The result of the last command.</summary>
+    public CommandResult Result { get; private set; }
+
     public bool Apply(byte[] command)
     {
         var results = new CommandResult[1];
         _machine.Apply([new LogEntry(Root.Index + 1, 1, LogEntryKind.Command, command)], results, Changes);
-        return results[0].IsApplied;
+        Result = results[0];
+        return Result.IsApplied;
     }
 
     /// <summary>The session that holds a key; empty for none.</summary>

@@ -30,9 +30,9 @@ internal sealed partial class SimulatedCluster
                     younger.BeginDurably();
                 if (nowMs == metMs)
                     (older._other, younger._other) = (younger, older);
-                older.Pass();
+                older.Pass(nowMs);
                 if (nowMs >= bornMs)
-                    younger.Pass();
+                    younger.Pass(nowMs);
             }
 
             older.End();
@@ -46,7 +46,7 @@ internal sealed partial class SimulatedCluster
     }
 
     /// <summary>Writes the bootstrap of a single server to disk before the start, so that a crash cannot undo it.</summary>
-    private void BeginDurably()
+    public void BeginDurably()
     {
         Begin();
         foreach (SimulatedServer server in _servers)

@@ -15,9 +15,9 @@ internal sealed partial class SimulatedCluster
 {
     public const int EntryBytes = 8;
 
-    private const int FaultsEndMs = 4000;
+    public const int FaultsEndMs = 4000;
     private const int ProposalsEndMs = 5200;
-    private const int EndMs = 6000;
+    public const int EndMs = 6000;
 
     private static readonly RaftOptions s_options =
         new(ElectionTimeoutMs: 150, LeaseMs: 120, HeartbeatMs: 25, TrailingEntries: 5, MaxAppendBytes: 40, MaxInFlight: 3, DiskStallMs: 400, LongestLeaseMs: 120);
@@ -64,6 +64,11 @@ internal sealed partial class SimulatedCluster
         _rights = new SimulatedRights(_random, sabotage);
     }
 
+    public IReadOnlyList<SimulatedServer> Servers => _servers;
+
+    /// <summary>Set in a datacenter of a federation, which has the product's state to itself: called when a server has applied a command.</summary>
+    public Action<SimulatedServer, SimulatedCommand>? Applied { get; init; }
+
     private bool HasFaults => _nowMs < FaultsEndMs;
 
     /// <summary>Runs the simulation.</summary>
@@ -74,8 +79,8 @@ internal sealed partial class SimulatedCluster
         try
         {
             Begin();
-            for (_nowMs = 1; _nowMs < EndMs; _nowMs++)
-                Pass();
+            while (_nowMs < EndMs - 1)
+                Pass(_nowMs + 1);
             return End();
         }
         catch (Exception found) when (found is not SimulationException)
@@ -93,7 +98,7 @@ internal sealed partial class SimulatedCluster
             Step(server, RaftEvent.Bootstrap(server.ClockOf(_nowMs), _first));
     }
 
-    private SimulationTally End()
+    public SimulationTally End()
     {
         CheckEnd();
         _clients.GiveUpAll();
@@ -104,8 +109,10 @@ internal sealed partial class SimulatedCluster
 
     private void Trace(string line) => _trace?.Invoke($"{_nowMs,5} {line}");
 
-    private void Pass()
+    /// <summary>Simulates one millisecond.</summary>
+    public void Pass(long nowMs)
     {
+        _nowMs = nowMs;
         if (_nowMs == FaultsEndMs)
             Heal();
         // Before the servers check their clocks: a server may receive a read before it has noticed its own pause.
@@ -114,6 +121,10 @@ internal sealed partial class SimulatedCluster
         {
             _clients.Act(_nowMs, _servers, Propose);
             _reads.Act(_nowMs, _servers);
+        }
+
+        if (_nowMs < ProposalsEndMs && Applied is null)
+        {
             _locks.Act(_nowMs, _servers, Propose);
             _rights.Act(_nowMs, _servers, Propose);
         }
@@ -393,6 +404,7 @@ internal sealed partial class SimulatedCluster
             _clients.Applied(server, command, index, succeeds);
         _locks.Applied(server, command, succeeds, _nowMs);
         _rights.Applied(server, command, succeeds);
+        Applied?.Invoke(server, command);
     }
 
     /// <summary>The product's form of an entry; its payload identifies it.</summary>
@@ -413,7 +425,7 @@ internal sealed partial class SimulatedCluster
             Step(server, RaftEvent.ChangeServers(server.ClockOf(_nowMs), _plan.NextServers(_random, server.Core.Servers, _servers)));
     }
 
-    private void Propose(SimulatedServer server, SimulatedCommand command) =>
+    public void Propose(SimulatedServer server, SimulatedCommand command) =>
         Step(server, RaftEvent.Propose(server.ClockOf(_nowMs), new[] { EntryBytes }), proposed: [command]);
 
     /// <summary>

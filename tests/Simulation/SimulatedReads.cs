@@ -157,7 +157,7 @@ internal sealed class SimulatedReads(Random random, Sabotage sabotage, ClientHis
         call.ReturnsMs = nowMs + delay(call.To.Id, call.From.Id);
     }
 
-    private static bool TryResult(Task<long> ended, out long index)
+    public static bool TryResult(Task<long> ended, out long index)
     {
         index = ended.IsCompletedSuccessfully ? ended.Result : 0;
         // Seen: an unobserved one would be reported when it is collected.

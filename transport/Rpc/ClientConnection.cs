@@ -28,6 +28,9 @@ internal sealed class ClientConnection
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, PendingCall> _calls = [];
     private readonly ITimer _deadline;
+
+    /// <summary>Only between datacenters. Within one, gossip finds a frozen server as quickly.</summary>
+    private readonly SilenceWatch? _silence;
     private ServerCallException? _closed;
     private long _armedFor = long.MaxValue;
     private long _lastUseAt;
@@ -43,6 +46,7 @@ internal sealed class ClientConnection
         _time = time;
         _log = log;
         _onClosed = onClosed;
+        _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
         _sender = new FrameSender(broken => Close(broken.Message, broken));
         _deadline = time.CreateTimer(static connection => ((ClientConnection)connection!).ExpireCalls(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _lastUseAt = time.GetTimestamp();
@@ -67,6 +71,7 @@ internal sealed class ClientConnection
             RpcLog.Connected(_log, _to.Address, _lane);
             WasOpened = true;
             _sender.Attach(dialed.Output, _options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression));
+            using ITimer? watch = _silence is null ? null : _time.CreateTimer(_ => Watch(_silence), null, SilenceWatch.Period, SilenceWatch.Period);
             _opened.TrySetResult();
             Close(await ReadAllAsync(dialed).ConfigureAwait(false), null);
         }
@@ -166,9 +171,10 @@ internal sealed class ClientConnection
                 throw _closed;
             // 0 is not a valid id. After four billion calls the ids start again; skip those in use.
             do
-                _lastStreamId = _lastStreamId == uint.MaxValue ? 1 : _lastStreamId + 1;
+                _lastStreamId = _lastStreamId == SilenceWatch.PingStreamId - 1 ? 1 : _lastStreamId + 1;
             while (_calls.ContainsKey(_lastStreamId));
-            call = new PendingCall(_lastStreamId, dueAt);
+            call = new PendingCall(_lastStreamId, dueAt) { RequestBytes = request.Length };
+            _silence?.Called();
             underWay = _calls.Count;
             _calls.Add(call.StreamId, call);
             Volatile.Write(ref _lastUseAt, _time.GetTimestamp());
@@ -188,6 +194,12 @@ internal sealed class ClientConnection
         while (true)
         {
             System.IO.Pipelines.ReadResult read = await dialed.Input.ReadAsync(_closing.Token).ConfigureAwait(false);
+            if (_silence is not null)
+            {
+                lock (_gate)
+                    _silence.Heard();
+            }
+
             ReadOnlySequence<byte> buffer = read.Buffer;
             FrameRead found;
             while ((found = FrameReader.TryRead(ref buffer, _options.MaxFrameBytes, out FrameHeader header, out ReadOnlySequence<byte> body)) == FrameRead.Frame)
@@ -253,6 +265,21 @@ internal sealed class ClientConnection
         {
             throw new ServerCallException($"server {_to.Id} at {_to.Address} could not be asked in time", mayHaveRun: false);
         }
+    }
+
+    private void Watch(SilenceWatch silence)
+    {
+        bool mustPing, isHung;
+        lock (_gate)
+        {
+            mustPing = _calls.Count > 0 && silence.Tick();
+            isHung = silence.IsOverdue(_calls.Values.Sum(static call => (long)call.RequestBytes));
+        }
+
+        if (mustPing)
+            _sender.TryAppend(FrameType.Call, 0, SilenceWatch.PingStreamId, default, int.MaxValue);
+        if (isHung)
+            Close("the server does not answer a ping", null);
     }
 
     private void ExpireCalls()

@@ -29,6 +29,12 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
     /// </summary>
     public RpcDrop? Start(in FrameHeader header, in ReadOnlySequence<byte> body)
     {
+        if (header is { StreamId: SilenceWatch.PingStreamId, Method: 0, Length: 0 })
+        {
+            sender.TryAppend(FrameType.Answer, header.Method, header.StreamId, default, int.MaxValue);
+            return null;
+        }
+
         if (caller.Refusal(MethodForm.Call, header.Method) is { } refusal)
         {
             CountRefusal(RpcDrop.NotAllowed, refusal);

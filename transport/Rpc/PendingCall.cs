@@ -6,6 +6,9 @@ internal sealed class PendingCall(uint streamId, long dueAt) : TaskCompletionSou
     /// <summary>Id of the call on its connection.</summary>
     public uint StreamId { get; } = streamId;
 
+    /// <summary>Length of the request.</summary>
+    public int RequestBytes { get; init; }
+
     /// <summary>Timestamp of the deadline.</summary>
     public long DueAt { get; } = dueAt;
 

@@ -101,6 +101,8 @@ internal sealed class GossipService : IAsyncDisposable
             ProbeTimeoutMs = Ms(own.ProbeTimeout),
             SuspicionMult = own.SuspicionMult,
             RetransmitMult = own.RetransmitMult,
+            // A WAN pool that is tuned to find failures sooner also finds their end sooner.
+            ReconnectIntervalMs = kind == PoolKind.Lan ? profile.ReconnectIntervalMs : Math.Clamp(Ms(own.ProbeInterval * 6), 1000, profile.ReconnectIntervalMs),
             ReconnectTimeoutMs = kept > TimeSpan.Zero ? (long)kept.TotalMilliseconds : profile.ReconnectTimeoutMs,
         };
         return config.DevMode ? profile.ForDevelopment() : profile;

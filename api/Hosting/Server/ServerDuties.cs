@@ -88,7 +88,7 @@ internal sealed class ServerDuties
         if (config.Mesh.ConnectEnabled)
             Run("certificate authority", Authority.RunAsync);
         Run("coordinates", Coordinates.RunAsync);
-        _server.StateReplaced = Leader.Trigger;
+        _server.StateReplaced += Leader.Trigger;
         Leader.Start();
     }
 

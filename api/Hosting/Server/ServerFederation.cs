@@ -31,7 +31,8 @@ internal sealed class ServerFederation
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);
         Names = new OtherDatacenters(Datacenters, tokens.IsLocal);
         callee.Queries = Failover.AnswerAsync;
-        callee.Replicas = new ReplicaServer(server, tokens.Callers).AnswerAsync;
+        var host = new ReplicaHost(server);
+        callee.Replicas = new ReplicaServer(host, tokens.Callers).AnswerAsync;
         ReplicatedTable[] copied = config.IsPrimary ? [] : config.Acl switch
         {
             { Enabled: false } => [ReplicatedTable.ConfigEntries],
@@ -39,7 +40,7 @@ internal sealed class ServerFederation
             _ => [.. ReplicatedTable.All],
         };
         _duties = [.. copied.Select(table => new ReplicationDuty(
-            table, server, Datacenters, config.PrimaryDatacenter, () => context.Tokens[AgentTokens.Replication], context.Time, context.LogOf("agent.server.replication")).Observe(context.Meter))];
+            table, host, Datacenters, config.PrimaryDatacenter, () => context.Tokens[AgentTokens.Replication], context.Time, context.LogOf("agent.server.replication")).Observe(context.Meter))];
     }
 
     /// <summary>The other datacenters.</summary>

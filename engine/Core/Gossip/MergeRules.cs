@@ -30,7 +30,7 @@ internal static class MergeRules
     }
 
     private static string? OfSender(GossipIdentity self, PeerTable known, string name, Peer? peer, IReadOnlyDictionary<string, string> tags) =>
-        self.Pool == PoolKind.Wan ? PoolClusters.NotAdmitted(self, name, tags) : TakenId(self, known, name, peer, tags);
+        self.Pool == PoolKind.Wan ? PoolClusters.NotAdmitted(self, name, tags) ?? PoolClusters.Namesake(known, name, tags) : TakenId(self, known, name, peer, tags);
 
     /// <summary>Returns the reason why a single member is not admitted; null if it is.</summary>
     public static string? NotAdmitted(GossipIdentity self, string name, IReadOnlyDictionary<string, string> tags)

@@ -24,6 +24,24 @@ public static class PoolClusters
             : null;
     }
 
+    /// <summary>Returns the reason why a third datacenter refuses a server in the WAN pool, or null: all living servers with its datacenter's name belong to another cluster.</summary>
+    internal static string? Namesake(PeerTable known, string name, IReadOnlyDictionary<string, string> tags)
+    {
+        if (!tags.TryGetValue(Tag, out string? theirs) || !tags.TryGetValue("dc", out string? datacenter))
+            return null;
+        string? refusal = null;
+        foreach (Peer peer in known.All)
+        {
+            if (!peer.IsUp || peer.Name == name || peer.Tags.GetValueOrDefault("dc") != datacenter || !peer.Tags.TryGetValue(Tag, out string? cluster))
+                continue;
+            if (cluster == theirs)
+                return null;
+            refusal = $"Member '{name}' and member '{peer.Name}' are servers of different clusters whose datacenters are both called '{datacenter}'";
+        }
+
+        return refusal;
+    }
+
     /// <summary>
     /// Returns the reason why two LAN pools must not merge, or null. They must not if both have alive servers, and no cluster has servers
     /// in both. A single shared server is enough to merge them, so a forged member cannot separate a pool. Servers that both sides know by

@@ -58,7 +58,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
         AclTables tables = root().Acl;
         AclToken? token = TokenOf(tables, secret);
         if (elsewhere is not null && token is { IsLocal: true })
-            return new TokenAnswer(null, "ACL not found");
+            return new TokenAnswer(null, $"Permission denied: This is a local token in datacenter \"{datacenter}\"");
         return token is not null && !token.IsExpired(time.GetUtcNow()) ? new TokenAnswer(new ResolvedToken(token.AccessorId, token.ExpirationTime, PoliciesOf(tables, token, elsewhere ?? datacenter)))
             : secret.Length == 0 ? new TokenAnswer(new ResolvedToken(AclBuiltIn.AnonymousAccessor, null, []))
             : new TokenAnswer(null, RefusalOf(tables));

@@ -52,6 +52,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     public async ValueTask<ReadOnlyMemory<byte>> AskAsync(ServerMethod method, ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, TimeSpan timeout, CancellationToken cancellation)
     {
         long start = time.GetTimestamp();
+        TimeSpan limit = wait + holdTime;
         Count();
         for (TimeSpan pause = s_firstPause; ; pause = pause * 2 < s_longestPause ? pause * 2 : s_longestPause)
         {
@@ -93,9 +94,15 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
                 throw new IOException(refused.Message, refused);
             }
 
-            if (time.GetElapsedTime(start) + pause >= wait + holdTime)
+            // Another datacenter may be away for long: a blocking query must not hide that for its whole wait (datacenters 2.3). A second server is always tried.
+            TimeSpan elapsed = time.GetElapsedTime(start);
+            bool isFirstAcross = pause == s_firstPause && server.Datacenter.Length > 0;
+            if (isFirstAcross && elapsed < wait)
+                limit = elapsed + holdTime;
+            if (elapsed + pause >= limit && !(isFirstAcross && directory.All.Count > 1))
                 throw new IOException(failure);
-            await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
+            // A cancelled Delay would continue on the pool, and runs of the simulator could not be repeated.
+            await Task.Delay(pause, time, CancellationToken.None).WaitAsync(cancellation).ConfigureAwait(false);
         }
     }
 

@@ -75,6 +75,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
             _errors?.Add(1);
+            // These are answers for another datacenter, and no faults of this server.
+            if (method is ServerMethod.Replicate or ServerMethod.RunQuery or ServerMethod.Authority && failure is NoLeaderException or Core.Acl.UnknownTokenException)
+                throw new ServerErrorException((byte)(failure is NoLeaderException ? ServerError.NotLeader : ServerError.Other), failure.Message);
             throw;
         }
     }
@@ -95,7 +98,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.PeeringStreams => ForwardAsync(PeeringStreams, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
         ServerMethod.RunQuery => ForwardAsync(Queries, request, cancellation),
-        ServerMethod.Replicate => ForwardAsync(Replicas, request, cancellation),
+        ServerMethod.Replicate => ForwardElsewhereAsync(Replicas, request, cancellation),
         ServerMethod.Authority => ForwardAsync(Authority, request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };

@@ -30,6 +30,10 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
     private readonly LogPace _pace = new(kinds: 1);
+    private readonly ChangeSignal _joined = new();
+
+    /// <summary>Completes when a server joins the WAN pool, or returns to it: a failed request is worth another try.</summary>
+    public Task NextJoin => _joined.Next;
 
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
@@ -60,6 +64,8 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     {
         if (_remotes.TryGetValue(change.Member.Tags.GetValueOrDefault("dc", ""), out Remote? remote))
             remote.Router.OnMember(change);
+        if (change.Kind == MemberChangeKind.Joined)
+            _joined.Raise();
     }
 
     private static double MedianOf(double[] sorted) => sorted[sorted.Length / 2];

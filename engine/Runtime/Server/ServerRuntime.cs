@@ -288,9 +288,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<string?> TransferLeadershipAsync(string? toServerId, CancellationToken cancellation) => _membership.TransferLeadershipAsync(toServerId, cancellation);
 
-    /// <summary>
-    /// Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.
-    /// </summary>
+    /// <summary>Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.</summary>
     public Task<string?> BootstrapAsync(ClusterConfiguration servers) => _raftLoop.RequestAsync(RaftEvent.Bootstrap(_raftLoop.NowMs, servers));
 
     /// <summary>
@@ -322,10 +320,11 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// progress.</exception>
     public Task RestoreArchiveAsync(Stream archive, CancellationToken cancellation) => _archives.RestoreAsync(archive, cancellation);
 
-    /// <summary>
-    /// Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.
-    /// </summary>
+    /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
     public Action? StateReplaced { get; set; }
+
+    /// <summary>For duties whose writes must not be passed to another leader.</summary>
+    internal ServerWrites Writes => _writes;
 
     /// <summary>The leader's session timers, for tests.</summary>
     internal SessionTimers Timers => _sessionTimers;

@@ -75,13 +75,13 @@ public sealed class FederationTests
         Assert.Equal("Remote DC has no server currently reachable", (await Assert.ThrowsAsync<IOException>(() => AskAsync(Federation(), "dc2"))).Message);
     }
 
-    private static Member Server(string name, string datacenter, MemberStatus status = MemberStatus.Alive) => new()
+    internal static Member Server(string name, string datacenter, MemberStatus status = MemberStatus.Alive, string? id = null) => new()
     {
         Name = $"{name}.{datacenter}",
         Addr = "10.0.0.1",
         Port = 8302,
         Status = status,
-        Tags = new SortedList<string, string> { ["role"] = "consul", ["dc"] = datacenter, ["id"] = $"id-{name}", ["port"] = "8300", ["vsn"] = "2", ["build"] = "1.21.0:" },
+        Tags = new SortedList<string, string> { ["role"] = "consul", ["dc"] = datacenter, ["id"] = id ?? $"id-{name}", ["port"] = "8300", ["vsn"] = "2", ["build"] = "1.21.0:" },
     };
 
     private static Task<ReadOnlyMemory<byte>> AskAsync(Federation federation, string datacenter) =>

@@ -14,45 +14,41 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Datacenters;
 
-/// <summary>Three datacenters in memory, with the real duties. What they send to each other is lost, late, or answered in vain, from a seed (datacenters 4).</summary>
+/// <summary>The duties on real servers in memory, with a primary that is idle, hostile or new (datacenters 4). <c>SimulatedFederation</c> has cuts and changes of leaders.</summary>
 public sealed class ReplicationRunTests
 {
-    private const int Steps = 40;
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    [InlineData(6)]
-    public async Task Copies_never_lose_what_the_primary_has_and_are_equal_in_the_end(int seed)
+    [Fact]
+    public async Task Empty_tables_are_waited_for_like_all_others()
     {
-        var random = new Random(seed);
         await using Datacenter primary = await Datacenter.StartAsync();
         await using Datacenter second = await Datacenter.StartAsync();
-        await using Datacenter third = await Datacenter.StartAsync();
-        using var wire = new Wire(primary, seed);
-        for (int i = 0; i < 5; i++)
-            await primary.PutAsync($"kept-{i}", "acl = \"read\"");
+        using var wire = new Wire(primary) { Wait = TimeSpan.FromMinutes(5) };
         second.Copy(wire);
-        third.Copy(wire);
-        await UntilAsync(() => second.Kept == 5 && third.Kept == 5);
+        await UntilAsync(() => wire.Calls >= 2 * ReplicatedTable.All.Count);
+        (int calls, long begun) = (wire.Calls, wire.Time.GetTimestamp());
 
-        wire.IsTroubled = true;
-        for (int i = 0; i < Steps; i++)
-        {
-            string name = $"changing-{random.Next(12)}";
-            if (random.Next(3) == 0)
-                await primary.DeleteAsync(name);
-            else
-                await primary.PutAsync(name, $"key \"{random.Next(100)}\" {{ policy = \"read\" }}");
-            await Task.Delay(random.Next(4), TestContext.Current.CancellationToken);
-            Assert.Equal((5, 5), (second.Kept, third.Kept));
-        }
+        await UntilAsync(() => wire.Time.GetElapsedTime(begun) > TimeSpan.FromSeconds(20));
 
-        wire.IsTroubled = false;
-        await UntilAsync(() => second.Content == primary.Content && third.Content == primary.Content);
+        Assert.Equal(calls, wire.Calls);
+    }
+
+    [Theory]
+    [InlineData("another key", "other policies than were asked for")]
+    [InlineData("another record", "other policies than were asked for")]
+    [InlineData("another command", "a record of another table")]
+    public async Task What_a_primary_sends_unasked_is_not_written(string forgery, string error)
+    {
+        await using Datacenter primary = await Datacenter.StartAsync();
+        await using Datacenter second = await Datacenter.StartAsync();
+        using CommandBuffer command = forgery == "another command" ? new SetFeatureLevel(1).Encode() : new SetPolicy(new AclPolicyRecord { Id = "forged", Name = "forged" }, AclWrite.Put).Encode();
+        byte[] content = command.Span.ToArray();
+        using var wire = new Wire(primary) { Forge = key => new ReplicaRecord(forgery == "another key" ? "forged" : key, content) };
+        await primary.PutAsync("kept-0", "");
+
+        ReplicationStatus status = second.Copy(wire);
+
+        await UntilAsync(() => status.LastError is not null);
+        Assert.Equal(($"the primary datacenter sent {error}", ""), (status.LastErrorMessage, second.Content));
     }
 
     [Fact]
@@ -61,7 +57,7 @@ public sealed class ReplicationRunTests
         await using Datacenter primary = await Datacenter.StartAsync();
         await using Datacenter replaced = await Datacenter.StartAsync();
         await using Datacenter second = await Datacenter.StartAsync();
-        using var wire = new Wire(primary, seed: 1);
+        using var wire = new Wire(primary);
         for (int i = 0; i < 5; i++)
             await primary.PutAsync($"kept-{i}", "");
         ReplicationStatus status = second.Copy(wire);
@@ -90,7 +86,7 @@ public sealed class ReplicationRunTests
     {
         private readonly CancellationTokenSource _stop = new();
 
-        public ServerRuntime Server => server;
+        public ReplicaHost Host { get; } = new(server);
 
         /// <summary>How many policies are there that nobody deletes.</summary>
         public int Kept => server.Root.Acl.Policies.All().Count(static policy => policy.Name.StartsWith("kept-", StringComparison.Ordinal));
@@ -117,20 +113,12 @@ public sealed class ReplicationRunTests
             await server.ProposeAsync(new SetEntry(entry, server.Root.ConfigEntries.Index).Encode(), CancellationToken.None);
         }
 
-        public async Task DeleteAsync(string name)
-        {
-            if (server.Root.Acl.FindPolicyByName(name) is not { } policy)
-                return;
-            await server.ProposeAsync(new DeletePolicy(policy.Id).Encode(), CancellationToken.None);
-            await server.ProposeAsync(new DeleteEntry("service-defaults", name, server.Root.ConfigEntries.Index).Encode(), CancellationToken.None);
-        }
-
         /// <summary>Starts to copy all tables over a wire. Returns the status of the policies.</summary>
         public ReplicationStatus Copy(Wire wire)
         {
             Member[] members = [new() { Name = "s1.dc1", Addr = "127.0.0.1", Port = 8302, Status = MemberStatus.Alive, Tags = new SortedList<string, string> { ["role"] = "consul", ["dc"] = "dc1", ["id"] = "s1", ["port"] = "8300", ["vsn"] = "2", ["build"] = "1" } }];
             var federation = new Federation("dc2", new WanView(() => members, static () => new Dictionary<string, double>()), wire, TimeSpan.FromSeconds(7), seed: 1, wire.Time, NullLogger.Instance);
-            ReplicationDuty[] duties = [.. ReplicatedTable.All.Select(table => new ReplicationDuty(table, server, federation, "dc1", static () => "token", wire.Time, NullLogger.Instance))];
+            ReplicationDuty[] duties = [.. ReplicatedTable.All.Select(table => new ReplicationDuty(table, Host, federation, "dc1", static () => "token", wire.Time, NullLogger.Instance))];
             foreach (ReplicationDuty duty in duties)
                 _ = duty.RunAsync(_stop.Token);
             return duties[0].Status;
@@ -149,12 +137,12 @@ public sealed class ReplicationRunTests
     /// <summary>The way to the primary. Its clock runs a hundred times as fast.</summary>
     private sealed class Wire : IRpcClient, IDisposable
     {
-        private readonly Random _random;
         private readonly CancellationTokenSource _stop = new();
+        private int _calls;
 
-        public Wire(Datacenter primary, int seed)
+        public Wire(Datacenter primary)
         {
-            (Primary, _random) = (primary, new Random(seed));
+            Primary = primary;
             _ = Task.Run(async () =>
             {
                 while (!_stop.IsCancellationRequested)
@@ -169,23 +157,20 @@ public sealed class ReplicationRunTests
 
         public Datacenter Primary { get; set; }
 
-        public bool IsTroubled { get; set; }
+        public int Calls => Volatile.Read(ref _calls);
+
+        /// <summary>The primary waits for a change in real time, for so long.</summary>
+        public TimeSpan Wait { get; init; } = TimeSpan.FromMilliseconds(50);
+
+        /// <summary>What is sent instead of the record with a key. Optional.</summary>
+        public Func<string, ReplicaRecord>? Forge { get; init; }
 
         public async ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
         {
-            int fate;
-            lock (_random)
-                fate = IsTroubled ? _random.Next(4) : 3;
-            if (fate == 0)
-                throw new ServerCallException("cut", mayHaveRun: false);
-            // The primary waits for a change in real time.
+            Interlocked.Increment(ref _calls);
             ReplicaRequest asked = ReplicaRequest.Decode(request.Span);
-            ReadOnlyMemory<byte> answer = await new ReplicaServer(Primary.Server, null).AnswerAsync((asked with { Wait = TimeSpan.FromMilliseconds(Math.Min(50, asked.Wait.TotalMilliseconds)) }).Encode(), cancellation);
-            if (fate == 1)
-                throw new ServerCallException("cut", mayHaveRun: true);
-            if (fate == 2)
-                await Task.Delay(20, cancellation);
-            return answer;
+            return Forge is not null && asked.Keys is not null ? ReplicaContents.Encode(asked.Keys.Select(Forge))
+                : await new ReplicaServer(Primary.Host, null).AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
         }
 
         public void Dispose() => _stop.Cancel();

@@ -4,7 +4,6 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.ConfigEntries;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 
@@ -53,6 +52,13 @@ public abstract class ReplicatedTable
     /// <summary>All records that are copied.</summary>
     internal abstract IEnumerable<ReplicaRecord> Records(StateRoot root);
 
+    /// <summary>One of these records, or null.</summary>
+    internal abstract ReplicaRecord? Find(StateRoot root, string key);
+
+    /// <summary>The key of the record that a content from outside makes; null for one that is never copied.</summary>
+    /// <exception cref="InvalidDataException">The content is none of this table.</exception>
+    internal abstract string? KeyOf(byte[] content);
+
     /// <summary>Why a caller may not copy the table, or null. A part of it would not do: what is missing would be deleted in the other datacenters.</summary>
     internal abstract string? Refusal(Authorizer rights, StateRoot root);
 
@@ -61,12 +67,24 @@ public abstract class ReplicatedTable
 
     /// <summary>Deletes records.</summary>
     /// <returns>Errors.</returns>
-    internal abstract Task<IReadOnlyList<string>> DeleteAsync(ServerRuntime server, IReadOnlyCollection<string> keys, CancellationToken cancellation);
+    internal abstract Task<IReadOnlyList<string>> DeleteAsync(IReplicaHost server, IReadOnlyCollection<string> keys, CancellationToken cancellation);
 
     /// <summary>Creates or replaces records. What is refused is not written.</summary>
     /// <returns>The refused ones with the reason.</returns>
-    /// <exception cref="InvalidDataException">A content is none of this table.</exception>
-    internal abstract Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(ServerRuntime server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation);
+    internal abstract Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation);
+
+    /// <summary>Frees the unique names that these records have here, so that others can take them.</summary>
+    internal virtual Task ReleaseNamesAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) => Task.CompletedTask;
+
+    private protected static T CommandOf<T>(byte[] content) where T : ICommand<T>
+    {
+        var reader = new Core.Codec.FieldReader(content);
+        if ((CommandKind)reader.Byte() != T.Kind)
+            throw new InvalidDataException("the primary datacenter sent a record of another table");
+        T command = T.Read(ref reader);
+        reader.End();
+        return command;
+    }
 
     private protected static byte[] ContentOf<T>(T command) where T : ICommand<T>
     {
@@ -76,12 +94,12 @@ public abstract class ReplicatedTable
 
     /// <summary>Writes commands of the same kind, many at a time.</summary>
     private protected static async Task<IReadOnlyList<(T Item, string Reason)>> ProposeAsync<T>(
-        ServerRuntime server, IEnumerable<T> items, Func<T, CommandBuffer> command, CancellationToken cancellation)
+        IReplicaHost server, IEnumerable<T> items, Func<T, CommandBuffer> command, CancellationToken cancellation)
     {
         var refused = new List<(T, string)>();
         foreach (T[] some in items.Chunk(Together))
         {
-            CommandResult[] results = await Task.WhenAll(some.Select(item => server.ProposeAsync(command(item), cancellation).AsTask())).ConfigureAwait(false);
+            CommandResult[] results = await Task.WhenAll(some.Select(item => server.WriteAsync(command(item), cancellation))).ConfigureAwait(false);
             refused.AddRange(some.Zip(results).Where(static each => each.Second.Refusal is not null).Select(static each => (each.First, each.Second.Refusal!)));
         }
 
@@ -89,29 +107,31 @@ public abstract class ReplicatedTable
     }
 
     /// <summary>Tables of access control: their records do not depend on each other when they are put.</summary>
-    private abstract class AclReplica(CommandKind kind) : ReplicatedTable
+    private abstract class AclReplica : ReplicatedTable
     {
         internal override string? Refusal(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Acl, AclLevel.Read)) is null ? null : "the replication token does not grant acl:read";
 
-        internal override async Task<IReadOnlyList<string>> DeleteAsync(ServerRuntime server, IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
+        internal override async Task<IReadOnlyList<string>> DeleteAsync(IReplicaHost server, IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
             [.. (await ProposeAsync(server, keys, Deletion, cancellation).ConfigureAwait(false)).Select(static refused => refused.Reason)];
 
-        internal override Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(ServerRuntime server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
-        {
-            if (records.Any(record => !CommandTable.IsWellFormed(record.Content) || CommandTable.KindOf(record.Content) != kind))
-                throw new InvalidDataException("the primary datacenter sent something else than was asked for");
-            return ProposeAsync(server, records, static record =>
+        internal override Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) =>
+            ProposeAsync(server, records, static record =>
             {
                 var command = new CommandBuffer(record.Content.Length);
                 System.Buffers.BuffersExtensions.Write(command, record.Content);
                 return command;
             }, cancellation);
-        }
+
+        internal override Task ReleaseNamesAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) =>
+            ProposeAsync(server, records.Where(record => Find(server.Root, record.Key) is not null), Release, cancellation);
 
         protected abstract CommandBuffer Deletion(string key);
+
+        /// <summary>The command that frees the name of a record. Links are by id, so rights stay in force under any name.</summary>
+        protected abstract CommandBuffer Release(ReplicaRecord record);
     }
 
-    private sealed class PolicyTable() : AclReplica(CommandKind.AclPolicySet)
+    private sealed class PolicyTable : AclReplica
     {
         public override string Name => "policies";
 
@@ -121,13 +141,20 @@ public abstract class ReplicatedTable
 
         internal override bool IsBuiltIn(string key) => AclBuiltIn.FindPolicy(key) is not null;
 
-        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Policies.All()
-            .Select(static policy => new ReplicaRecord(policy.Id, ContentOf(new SetPolicy(policy with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put))));
+        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Policies.All().Select(RecordOf);
+
+        internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindPolicy(key) is { } policy ? RecordOf(policy) : null;
+
+        internal override string? KeyOf(byte[] content) => CommandOf<SetPolicy>(content).Policy.Id;
 
         protected override CommandBuffer Deletion(string key) => new DeletePolicy(key).Encode();
+
+        protected override CommandBuffer Release(ReplicaRecord record) => new SetPolicy(CommandOf<SetPolicy>(record.Content).Policy with { Name = record.Key }, AclWrite.Put).Encode();
+
+        private static ReplicaRecord RecordOf(AclPolicyRecord policy) => new(policy.Id, ContentOf(new SetPolicy(policy with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put)));
     }
 
-    private sealed class RoleTable() : AclReplica(CommandKind.AclRoleSet)
+    private sealed class RoleTable : AclReplica
     {
         public override string Name => "roles";
 
@@ -135,14 +162,21 @@ public abstract class ReplicatedTable
 
         internal override long IndexOf(StateRoot root) => root.Acl.Roles.Index;
 
-        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Roles.All()
-            .Select(static role => new ReplicaRecord(role.Id, ContentOf(new SetRole(role with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put))));
+        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Roles.All().Select(RecordOf);
+
+        internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindRole(key) is { } role ? RecordOf(role) : null;
+
+        internal override string? KeyOf(byte[] content) => CommandOf<SetRole>(content).Role.Id;
 
         protected override CommandBuffer Deletion(string key) => new DeleteRole(key).Encode();
+
+        protected override CommandBuffer Release(ReplicaRecord record) => new SetRole(CommandOf<SetRole>(record.Content).Role with { Name = record.Key }, AclWrite.Put).Encode();
+
+        private static ReplicaRecord RecordOf(AclRole role) => new(role.Id, ContentOf(new SetRole(role with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put)));
     }
 
     /// <summary>Local tokens belong to their datacenter, and are neither sent nor deleted. Expired ones are deleted by each datacenter itself.</summary>
-    private sealed class TokenTable() : AclReplica(CommandKind.AclTokenSet)
+    private sealed class TokenTable : AclReplica
     {
         public override string Name => "tokens";
 
@@ -155,10 +189,18 @@ public abstract class ReplicatedTable
         internal override string? Refusal(Authorizer rights, StateRoot root) =>
             rights.AclWrite ? null : "failed to retrieve unredacted tokens - replication token in use does not grant acl:write";
 
-        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Tokens.All().Where(static token => !token.IsLocal)
-            .Select(static token => new ReplicaRecord(token.AccessorId, ContentOf(new SetToken(token with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put))));
+        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.Acl.Tokens.All().Where(static token => !token.IsLocal).Select(RecordOf);
+
+        internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindToken(key) is { IsLocal: false } token ? RecordOf(token) : null;
+
+        internal override string? KeyOf(byte[] content) => CommandOf<SetToken>(content).Token is { IsLocal: false } token ? token.AccessorId : null;
 
         protected override CommandBuffer Deletion(string key) => new DeleteTokens([key]).Encode();
+
+        /// <summary>The name of a token is its secret, which never changes. So the primary has deleted this token, and given its accessor to a new one.</summary>
+        protected override CommandBuffer Release(ReplicaRecord record) => Deletion(record.Key);
+
+        private static ReplicaRecord RecordOf(AclToken token) => new(token.AccessorId, ContentOf(new SetToken(token with { CreateIndex = 0, ModifyIndex = 0 }, AclWrite.Put)));
     }
 
     /// <summary>The primary has checked the entries together, so they are not checked again.</summary>
@@ -176,10 +218,15 @@ public abstract class ReplicatedTable
             root.ConfigEntries.All().Where(static entry => entry.Kind != NotCopied).Select(entry => EntryAccess.MissingRead(rights, entry.Kind, entry.Name)).FirstOrDefault(static missing => missing is not null) is { } missing
                 ? $"the replication token may not read all config entries: it lacks {missing}" : null;
 
-        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.ConfigEntries.All().Where(static entry => entry.Kind != NotCopied)
-            .Select(static entry => new ReplicaRecord($"{entry.Kind}/{entry.Name}", ContentOf(new SetEntry(entry with { CreateIndex = 0, ModifyIndex = 0 }, CheckedAt: 0))));
+        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.ConfigEntries.All().Where(static entry => entry.Kind != NotCopied).Select(RecordOf);
 
-        internal override async Task<IReadOnlyList<string>> DeleteAsync(ServerRuntime server, IReadOnlyCollection<string> keys, CancellationToken cancellation)
+        internal override ReplicaRecord? Find(StateRoot root, string key) =>
+            key.Split('/', 2) is [var kind, var name] && root.ConfigEntries.Find(kind, name) is { Kind: not NotCopied } entry ? RecordOf(entry) : null;
+
+        internal override string? KeyOf(byte[] content) =>
+            CommandOf<SetEntry>(content).Record is var entry && entry.Kind.Equals(NotCopied, StringComparison.OrdinalIgnoreCase) ? null : KeyOf(entry);
+
+        internal override async Task<IReadOnlyList<string>> DeleteAsync(IReplicaHost server, IReadOnlyCollection<string> keys, CancellationToken cancellation)
         {
             foreach (string key in keys)
             {
@@ -190,28 +237,29 @@ public abstract class ReplicatedTable
             return [];
         }
 
-        internal override async Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(ServerRuntime server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
+        internal override async Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
         {
             foreach (ReplicaRecord record in records)
             {
-                var reader = new Core.Codec.FieldReader(record.Content);
-                if ((CommandKind)reader.Byte() != CommandKind.ConfigEntrySet)
-                    throw new InvalidDataException("the primary datacenter sent something else than was asked for");
-                SetEntry sent = SetEntry.Read(ref reader);
-                reader.End();
+                SetEntry sent = CommandOf<SetEntry>(record.Content);
                 await WriteAsync(server, checkedAt => (sent with { CheckedAt = checkedAt }).Encode(), cancellation).ConfigureAwait(false);
             }
 
             return [];
         }
 
+        /// <summary>Names ignore case: another spelling must not look like a deletion.</summary>
+        private static string KeyOf(EntryRecord entry) => $"{entry.Kind}/{entry.Name.ToLowerInvariant()}";
+
+        private static ReplicaRecord RecordOf(EntryRecord entry) => new(KeyOf(entry), ContentOf(new SetEntry(entry with { CreateIndex = 0, ModifyIndex = 0 }, CheckedAt: 0)));
+
         /// <summary>An entry is only written if no other has changed since it was read, so it is tried again.</summary>
-        private static async Task WriteAsync(ServerRuntime server, Func<long, CommandBuffer> command, CancellationToken cancellation)
+        private static async Task WriteAsync(IReplicaHost server, Func<long, CommandBuffer> command, CancellationToken cancellation)
         {
             while (true)
             {
-                StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-                if ((await server.ProposeAsync(command(root.ConfigEntries.Index), cancellation).ConfigureAwait(false)).Outcome != CommandOutcome.NotApplied)
+                StateRoot root = await server.ReadAsync(cancellation).ConfigureAwait(false);
+                if ((await server.WriteAsync(command(root.ConfigEntries.Index), cancellation).ConfigureAwait(false)).Outcome != CommandOutcome.NotApplied)
                     return;
             }
         }

@@ -18,7 +18,7 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <param name="token">Returns the replication token; empty without one. Secret.</param>
 /// <param name="time">Clock.</param>
 /// <param name="log">Log.</param>
-public sealed class ReplicationDuty(ReplicatedTable table, ServerRuntime server, Federation federation, string primary, Func<string> token, TimeProvider time, ILogger log)
+public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, Federation federation, string primary, Func<string> token, TimeProvider time, ILogger log)
 {
     /// <summary>Records that one request asks for.</summary>
     private const int FetchedTogether = 2000;
@@ -45,48 +45,50 @@ public sealed class ReplicationDuty(ReplicatedTable table, ServerRuntime server,
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        TimeSpan pause = s_pause;
         while (true)
         {
-            Task leadershipChange = server.NextLeadershipChange;
-            if (!server.IsReadyLeader)
-            {
-                Status.Reset();
-                await leadershipChange.WaitAsync(cancellation).ConfigureAwait(false);
-                continue;
-            }
-
-            bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && (table == ReplicatedTable.ConfigEntries || token().Length > 0);
-            bool isDone = isAllowed && await TryAsync(leadershipChange, cancellation).ConfigureAwait(false);
-            if (isDone && _pace.TryTake())
-            {
-                pause = s_pause;
-                continue;
-            }
-
-            // Without a token, nothing is tried until there is one.
-            await leadershipChange.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task restart = server.NextRestart;
+            Status.Reset();
+            using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            Task work = server.IsReadyLeader ? LeadAsync(leading.Token) : restart.WaitAsync(cancellation);
+            await Task.WhenAny(work, restart).ConfigureAwait(false);
+            leading.Cancel();
+            await work.ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-            pause = isDone || !isAllowed ? s_pause : pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
         }
     }
 
-    private async Task<bool> TryAsync(Task leadershipChange, CancellationToken cancellation)
+    private async Task LeadAsync(CancellationToken cancellation)
     {
-        using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task round = RoundAsync(leading.Token);
-        if (await Task.WhenAny(round, leadershipChange).ConfigureAwait(false) != round)
-            await leading.CancelAsync().ConfigureAwait(false);
+        (TimeSpan pause, bool isDone) = (s_pause, false);
+        while (!cancellation.IsCancellationRequested)
+        {
+            Task returned = federation.NextJoin;
+            // Without a token, nothing is tried until there is one.
+            bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && (table == ReplicatedTable.ConfigEntries || token().Length > 0);
+            isDone = isAllowed && await TryAsync(isDone ? s_wait : TimeSpan.Zero, cancellation).ConfigureAwait(false);
+            if (isDone || !isAllowed)
+                pause = s_pause;
+            if (isDone && _pace.TryTake())
+                continue;
+            await returned.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isAllowed && !isDone)
+                pause = returned.IsCompleted ? s_pause : pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
+        }
+    }
+
+    private async Task<bool> TryAsync(TimeSpan wait, CancellationToken cancellation)
+    {
         try
         {
-            await round.ConfigureAwait(false);
+            await RoundAsync(wait, cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (OperationCanceledException) when (leading.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             return false;
         }
-        catch (Exception failure) when (failure is IOException or InvalidDataException or OverloadedException || FailedWrite.CanRetry(failure))
+        catch (Exception failure) when (failure is IOException or InvalidDataException or NotLeaderException || FailedWrite.CanRetry(failure))
         {
             Status.Failed(failure.Message, time.GetUtcNow());
             ReplicationLog.Failed(log, table.Name, failure.Message);
@@ -94,17 +96,22 @@ public sealed class ReplicationDuty(ReplicatedTable table, ServerRuntime server,
         }
     }
 
-    /// <summary>One comparison, once the primary has changed.</summary>
-    private async Task RoundAsync(CancellationToken cancellation)
+    /// <summary>One comparison, once the primary has changed or the wait is over.</summary>
+    private async Task RoundAsync(TimeSpan wait, CancellationToken cancellation)
     {
-        ReplicaList there = ReplicaList.Decode((await AskAsync(Status.Index, null, cancellation).ConfigureAwait(false)).Span);
-        StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        ReplicaList there = ReplicaList.Decode((await AskAsync(wait, null, cancellation).ConfigureAwait(false)).Span);
+        StateRoot root = await server.ReadAsync(cancellation).ConfigureAwait(false);
         (IReadOnlyList<string> gone, IReadOnlyList<string> changed) = ReplicaDifference.Of(table, root, there);
-        IReadOnlyList<string> errors = await table.DeleteAsync(server, gone, cancellation).ConfigureAwait(false);
-        foreach (string[] some in changed.Chunk(FetchedTogether))
-            errors = [.. errors, .. await CopyAsync(some, cancellation).ConfigureAwait(false)];
+        // First of all, so that a copy that breaks off is protected from a new cluster, too.
         if (root.ReplicaSources.GetValueOrDefault(table.Name) != there.ClusterId)
-            await server.ProposeAsync(new SetReplicaSource(table.Name, there.ClusterId).Encode(), cancellation).ConfigureAwait(false);
+            await server.WriteAsync(new SetReplicaSource(table.Name, there.ClusterId).Encode(), cancellation).ConfigureAwait(false);
+        List<string> errors = [.. await table.DeleteAsync(server, gone, cancellation).ConfigureAwait(false)];
+        var refused = new List<ReplicaRecord>();
+        foreach (string[] some in changed.Chunk(FetchedTogether))
+            await CopyAsync(some, refused, cancellation).ConfigureAwait(false);
+        // Their names belonged to other records here. If two have exchanged names, that is still so.
+        await table.ReleaseNamesAsync(server, refused, cancellation).ConfigureAwait(false);
+        errors.AddRange((await table.PutAsync(server, refused, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Reason));
         if (gone.Count + changed.Count > 0)
             ReplicationLog.Copied(log, table.Name, primary, changed.Count, gone.Count);
         if (errors.Count > 0)
@@ -112,29 +119,23 @@ public sealed class ReplicationDuty(ReplicatedTable table, ServerRuntime server,
         Status.Succeeded(there.Index, time.GetUtcNow());
     }
 
-    private async Task<IEnumerable<string>> CopyAsync(string[] keys, CancellationToken cancellation)
+    private async Task CopyAsync(string[] keys, List<ReplicaRecord> refused, CancellationToken cancellation)
     {
         var missing = keys.ToHashSet(StringComparer.Ordinal);
-        var refused = new List<ReplicaRecord>();
         while (missing.Count > 0)
         {
-            ReplicaRecord[] sent = ReplicaContents.Decode((await AskAsync(0, [.. missing], cancellation).ConfigureAwait(false)).Span);
-            refused.AddRange((await table.PutAsync(server, sent, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Record));
-            missing.ExceptWith(sent.Select(static record => record.Key));
+            ReplicaRecord[] sent = ReplicaContents.Decode((await AskAsync(TimeSpan.Zero, [.. missing], cancellation).ConfigureAwait(false)).Span);
             // The rest has been deleted meanwhile.
             if (sent.Length == 0)
                 break;
+            if (!sent.All(record => missing.Remove(record.Key) && table.KeyOf(record.Content) == record.Key))
+                throw new InvalidDataException($"the primary datacenter sent other {table.Name} than were asked for");
+            refused.AddRange((await table.PutAsync(server, sent, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Record));
         }
-
-        if (refused.Count == 0)
-            return [];
-        // Two records have exchanged their names.
-        await table.DeleteAsync(server, [.. refused.Select(static record => record.Key)], cancellation).ConfigureAwait(false);
-        return (await table.PutAsync(server, refused, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Reason);
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> AskAsync(long after, IReadOnlyList<string>? keys, CancellationToken cancellation) =>
-        federation.AskAsync(primary, ServerMethod.Replicate, new ReplicaRequest(table.Name, token(), after, s_wait, keys).Encode(), isRead: true, keys is null ? s_wait : TimeSpan.Zero, s_timeout, cancellation);
+    private ValueTask<ReadOnlyMemory<byte>> AskAsync(TimeSpan wait, IReadOnlyList<string>? keys, CancellationToken cancellation) =>
+        federation.AskAsync(primary, ServerMethod.Replicate, new ReplicaRequest(table.Name, token(), Status.Index, wait, keys).Encode(), isRead: true, wait, s_timeout, cancellation);
 }
 
 /// <summary>Log events of the replication between datacenters.</summary>

@@ -26,8 +26,7 @@ public sealed class ReplicationStatus(string table)
 
     internal void Succeeded(long index, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Index = index, Success = now });
 
-    /// <summary>The next round compares everything.</summary>
-    internal void Failed(string message, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Index = 0, Error = now, Message = message });
+    internal void Failed(string message, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Error = now, Message = message });
 
     internal void Reset() => Volatile.Write(ref _facts, new Facts(0, null, null, ""));
 
