@@ -106,16 +106,9 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         // Without requests, the TLS of the caller passes through the gateway.
         if (IsExported)
             tls = DiscoveryChain.HasRequests(chain.Protocol) ? tls with { Certificate = MeshGatewayPlanner.Certificate } : null;
-        return cluster with { Endpoints = EndpointsOf(target), Tls = tls };
-    }
-
-    private IReadOnlyList<PlanEndpoint> EndpointsOf(ChainTarget target)
-    {
         if (target.Name.Datacenter == builder.Request.Datacenter)
-            return builder.Endpoints(target.Name.Service, target.Subset);
-        if (target.MeshGatewayMode == "local")
-            return builder.MeshGateways();
-        builder.AddProblem($"target {target.Id} is in another datacenter, whose instances are not known here");
-        return [];
+            return cluster with { Endpoints = builder.Endpoints(target.Name.Service, target.Subset), Tls = tls };
+        var remote = new PlanRemote(target.Name.Datacenter, target.Name.Service, target.Subset, target.MeshGatewayMode);
+        return cluster with { Endpoints = target.MeshGatewayMode == "local" ? builder.MeshGateways() : [], Remote = remote, Tls = tls };
     }
 }

@@ -24,7 +24,7 @@ internal sealed class PlanBuilder : IConfigEntries
     public PlanBuilder(StateRoot root, PlanRequest request)
     {
         (_root, Request) = (root, request);
-        Registration = (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id));
+        Registration = request.Unregistered ?? (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id));
         Ask(new AuthorityRead());
         TrustDomain = root.CertificateAuthority.TrustDomain;
         Mesh = this.Find(MeshSettings.Description, MeshSettings.Mesh);

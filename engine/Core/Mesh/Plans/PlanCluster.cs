@@ -21,6 +21,9 @@ public sealed record PlanCluster(string Name)
     /// <summary>Name of the prepared query that finds the instances. Optional.</summary>
     public string Query { get; init; } = "";
 
+    /// <summary>Set if the instances, or the query, are in another datacenter. The proxy's feed asks there. Optional.</summary>
+    public PlanRemote? Remote { get; init; }
+
     /// <summary>True if connections go to their original destination.</summary>
     public bool IsOriginalDestination { get; init; }
 
@@ -36,6 +39,13 @@ public sealed record PlanCluster(string Name)
     /// <summary>How instances are taken out of use after errors. Null: the default.</summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; init; }
 }
+
+/// <summary>Instances in another datacenter (dataplane 5.6).</summary>
+/// <param name="Datacenter">The datacenter.</param>
+/// <param name="Service">The service; empty for a prepared query.</param>
+/// <param name="Subset">Selects among its instances. Optional.</param>
+/// <param name="GatewayMode">local: through the planned endpoints; remote: through the mesh gateways there; otherwise directly.</param>
+public sealed record PlanRemote(string Datacenter, string Service, ResolverSubset? Subset, string GatewayMode);
 
 /// <summary>TLS of opened connections.</summary>
 /// <param name="ServerName">Server name to send.</param>

@@ -99,7 +99,7 @@ public static class PlanJson
 
         json.MemberIfNotEmpty("Cluster"u8, entrance.Cluster);
         json.MemberIfTrue("ByServerName"u8, entrance.IsByServerName);
-        Items(json, "Hosts"u8, entrance.Hosts ?? [], Write);
+        Items(json, "Hosts"u8, entrance.Hosts ?? [], Write, isShownEmpty: entrance.Hosts is not null);
         json.EndObject();
     }
 
@@ -141,6 +141,17 @@ public static class PlanJson
         Duration(json, "ConnectTimeout"u8, cluster.ConnectTimeoutNs);
         WriteTexts(json, "Members"u8, cluster.Members);
         json.MemberIfNotEmpty("Query"u8, cluster.Query);
+        if (cluster.Remote is { } remote)
+        {
+            json.Name("Remote"u8);
+            json.BeginObject();
+            json.Member("Datacenter"u8, remote.Datacenter);
+            json.MemberIfNotEmpty("Service"u8, remote.Service);
+            Part(json, "Subset"u8, ResolverSubset.Fields, remote.Subset);
+            json.MemberIfNotEmpty("GatewayMode"u8, remote.GatewayMode);
+            json.EndObject();
+        }
+
         json.MemberIfTrue("OriginalDestination"u8, cluster.IsOriginalDestination);
         if (cluster.Tls is { } tls)
         {
@@ -194,9 +205,9 @@ public static class PlanJson
         fields.Write(json, value, FieldStyle.Shown);
     }
 
-    private static void Items<T>(GoJsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<GoJsonWriter, T> write)
+    private static void Items<T>(GoJsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<GoJsonWriter, T> write, bool isShownEmpty = false)
     {
-        if (items.Count == 0)
+        if (items.Count == 0 && !isShownEmpty)
             return;
         json.Name(name);
         json.BeginArray();

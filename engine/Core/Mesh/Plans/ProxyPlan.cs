@@ -92,6 +92,13 @@ public sealed record PlanListener(string Id, string Address, int Port)
 
     /// <summary>The kinds of connections. The first one that matches counts; a connection without a match is closed.</summary>
     public required IReadOnlyList<PlanEntrance> Entrances { get; init; }
+
+    /// <summary>Returns the listener of a path that is called without TLS (dataplane 12.11).</summary>
+    public static PlanListener Exposing(ExposePath path, string address, string cluster) => new($"exposed_path_{string.Concat(path.Path.Where(char.IsAsciiLetterOrDigit))}", address, path.ListenerPort)
+    {
+        IsInbound = true,
+        Entrances = [new PlanEntrance { Protocol = Texts.FirstOf(path.Protocol, "http"), Hosts = [PlanHost.All(new PlanRoute([new PlanShare(cluster, 1)]) { Match = new RouteHttpMatch { PathExact = path.Path } })] }],
+    };
 }
 
 /// <summary>Some connections of a listener, and what happens to them. Empty conditions match all connections.</summary>

@@ -12,7 +12,11 @@ namespace Praetor.Core.Mesh.Plans;
 /// <param name="Id">Id of the proxy on its node.</param>
 /// <param name="Datacenter">Datacenter of the servers.</param>
 /// <param name="AllowsByDefault">True if services may call each other without an intention.</param>
-public sealed record PlanRequest(string Node, string Id, string Datacenter, bool AllowsByDefault);
+public sealed record PlanRequest(string Node, string Id, string Datacenter, bool AllowsByDefault)
+{
+    /// <summary>Takes the place of the registration in the catalog. Optional.</summary>
+    public ServiceRecord? Unregistered { get; init; }
+}
 
 /// <summary>Makes the plans of proxies from the state. Equal states give equal plans.</summary>
 public static class ProxyPlanner

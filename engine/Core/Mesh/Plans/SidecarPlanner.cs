@@ -75,12 +75,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
             string cluster = path.LocalPathPort == _proxy.LocalServicePort || path.LocalPathPort == 0 ? LocalApp : $"exposed_cluster_{path.LocalPathPort}";
             if (cluster != LocalApp)
                 builder.Add(LocalCluster(cluster, path.LocalPathPort) with { Protocol = path.Protocol });
-            string name = string.Concat(path.Path.Where(char.IsAsciiLetterOrDigit));
-            builder.Add(new PlanListener($"exposed_path_{name}", address, path.ListenerPort)
-            {
-                IsInbound = true,
-                Entrances = [new PlanEntrance { Protocol = Texts.FirstOf(path.Protocol, "http"), Hosts = [PlanHost.All(new PlanRoute([new PlanShare(cluster, 1)]) { Match = new RouteHttpMatch { PathExact = path.Path } })] }],
-            });
+            builder.Add(PlanListener.Exposing(path, address, cluster));
         }
     }
 
@@ -105,6 +100,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
             Protocol = protocol,
             ConnectTimeoutNs = settings.ConnectTimeoutNs,
             Query = upstream.DestinationName,
+            Remote = datacenter == builder.Request.Datacenter ? null : new PlanRemote(datacenter, "", null, ""),
             Limits = settings.Known.Limits,
             PassiveHealthCheck = settings.Known.PassiveHealthCheck,
             Tls = builder.TlsIntoMesh(cluster, service),
