@@ -1,5 +1,6 @@
 using Praetor.Api.Config.Sources;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.State.Replication;
 
 namespace Praetor.Api.Config;
 
@@ -58,6 +59,8 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public TimeSpan SessionTtlMin { get; } = Keys.Duration("session_ttl_min", TimeSpan.FromSeconds(10));
     /// <summary>Size of the history of keys and checks; 0 for none.</summary>
     public long HistoryMaxBytes { get; } = Keys.Size("history.max_bytes", 64 << 20);
+    /// <summary>Prefixes that are copied from other datacenters.</summary>
+    public IReadOnlyList<KeyRule> KeyRules { get; } = KeyReplicationBlocks.Read(Keys);
     public string DefaultIntentionPolicy { get; } = Keys.Text("default_intention_policy");
     /// <summary>Whether a service may call another one if no intention decides (acl 8).</summary>
     public IntentionDecision DefaultIntention => IntentionDecision.Default(DefaultIntentionPolicy, !Acl.Enabled || Acl.DefaultPolicy == "allow");

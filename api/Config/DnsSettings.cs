@@ -25,6 +25,8 @@ public sealed class DnsSettings(ConfigReader keys)
     public string RecursorStrategy { get; } = keys.Text("dns_config.recursor_strategy", "sequential");
     public TimeSpan RecursorTimeout { get; } = keys.Duration("dns_config.recursor_timeout", TimeSpan.FromSeconds(2));
     public bool NodeMetaTxt { get; } = keys.Flag("dns_config.enable_additional_node_meta_txt", true);
+    public int FailoverNearest { get; } = keys.Integer("dns_config.failover.nearest_n");
+    public IReadOnlyList<string> FailoverDatacenters { get; } = [.. keys.List("dns_config.failover.datacenters").Select(static name => name.ToLowerInvariant())];
     /// <summary>Numbers of the SOA record.</summary>
     public SoaSettings Soa { get; } = new(Seconds(keys, "refresh", 3600), Seconds(keys, "retry", 600), Seconds(keys, "expire", 86400), Seconds(keys, "min_ttl", 0));
 

@@ -24,6 +24,15 @@ public sealed record DnsOptions
     /// <summary>Omit instances with any check that is not passing. By default only critical ones are omitted.</summary>
     public bool OnlyPassing { get; init; }
 
+    /// <summary>How many of the nearest datacenters are asked for a service without a healthy instance (datacenters 11.2).</summary>
+    public int FailoverNearest { get; init; }
+
+    /// <summary>Datacenters that are asked after those, in this order.</summary>
+    public IReadOnlyList<string> FailoverDatacenters { get; init; } = [];
+
+    /// <summary>With the top-level <c>translate_wan_addrs</c>, the datacenter of the agent that is asked; otherwise empty.</summary>
+    public string WanAddressesOutside { get; init; } = "";
+
     /// <summary>Top-level <c>recursors</c>: host or host:port.</summary>
     public IReadOnlyList<string> Recursors { get; init; } = [];
 

@@ -76,7 +76,7 @@ public sealed class DnsServer : IDnsListener
     /// <exception cref="ArgumentException">A domain or the datacenter cannot be written as DNS labels.</exception>
     public static DnsServer Start(DnsServerOptions options, DnsState state, TimeProvider time, ILogger logger)
     {
-        DnsZone zone = new(options.Domain, options.AltDomain, options.Datacenter);
+        DnsZone zone = new(options.Domain, options.AltDomain, options.Datacenter, options.Options.WanAddressesOutside);
         DnsServer server = new(new DnsBackend(zone, options.Agent, state, options.Options, time, logger) { Meters = options.Meters, Token = options.Token }, options.Seed);
         foreach ((Socket udp, Socket tcp) in BoundSockets.Bind(options.Addresses))
             server.Listen(udp, tcp, options.Seed);

@@ -39,6 +39,7 @@ internal static class StateEndpoints
         CatalogEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
         TxnEndpoints.Map(routes);
+        FederationStateEndpoints.Map(routes);
         PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);

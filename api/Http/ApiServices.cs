@@ -8,6 +8,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Datacenters.Keys;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Peering;
@@ -60,6 +61,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>All datacenters; null if this agent knows no other.</summary>
     public Federation? Federation { get; init; }
+
+    /// <summary>Copies keys from other datacenters. Optional.</summary>
+    public KeyReplication? KeyReplication { get; init; }
 
     /// <summary>How well the tables of the primary datacenter are copied; empty in the primary.</summary>
     public IReadOnlyList<ReplicationStatus> Replication { get; init; } = [];

@@ -26,7 +26,7 @@ internal sealed class DnsWorld
     public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null)
     {
         Callers = callers;
-        Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1"), "n1", State(), options ?? new DnsOptions(), Time, NullLogger.Instance) { Token = () => Token };
+        Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1", options?.WanAddressesOutside ?? ""), "n1", State(), options ?? new DnsOptions(), Time, NullLogger.Instance) { Token = () => Token };
         _responder = new Responder(Backend, seed);
     }
 

@@ -1,3 +1,4 @@
+using Praetor.Api.Dns;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Tests.Support;
@@ -31,6 +32,12 @@ public sealed class PeerAnswerTests
             Assert.Equal(expected, string.Join(' ', _world.Ask(name, type).AnswerData));
         }
     }
+
+    [Theory]
+    [InlineData("web.service.east.peer.consul", "198.51.100.1")]
+    [InlineData("n1.node.east.peer.consul", "198.51.100.1")]
+    public void An_agent_that_translates_addresses_does_so_for_peers(string name, string address) => Assert.Equal(
+        [address], new DnsWorld(new DnsOptions { WanAddressesOutside = "dc1" }).Apply(TestPeer.Create()).Apply(TestPeer.Import(Service("web"))).Ask(name).AnswerData);
 
     [Fact]
     public void Health_in_the_peer_changes_its_answers_and_no_local_one()

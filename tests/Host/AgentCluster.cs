@@ -60,6 +60,14 @@ internal sealed class AgentCluster : IAsyncDisposable
         return agent;
     }
 
+    /// <summary>Stops the only server, and starts it at the same address with other settings and files.</summary>
+    public async Task<HostedAgent> RestartAloneAsync(string settings, params IReadOnlyList<string> files)
+    {
+        HostedAgent old = Agents[0];
+        await old.DisposeAsync();
+        return Agents[0] = await HostedAgent.StartAsync(_time, old.Name, old.Address, isServer: true, [QuickGossip, Own(old.Name, old.Address, isServer: true, expect: 1), settings], files);
+    }
+
     /// <summary>Waits until every agent sees all of them alive and a write passes through it.</summary>
     public async Task WaitUntilWholeAsync()
     {

@@ -215,7 +215,7 @@ internal static class CommandExamples
         new() { Verb = TxnVerb.CheckSet, Check = s_check with { Node = "Node3" } },
     ];
 
-    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command))));
+    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies());
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(
@@ -257,6 +257,20 @@ internal static class CommandExamples
             ("tree", Done(new PurgeKeys("gone/"u8, isPrefix: true).Encode())),
             ("all", Done(new SetReplicaSource("policies", "cluster").Encode())),
             ("none", Done(new SetReplicaSource("", "").Encode())),
+        ];
+    }
+
+    private static IEnumerable<(string Name, byte[] Command)> Copies()
+    {
+        var rule = new KeyRule("dc1", "app/", "copy/");
+        var piece = new KeyPiece([new([], Bytes("a"), 0, null), new(Bytes("a"), Bytes("b"), 7, Bytes("value"))], new KeyPosition("cluster", "restore", 5, 9, Bytes("b")));
+        return
+        [
+            ("all", Done(new SetKeyRules([rule]).Encode())),
+            ("all", Done(new CopyKeys(rule, KeyPosition.Start, piece).Encode())),
+            ("all", Done(new SetFederationState(new("dc2", [new(s_node, s_service, [s_check])], DateTime.UnixEpoch, 8)).Encode())),
+            ("none", Done(new SetFederationState(new("dc3", [], DateTime.UnixEpoch)).Encode())),
+            ("all", Done(new DeleteFederationState("dc3").Encode())),
         ];
     }
 

@@ -17,11 +17,11 @@ public class FrozenEnumTests
 
     [Fact]
     public void Command_kinds_keep_their_values() => Assert.Equal(
-        "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16 CatalogDeregister=17 VirtualIpsSet=18 CoordinateUpdate=24 AutopilotSet=25 Forwarded=32 ClientWrite=33 SessionCreate=40 SessionDestroy=41 LockDelaysEnd=42 Txn=48 QuerySet=56 QueryDelete=57 RestoreBegin=64 RestorePiece=65 RestoreCommit=66 RestoreAbandon=67 FeatureLevelSet=72 AclBootstrap=80 AclTokenSet=81 AclTokensDelete=82 AclPolicySet=83 AclPolicyDelete=84 AclRoleSet=85 AclRoleDelete=86 AuthMethodSet=87 AuthMethodDelete=88 BindingRuleSet=89 BindingRuleDelete=90 ConfigEntrySet=96 ConfigEntryDelete=97 CertificateAuthoritySet=104 SerialNumbersTake=105 HistoryLimit=112 ReplicaSourceSet=120 PeeringSet=128 PeeringRemove=129 PeeringImport=130", Values<CommandKind>());
+        "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16 CatalogDeregister=17 VirtualIpsSet=18 CoordinateUpdate=24 AutopilotSet=25 Forwarded=32 ClientWrite=33 SessionCreate=40 SessionDestroy=41 LockDelaysEnd=42 Txn=48 QuerySet=56 QueryDelete=57 RestoreBegin=64 RestorePiece=65 RestoreCommit=66 RestoreAbandon=67 FeatureLevelSet=72 AclBootstrap=80 AclTokenSet=81 AclTokensDelete=82 AclPolicySet=83 AclPolicyDelete=84 AclRoleSet=85 AclRoleDelete=86 AuthMethodSet=87 AuthMethodDelete=88 BindingRuleSet=89 BindingRuleDelete=90 ConfigEntrySet=96 ConfigEntryDelete=97 CertificateAuthoritySet=104 SerialNumbersTake=105 HistoryLimit=112 ReplicaSourceSet=120 KeyRulesSet=121 KeysCopy=122 FederationStateSet=123 FederationStateDelete=124 PeeringSet=128 PeeringRemove=129 PeeringImport=130", Values<CommandKind>());
 
     [Fact]
     public void Snapshot_tags_keep_their_values() => Assert.Equal(
-        "Header=1 KvEntry=2 KvTombstone=3 KvTreeTombstone=4 KvIndexes=5 Node=6 Service=7 Check=8 ServiceGroup=9 CatalogIndexes=10 ForwardingOrigin=11 ForwardedResult=12 NodeCoordinate=13 CoordinatesIndex=14 Autopilot=15 Session=16 SessionsIndex=17 LockDelay=18 Query=19 QueriesIndex=20 StagedBegin=21 StagedEnd=22 VirtualIp=23 FreeVirtualIps=24 FeatureLevel=25 AclToken=26 AclPolicy=27 AclRole=28 AuthMethod=29 BindingRule=30 AclIndexes=31 ConfigEntry=32 ConfigEntriesIndex=33 CertificateAuthority=34 KvSignedEntry=35 HistoryLimit=36 PastValue=37 PastStatus=38 ReplicaSource=39 Peering=40 PeeringsIndex=41 Imported=42 End=255",
+        "Header=1 KvEntry=2 KvTombstone=3 KvTreeTombstone=4 KvIndexes=5 Node=6 Service=7 Check=8 ServiceGroup=9 CatalogIndexes=10 ForwardingOrigin=11 ForwardedResult=12 NodeCoordinate=13 CoordinatesIndex=14 Autopilot=15 Session=16 SessionsIndex=17 LockDelay=18 Query=19 QueriesIndex=20 StagedBegin=21 StagedEnd=22 VirtualIp=23 FreeVirtualIps=24 FeatureLevel=25 AclToken=26 AclPolicy=27 AclRole=28 AuthMethod=29 BindingRule=30 AclIndexes=31 ConfigEntry=32 ConfigEntriesIndex=33 CertificateAuthority=34 KvSignedEntry=35 HistoryLimit=36 PastValue=37 PastStatus=38 ReplicaSource=39 Peering=40 PeeringsIndex=41 Imported=42 KeyReplica=51 FederationState=52 FederationStatesIndex=53 End=255",
         Values<SnapshotTag>());
 
     [Fact]
@@ -29,7 +29,7 @@ public class FrozenEnumTests
 
     [Fact]
     public void Methods_between_nodes_keep_their_values() => Assert.Equal(
-        "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9 ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18 Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 SyncTime=30", Values<ServerMethod>());
+        "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9 ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18 Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30", Values<ServerMethod>());
 
     [Fact]
     public void Gossip_messages_keep_their_values() => Assert.Equal(

@@ -74,6 +74,7 @@ internal static partial class AgentSchema
         .. Block("config_entries", OpaqueLists("bootstrap")),
         .. Block("xds", Floats("update_max_per_second")),
         .. Block("history", Strings("max_bytes")),
+        .. Blocks("kv_replication", new ConfigBlock(Strings("prefix", "source_datacenter", "destination_prefix"))),
     ];
 
     private static IEnumerable<ConfigField> Acl() => Block("acl",
@@ -100,6 +101,7 @@ internal static partial class AgentSchema
             Bools("allow_stale", "enable_truncate", "only_passing", "disable_compression", "use_cache", "enable_additional_node_meta_txt", "prefer_namespace"),
             Strings("max_stale", "node_ttl", "cache_max_age", "recursor_strategy", "recursor_timeout"),
             Maps("service_ttl"), Ints("a_record_limit", "udp_answer_limit"),
+            Block("failover", Uints("nearest_n"), Lists("datacenters")),
             Block("soa", Uints("refresh", "retry", "expire", "min_ttl"))),
     ];
 

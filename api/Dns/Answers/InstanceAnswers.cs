@@ -18,14 +18,16 @@ public sealed class InstanceAnswers
         ServiceRecord service = instance.Service;
         Instance = instance;
         Node = node;
-        Port = (ushort)Math.Clamp(service.Port, 0, ushort.MaxValue);
+        int port = zone.HasWanAddresses && service.TaggedAddresses?.GetValueOrDefault("wan") is { Port: > 0 } wan ? wan.Port : service.Port;
+        Port = (ushort)Math.Clamp(port, 0, ushort.MaxValue);
         Weight = WeightOf(instance);
         LowerTags = Array.ConvertAll(service.Tags ?? [], static tag => tag.ToLowerInvariant());
 
-        string v4 = Tagged(service, "lan_ipv4"), v6 = Tagged(service, "lan_ipv6");
-        AnyText = v6.Length > 0 ? v6 : v4.Length > 0 ? v4 : service.Address;
-        Ipv4 = Choose(v4.Length > 0 ? v4 : service.Address, RecordType.A, null);
-        Ipv6 = Choose(v6.Length > 0 ? v6 : service.Address, RecordType.Aaaa, null);
+        string WanOr(string tag, string local) => zone.HasWanAddresses && Tagged(service, tag) is { Length: > 0 } address ? address : local;
+        string plain = WanOr("wan", service.Address), v4 = WanOr("wan_ipv4", Tagged(service, "lan_ipv4")), v6 = WanOr("wan_ipv6", Tagged(service, "lan_ipv6"));
+        AnyText = v6.Length > 0 ? v6 : v4.Length > 0 ? v4 : plain;
+        Ipv4 = Choose(v4.Length > 0 ? v4 : plain, RecordType.A, null);
+        Ipv6 = Choose(v6.Length > 0 ? v6 : plain, RecordType.Aaaa, null);
         if (!targets.TryGetValue(AnyText, out AddressChoice? any))
         {
             any = Choose(AnyText, RecordType.Any, zone);

@@ -16,8 +16,9 @@ public sealed class NodeAnswers
         Record = node;
         Name = WireName.TryCreate(node.Name, zone.Nodes, zone.LongestDomainBytes);
         Texts = NodeText.Encode(node.Meta);
-        string? v4 = Tagged(node, LanIpv4), v6 = Tagged(node, LanIpv6);
-        AddressChoice plain = Choose(node.Address, zone);
+        string? Wan(string tag) => zone.HasWanAddresses ? Tagged(node, tag) : null;
+        string? v4 = Wan("wan_ipv4") ?? Tagged(node, LanIpv4), v6 = Wan("wan_ipv6") ?? Tagged(node, LanIpv6);
+        AddressChoice plain = Choose(Wan("wan") ?? node.Address, zone);
         Ipv4 = v4 is null ? plain : Choose(v4, zone);
         Ipv6 = v6 is null ? plain : Choose(v6, zone);
         Any = v6 is not null ? Ipv6 : v4 is not null ? Ipv4 : plain;

@@ -42,6 +42,10 @@ internal static class DnsQueryCodec
         writer.UInt(options.Soa.RetryS);
         writer.UInt(options.Soa.ExpireS);
         writer.UInt(options.Soa.MinTtlS);
+        // Older releases neither write nor read the rest.
+        writer.Int(options.FailoverNearest);
+        writer.TextList(options.FailoverDatacenters);
+        writer.Text(options.WanAddressesOutside);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -79,6 +83,9 @@ internal static class DnsQueryCodec
             ARecordLimit = reader.Int32(),
             EnableAdditionalNodeMetaTxt = reader.Bool(),
             Soa = new SoaOptions { RefreshS = (uint)reader.UInt(), RetryS = (uint)reader.UInt(), ExpireS = (uint)reader.UInt(), MinTtlS = (uint)reader.UInt() },
+            FailoverNearest = reader.AtEnd ? 0 : reader.Int32(),
+            FailoverDatacenters = !reader.AtEnd && reader.TextList() is { Length: > 0 } datacenters ? datacenters : [],
+            WanAddressesOutside = reader.AtEnd ? "" : reader.Text(),
         });
     }
 

@@ -52,6 +52,7 @@ public sealed class ForwardedDns(string datacenter, DnsState state, ulong seed, 
         (string domain, string altDomain, DnsOptions options) = DnsQueryCodec.DecodeSettings(settings);
         if (_forms.Count >= MaxForms)
             _forms.Clear();
-        return _forms.GetOrAdd(key, new ResponderPool(new DnsBackend(new DnsZone(domain, altDomain, datacenter), agent: "", state, options, time, logger), seed));
+        var zone = new DnsZone(domain, altDomain, datacenter, options.WanAddressesOutside);
+        return _forms.GetOrAdd(key, new ResponderPool(new DnsBackend(zone, agent: "", state, options, time, logger), seed));
     }
 }

@@ -38,7 +38,11 @@ public sealed class CatalogLookup
         {
             NameKind.Connect or NameKind.Ingress or NameKind.Virtual when !MayRead(scope, question) => LookupOutcome.Denied,
             NameKind.Node => _nodes.Answer(scope, question, answers, additional, depth),
-            NameKind.Service or NameKind.Connect or NameKind.Ingress => _services.Answer(scope, question, answers, additional, depth),
+            NameKind.Service or NameKind.Connect or NameKind.Ingress => _services.Answer(scope, question, answers, additional, depth) switch
+            {
+                LookupOutcome.NotFound when depth == 0 => _queries.FailOver(scope, question, answers, additional),
+                var outcome => outcome,
+            },
             NameKind.Address => _addresses.Answer(scope, question, answers, additional, depth),
             NameKind.Virtual => _virtual.Answer(scope, question, answers, depth),
             NameKind.Query => _queries.Answer(scope, question, answers, additional, depth),

@@ -43,7 +43,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
             section.Add(new AnswerRecord { Type = RecordType.Txt, Owner = owner, Data = text, TtlS = ttlS });
     }
 
-    private static NodeAnswers? OfPeer(LookupScope scope, string peer, string name) => scope.Root.OfPeer(peer).Catalog.FindNode(name) is { } record ? new NodeAnswers(record, scope.Zone) : null;
+    private static NodeAnswers? OfPeer(LookupScope scope, string peer, string name) => scope.Root.OfPeer(peer).Catalog.FindNode(name) is { } record ? new NodeAnswers(record, scope.Zone.OfPeer(peer)) : null;
 
     private void AddAddress(LookupScope scope, Question question, NodeAnswers node, uint ttlS, RecordList answers, int depth)
     {

@@ -10,6 +10,8 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary><c>.query</c> names: prepared queries (dns 5, http-core 9). One per answering loop.</summary>
 internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
 {
+    private static readonly QueryResult s_nothing = new([], 0);
+
     /// <summary>Adds the results, in the order of the prepared query.</summary>
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
@@ -29,13 +31,49 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         }
 
         QueryResult result = QueryExecution.Run(root, query, new QuerySource(scope.Agent, scope.Address), limit: 0, Random.Shared);
+        return AddOrFailOver(scope, question, query, result, answers, additional, depth);
+    }
+
+    /// <summary>Looks for a service without a healthy instance in other datacenters, as a prepared query would (datacenters 11.2).</summary>
+    public LookupOutcome FailOver(LookupScope scope, Question question, RecordList answers, RecordList additional)
+    {
+        DnsOptions options = scope.Settings.Options;
+        if (options is { FailoverNearest: <= 0, FailoverDatacenters.Count: 0 } || question.Parts is not { Kind: not NameKind.Ingress, Datacenter.IsEmpty: true, Peer.IsEmpty: true })
+            return LookupOutcome.NotFound;
+        Span<char> buffer = stackalloc char[DnsLimits.NameChars];
+        string tag = question.Text(question.Parts.Tag, buffer).ToString();
+        // In a query, this would mean all instances without the tag.
+        if (tag.StartsWith('!'))
+            return LookupOutcome.NotFound;
+        var service = new QueriedService
+        {
+            Name = question.Text(question.Parts.Subject, buffer).ToString(),
+            Tags = tag.Length > 0 ? [tag] : null,
+            Connect = question.Parts.Kind == NameKind.Connect,
+            OnlyPassing = options.OnlyPassing,
+            NearestN = options.FailoverNearest,
+            FailoverDatacenters = options.FailoverDatacenters,
+        };
+        return AddOrFailOver(scope, question, new PreparedQuery { Service = service }, s_nothing, answers, additional, depth: 0);
+    }
+
+    private LookupOutcome AddOrFailOver(LookupScope scope, Question question, PreparedQuery query, QueryResult result, RecordList answers, RecordList additional, int depth)
+    {
         if (scope.FoundElsewhere is null && result.Preferred(query) is { } preferred && backend.State.Failover?.IsWorthwhile(preferred) == true)
             scope.FailedQuery = preferred;
-        result = result.After(scope.FoundElsewhere);
+        if (scope.FoundElsewhere is { } found && result.Preferred(query) is not null)
+        {
+            // It was found with the DNS token, which may read more than the person who previews the answer.
+            result = result.After(scope.Reader is not { } reader ? found
+                : found with { Instances = [.. found.Instances.Where(each => reader.NodeRead(each.Node.Name) && reader.ServiceRead(each.Service.Name))] });
+            // A host name among the instances may lead to another query, which must not get them, too.
+            scope.FoundElsewhere = s_nothing;
+        }
+
         if (result.Instances.Count == 0)
             return LookupOutcome.NotFound;
 
-        DnsZone zone = result.Datacenter.Length > 0 ? new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, result.Datacenter) : backend.Zone;
+        DnsZone zone = result.Datacenter.Length > 0 ? new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, result.Datacenter, backend.Zone.WanAddressesOutside) : backend.Zone;
         services.Add(scope, question, new ServiceAnswers(result.Instances, zone), TtlS(scope, query), answers, additional, depth);
         return LookupOutcome.NoData;
     }

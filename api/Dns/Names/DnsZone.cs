@@ -50,10 +50,12 @@ public sealed class DnsZone
     /// <param name="domain">Top-level <c>domain</c>, in any case, with or without the final dot.</param>
     /// <param name="altDomain">Top-level <c>alt_domain</c>. Optional.</param>
     /// <param name="datacenter">Local datacenter.</param>
-    public DnsZone(string domain, string? altDomain, string datacenter)
+    /// <param name="wanAddressesOutside">See <see cref="DnsOptions.WanAddressesOutside"/>.</param>
+    public DnsZone(string domain, string? altDomain, string datacenter, string wanAddressesOutside = "")
     {
         (Domain, AltDomain) = (domain, altDomain ?? "");
         Datacenter = datacenter.ToLowerInvariant();
+        (WanAddressesOutside, HasWanAddresses) = (wanAddressesOutside, wanAddressesOutside.Length > 0 && wanAddressesOutside != Datacenter);
         Primary = new DomainNames(domain, Datacenter);
         Alternate = string.IsNullOrEmpty(altDomain) ? null : new DomainNames(altDomain, Datacenter);
         LongestDomainBytes = Math.Max(Primary.Wire.Length, Alternate?.Wire.Length ?? 0);
@@ -71,6 +73,12 @@ public sealed class DnsZone
 
     /// <summary>Local datacenter in lower case.</summary>
     public string Datacenter { get; }
+
+    /// <summary>True if answers have WAN addresses, because the client is in another datacenter (dns 5).</summary>
+    public bool HasWanAddresses { get; private set; }
+
+    /// <inheritdoc cref="DnsOptions.WanAddressesOutside"/>
+    public string WanAddressesOutside { get; }
 
     /// <summary><c>domain</c></summary>
     public DomainNames Primary { get; }
@@ -94,6 +102,7 @@ public sealed class DnsZone
     public DnsZone OfPeer(string peer)
     {
         var copy = (DnsZone)MemberwiseClone();
+        copy.HasWanAddresses = WanAddressesOutside.Length > 0;
         // The length of the domain is checked when a node or an address is put in front.
         copy.Nodes = DomainNames.Require(WireName.TryCreate($"node.{peer}.peer", WireName.Domain), peer);
         copy.Addresses = DomainNames.Require(WireName.TryCreate("addr", WireName.Domain), peer);

@@ -205,6 +205,7 @@ internal sealed class GossipPools
         BootstrapExpect = config.BootstrapExpect,
         AdvertiseReconnectTimeout = TextOf(config.Cluster.AdvertiseReconnectTimeout),
         AclsEnabled = config.Acl.Enabled,
+        OtherPrimary = config.IsPrimary ? "" : config.PrimaryDatacenter,
         UsesTls = config.Tls.InternalRpc.CaFile.Length > 0 || config.Tls.InternalRpc.CaPath.Length > 0,
     };
 

@@ -47,7 +47,7 @@ internal sealed class ServerAgent : IDatacenter
         (_context, _server, _tokens, _callee, Pools) = (context, server, tokens, callee, pools);
         Catalog = new ServerCatalogAccess(server, tokens.Callers);
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
-        pools.OnWanMember = _federation.Datacenters.OnMember;
+        pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader);
         _departure = new ServerDeparture(context, server);
@@ -201,6 +201,7 @@ internal sealed class ServerAgent : IDatacenter
         DiskTimeOf = _disks.Of,
         Callers = callers,
         Federation = _federation.Datacenters,
+        KeyReplication = _federation.Keys,
         Failover = _federation.Failover,
         Replication = _federation.Replication,
         Datacenters = _forwarder,

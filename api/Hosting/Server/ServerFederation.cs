@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Dns.Forwarding;
 using Praetor.Api.Hosting.Gossip;
@@ -8,6 +9,7 @@ using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Datacenters.Keys;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 
@@ -20,6 +22,7 @@ internal sealed class ServerFederation
     private readonly ServerTokens _tokens;
     private readonly WanFlooding? _flooding;
     private readonly IReadOnlyList<ReplicationDuty> _duties;
+    private readonly GatewayReports _gateways;
 
     public ServerFederation(AgentContext context, ServerRuntime server, ServerTokens tokens, IRpcClient calls, GossipPools pools, ServerRpcHandler callee)
     {
@@ -33,14 +36,21 @@ internal sealed class ServerFederation
         callee.Queries = Failover.AnswerAsync;
         var host = new ReplicaHost(server);
         callee.Replicas = new ReplicaServer(host, tokens.Callers).AnswerAsync;
+        callee.Keys = new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy).AnswerAsync;
+        ILogger log = context.LogOf("agent.server.replication");
+        var rounds = new ReplicationRounds(host, Datacenters, context.Time, log);
+        Keys = new KeyReplication(() => context.Current.KeyRules, server, Datacenters, rounds, ReplicationToken, context.Time, log);
+        Keys.Observe(context.Meter);
+        _gateways = new GatewayReports(server, Datacenters, rounds, config.PrimaryDatacenter, tokens.Callers, ReplicationToken, context.Time);
+        callee.Gateways = _gateways.AnswerAsync;
         ReplicatedTable[] copied = config.IsPrimary ? [] : config.Acl switch
         {
-            { Enabled: false } => [ReplicatedTable.ConfigEntries],
-            { EnableTokenReplication: false } => [ReplicatedTable.Policies, ReplicatedTable.Roles, ReplicatedTable.ConfigEntries],
+            { Enabled: false } => [ReplicatedTable.ConfigEntries, ReplicatedTable.FederationStates],
+            { EnableTokenReplication: false } => [ReplicatedTable.Policies, ReplicatedTable.Roles, ReplicatedTable.ConfigEntries, ReplicatedTable.FederationStates],
             _ => [.. ReplicatedTable.All],
         };
         _duties = [.. copied.Select(table => new ReplicationDuty(
-            table, host, Datacenters, config.PrimaryDatacenter, () => context.Tokens[AgentTokens.Replication], context.Time, context.LogOf("agent.server.replication")).Observe(context.Meter))];
+            table, host, Datacenters, config.PrimaryDatacenter, ReplicationToken, context.Time, log).Observe(context.Meter))];
     }
 
     /// <summary>The other datacenters.</summary>
@@ -52,8 +62,11 @@ internal sealed class ServerFederation
     /// <summary>Answers DNS questions about them.</summary>
     public OtherDatacenters Names { get; }
 
-    /// <summary>How well the tables of the primary datacenter are copied; empty in the primary.</summary>
-    public IReadOnlyList<ReplicationStatus> Replication => [.. _duties.Select(static duty => duty.Status)];
+    /// <summary>How well access control and config entries are copied; empty in the primary.</summary>
+    public IReadOnlyList<ReplicationStatus> Replication => [.. _duties.Select(static duty => duty.Status).Where(static status => status.Table != ReplicatedTable.FederationStates.Name)];
+
+    /// <summary>Copies keys from them.</summary>
+    public KeyReplication Keys { get; }
 
     /// <summary>Resolves tokens; null while access control is off.</summary>
     public ICallerResolver? Callers => _tokens.Callers;
@@ -66,10 +79,12 @@ internal sealed class ServerFederation
     public void Start()
     {
         // Whoever can join the WAN pool can claim to be a server of another datacenter.
-        if (Replication.Count > 0 && _context.Tokens[AgentTokens.Replication].Length > 0 && !_context.Config.Tls.VerifyServerHostname)
+        if (Replication.Count + _context.Config.KeyRules.Count > 0 && ReplicationToken().Length > 0 && !_context.Config.Tls.VerifyServerHostname)
             HostLog.ConfigWarning(_context.Log, "tls.internal_rpc.verify_server_hostname is not set: the replication token is sent to every program that joins the WAN pool as a server of the primary datacenter");
         if (_flooding is not null)
             _context.RunInBackground("flood", _flooding.RunAsync);
+        _context.RunInBackground("replication of keys", Keys.RunAsync);
+        _context.RunInBackground("federation state", _gateways.RunAsync);
         foreach (ReplicationDuty duty in _duties)
             _context.RunInBackground($"replication of {duty.Status.Table}", duty.RunAsync);
     }
@@ -79,6 +94,13 @@ internal sealed class ServerFederation
     {
         if (change.Kind is MemberChangeKind.Joined or MemberChangeKind.Updated)
             _flooding?.Join(change.Member);
+    }
+
+    /// <summary>Handles a change of a member of the WAN pool.</summary>
+    public void OnWanMember(MemberChange change)
+    {
+        Datacenters.OnMember(change);
+        ForeignPrimary.Check(change, _context.Config.PrimaryDatacenter, _context.Log);
     }
 
     /// <summary>Passes HTTP requests on.</summary>
@@ -91,4 +113,6 @@ internal sealed class ServerFederation
     {
         Limits = limits,
     };
+
+    private string ReplicationToken() => _context.Tokens[AgentTokens.Replication];
 }

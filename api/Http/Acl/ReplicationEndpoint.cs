@@ -54,7 +54,8 @@ internal static class ReplicationEndpoint
 
     private static ReplicationStatus? Find(ReplicationStatus[] tables, ReplicatedTable table) => Array.Find(tables, each => each.Table == table.Name);
 
-    private static void Times(GoJsonWriter json, DateTimeOffset? success, DateTimeOffset? error, string message)
+    /// <summary>Writes the last success and failure into the open object.</summary>
+    public static void Times(GoJsonWriter json, DateTimeOffset? success, DateTimeOffset? error, string message)
     {
         json.Member("LastSuccess"u8, TextOf(success));
         json.Member("LastError"u8, TextOf(error));

@@ -46,6 +46,24 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
         }
     }
 
+    /// <summary>Asks all other datacenters, and returns what <paramref name="select"/> takes from each answer, by datacenter.</summary>
+    public async Task<SortedList<string, string>> GatherAsync(ApiRequest request, string target, Func<string, JsonElement, string?> select)
+    {
+        string[] names = [.. datacenters().Skip(1)];
+        Part[] parts = await Task.WhenAll(names.Select(name => AskAsync(request, name, target))).ConfigureAwait(false);
+        var found = new SortedList<string, string>(StringComparer.Ordinal);
+        for (int i = 0; i < names.Length; i++)
+        {
+            using JsonDocument? answer = parts[i].Rows;
+            if (answer is not null && select(names[i], answer.RootElement) is { } selected)
+                found[names[i]] = selected;
+        }
+
+        if (found.Count < names.Length)
+            request.SetHeader(HeaderNames.MissingDatacenters, string.Join(", ", names.Except(found.Keys)));
+        return found;
+    }
+
     private async Task AnswerInTurnAsync(ApiRequest request)
     {
         string[] names = [.. datacenters()];

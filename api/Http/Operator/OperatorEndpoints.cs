@@ -23,7 +23,8 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
         routes.Map("GET", "/v1/operator/raft/configuration", ConfigurationAsync, read);
         routes.Map("DELETE", "/v1/operator/raft/peer", RemovePeerAsync, write);
         routes.Map("POST", "/v1/operator/raft/transfer-leader", TransferLeaderAsync, write);
-        routes.Map("GET", "/v1/operator/usage", static request => new UsageQuery(request.Options.Datacenter, request.ReadOptions.Consistency).AnswerAsync(request), read with { HasErrorMetadata = true });
+        routes.Map("GET", "/v1/operator/usage", UsageQuery.ReadAsync, read with { HasErrorMetadata = true });
+        routes.Map("GET", "/v1/operator/kv-replication", KeyReplicationEndpoint.AnswerAsync, read);
     }
 
     private async ValueTask ConfigurationAsync(ApiRequest request)

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.State;
@@ -12,6 +14,25 @@ internal sealed class UsageQuery(string datacenter, ReadConsistency consistency)
     /// <summary>Kinds of the mesh in the order of the answer; plain services are in none of them.</summary>
     private static readonly string[] s_meshKinds =
         [ServiceKinds.ApiGateway, "connect-native", ServiceKinds.ConnectProxy, ServiceKinds.IngressGateway, ServiceKinds.MeshGateway, ServiceKinds.TerminatingGateway];
+
+    /// <summary>The counts of other datacenters as JSON, by name.</summary>
+    private SortedList<string, string> Others { get; init; } = [];
+
+    /// <summary>With <c>?global</c>, other datacenters are asked after the wait. Those that fail are left out (datacenters 2.6).</summary>
+    public static async ValueTask ReadAsync(ApiRequest request)
+    {
+        QueryOptions options = request.ReadOptions;
+        var query = new UsageQuery(request.Options.Datacenter, options.Consistency);
+        if (request.Query.Has("global") && request.Services.Datacenters?.All is { } all)
+        {
+            await BlockingQueryRunner.ReadAsync(request, query, options).ConfigureAwait(false);
+            string target = options.Consistency == ReadConsistency.Stale ? "/v1/operator/usage?stale" : "/v1/operator/usage";
+            query = new UsageQuery(request.Options.Datacenter, options.Consistency) { Others = await all.GatherAsync(request, target, CountsOf).ConfigureAwait(false) };
+            options = options with { Index = 0 };
+        }
+
+        await BlockingQueryRunner.AnswerAsync(request, query, options).ConfigureAwait(false);
+    }
 
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 
@@ -53,9 +74,19 @@ internal sealed class UsageQuery(string datacenter, ReadConsistency consistency)
         json.Member("BillableServiceInstances"u8, billable);
         json.Member("Nodes"u8, root.Catalog.Nodes().Count());
         json.EndObject();
+        foreach ((string name, string counts) in Others)
+        {
+            json.Name(name);
+            json.Raw(Encoding.UTF8.GetBytes(counts));
+        }
+
         json.EndObject();
         AnswerMetadata.Write(json, IndexOf(root), AnswerMetadata.NameOf(consistency));
         json.EndObject();
         return ReadOutcome.Found;
     }
+
+    private static string? CountsOf(string name, JsonElement answer) =>
+        answer.ValueKind == JsonValueKind.Object && answer.TryGetProperty("Usage", out JsonElement usage)
+        && usage.ValueKind == JsonValueKind.Object && usage.TryGetProperty(name, out JsonElement counts) ? counts.GetRawText() : null;
 }

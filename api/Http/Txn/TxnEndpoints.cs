@@ -79,7 +79,10 @@ public static class TxnEndpoints
     private static async ValueTask ReadStateAsync(ApiRequest request, QueryOptions options, IReadOnlyList<TxnOp> ops)
     {
         long begun = Stopwatch.GetTimestamp();
-        TxnOutcome outcome = await request.Services.Runtime.ReadTxnAsync(ops, options.Consistency, request.Aborted).ConfigureAwait(false);
+        StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        TxnOutcome outcome;
+        using (request.Services.Runtime.Pin(root))
+            outcome = await StateMachine.ReadAsync(root, request.Services.Runtime.Heap, ops, request.Aborted).ConfigureAwait(false);
         request.Services.Meters?.TxnRead.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
         await RespondAsync(request, options, outcome, isRead: true).ConfigureAwait(false);
     }

@@ -33,6 +33,9 @@ public sealed class OrderedIndexBatch<T>
     /// </summary>
     public OrderedIndexScan<T> Scan(byte[] prefix) => new(_root, prefix, prefix);
 
+    /// <summary>As above, beginning with a key that has the prefix.</summary>
+    public OrderedIndexScan<T> ScanFrom(byte[] prefix, byte[] from) => new(_root, prefix, from);
+
     /// <summary>Adds or replaces an entry. The key is copied.</summary>
     public void Set(ReadOnlySpan<byte> key, T value)
     {

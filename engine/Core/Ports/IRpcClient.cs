@@ -75,6 +75,12 @@ public enum ServerMethod : byte
     /// <summary>Returns the first certificate, settings and a token of a client agent, for its intro token.</summary>
     AutoConfig = 25,
 
+    /// <summary>Returns changes of a prefix of keys that another datacenter copies.</summary>
+    CopyKeys = 27,
+
+    /// <summary>Sends the mesh gateways of a datacenter to the primary.</summary>
+    ReportGateways = 28,
+
     /// <summary>Returns how long the server's disk takes to make entries of the log durable. Nothing if that is unknown.</summary>
     SyncTime = 30,
 }

@@ -39,6 +39,8 @@ internal static class StateRegistry
         new HistorySnapshot(),
         new ReplicaSourceSnapshot(),
         new PeeringSnapshot(),
+        new KeyReplicaSnapshot(),
+        new FederationStateSnapshot(),
     ];
 
     /// <summary>All commands that the log may contain.</summary>
@@ -86,6 +88,10 @@ internal static class StateRegistry
         new CommandType<LimitHistory>(),
         new CommandType<PurgeKeys>(),
         new CommandType<SetReplicaSource>(),
+        new CommandType<SetKeyRules>(),
+        new CommandType<CopyKeys>(),
+        new CommandType<SetFederationState>(),
+        new CommandType<DeleteFederationState>(),
         new CommandType<SetPeering>(),
         new CommandType<RemovePeering>(),
         new CommandType<ImportServices>(),
@@ -136,6 +142,9 @@ public enum WatchTable : byte
 
     /// <summary>Virtual addresses of services in the mesh.</summary>
     VirtualIps = 14,
+
+    /// <summary>The mesh gateways of all datacenters.</summary>
+    FederationStates = 18,
 
     /// <summary>Peerings.</summary>
     Peerings = 15,
@@ -273,6 +282,18 @@ public enum CommandKind : byte
     /// <summary>The cluster that a table is copied from.</summary>
     ReplicaSourceSet = 120,
 
+    /// <summary>The prefixes that are copied from other datacenters.</summary>
+    KeyRulesSet = 121,
+
+    /// <summary>Changes of such a prefix.</summary>
+    KeysCopy = 122,
+
+    /// <summary>The mesh gateways of a datacenter.</summary>
+    FederationStateSet = 123,
+
+    /// <summary>A datacenter and its mesh gateways are gone.</summary>
+    FederationStateDelete = 124,
+
     /// <summary>Peering create or update.</summary>
     PeeringSet = 128,
 
@@ -328,5 +349,8 @@ internal enum SnapshotTag : byte
     Peering = 40,
     PeeringsIndex = 41,
     Imported = 42,
+    KeyReplica = 51,
+    FederationState = 52,
+    FederationStatesIndex = 53,
     End = 255,
 }

@@ -64,6 +64,12 @@ public sealed record StateRoot
     /// <summary>Coordinates of nodes.</summary>
     public NodeCoordinates Coordinates { get; init; } = NodeCoordinates.Empty;
 
+    /// <summary>The prefixes that are copied from other datacenters. Never changed in place.</summary>
+    public KeyReplica[] KeyReplicas { get; init; } = [];
+
+    /// <summary>The mesh gateways of all datacenters.</summary>
+    public FederationStates FederationStates { get; init; } = FederationStates.Empty;
+
     /// <summary>Ids of the clusters that tables were copied from, by table; empty in the primary datacenter.</summary>
     public ImmutableSortedDictionary<string, string> ReplicaSources { get; init; } = ReplicaSourceSnapshot.Empty;
 

@@ -3,6 +3,7 @@ using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.State;
 using Praetor.Runtime.Agent;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Runtime.Cluster;
 
@@ -26,6 +27,9 @@ public sealed record ServerFacts
 
     /// <summary>Advertised WAN address; empty uses the LAN address.</summary>
     public string WanAddress { get; init; } = "";
+
+    /// <summary>The primary datacenter if it is another one; otherwise empty.</summary>
+    public string OtherPrimary { get; init; } = "";
 
     /// <summary>True in bootstrap mode.</summary>
     public bool Bootstrap { get; init; }
@@ -81,9 +85,17 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = Tags(agent, server),
+        Tags = WanTags(agent, server),
         Status = MemberStatus.Alive,
     };
+
+    private static SortedList<string, string> WanTags(AgentOptions agent, ServerFacts server)
+    {
+        SortedList<string, string> tags = Tags(agent, server);
+        if (server.OtherPrimary.Length > 0)
+            tags[ForeignPrimary.Tag] = server.OtherPrimary;
+        return tags;
+    }
 
     private static SortedList<string, string> Tags(AgentOptions agent, ServerFacts server)
     {

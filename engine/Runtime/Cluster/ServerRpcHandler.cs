@@ -45,6 +45,12 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Returns the tables that other datacenters copy; null until it is ready.</summary>
     public ForwardedAnswer? Replicas { get; set; }
 
+    /// <summary>Returns the keys that other datacenters copy; null until it is ready.</summary>
+    public ForwardedAnswer? Keys { get; set; }
+
+    /// <summary>Stores the mesh gateways of other datacenters; null until it is ready.</summary>
+    public ForwardedAnswer? Gateways { get; set; }
+
     /// <summary>The certificate authority for other datacenters; null until it is ready, and without a mesh.</summary>
     public ForwardedAnswer? Authority { get; set; }
 
@@ -97,6 +103,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.PeeringStreams => ForwardAsync(PeeringStreams, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
+        ServerMethod.CopyKeys => ForwardElsewhereAsync(Keys, request, cancellation),
+        ServerMethod.ReportGateways => ForwardAsync(Gateways, request, cancellation),
         ServerMethod.RunQuery => ForwardAsync(Queries, request, cancellation),
         ServerMethod.Replicate => ForwardElsewhereAsync(Replicas, request, cancellation),
         ServerMethod.Authority => ForwardAsync(Authority, request, cancellation),

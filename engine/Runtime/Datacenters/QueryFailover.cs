@@ -37,10 +37,10 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         string used = query.Token.Length > 0 ? query.Token : token;
         byte[] request = new RemoteQuery(query.Service, isLocalToken(used) ? "" : used, limit, consistency).Encode();
         using var timer = new CancellationTokenSource(s_patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        FailoverTarget[] targets = [.. Candidates(query.Service)];
         int tries = 0;
         FailoverTarget last = new(query.Service.Peer, "");
-        foreach ((string peer, string datacenter) in Candidates(query.Service))
+        foreach ((string peer, string datacenter) in targets)
         {
             tries++;
             // The caller has already found nothing among the imports of this peer.
@@ -50,10 +50,13 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
                 continue;
             }
 
+            // A silent datacenter must leave time for the next one.
+            using var share = new CancellationTokenSource(tries < targets.Length ? s_patience / 2 : s_patience, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, share.Token, cancellation);
             try
             {
                 ReadOnlyMemory<byte> answer = await federation.AskAsync(datacenter, ServerMethod.RunQuery, request, isRead: true, TimeSpan.Zero, s_patience, either.Token).ConfigureAwait(false);
-                ServiceInstance[] found = RemoteQuery.DecodeInstances(answer.Span);
+                ServiceInstance[] found = InstanceCodec.Decode(answer.Span);
                 last = new("", datacenter);
                 if (found.Length > 0)
                     return new QueryResult(found, tries) { Datacenter = datacenter };
@@ -77,7 +80,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
             root = root.VisibleTo((await callers.ResolveAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer);
         // The place of the client and the names of its peers mean nothing here, and nothing is searched a second time.
         var query = new PreparedQuery { Service = asked.Service with { Near = "", Peer = "", FailoverTargets = null } };
-        return RemoteQuery.EncodeInstances(QueryExecution.Run(root, query, new QuerySource("", null), asked.Limit, random).Instances);
+        return InstanceCodec.Encode(QueryExecution.Run(root, query, new QuerySource("", null), asked.Limit, random).Instances);
     }
 
     /// <summary>The nearest datacenters, then those that the query names. Unknown ones are skipped, and do not count as tries.</summary>
@@ -120,29 +123,5 @@ internal sealed record RemoteQuery(QueriedService Service, string Token, int Lim
         reader.Version(Version);
         var asked = new RemoteQuery(PreparedQuery.Read(ref reader).Service, reader.Text(), reader.Int32(), (ReadConsistency)reader.Byte());
         return Enum.IsDefined(asked.Consistency) ? asked : throw new InvalidDataException("no consistency");
-    }
-
-    /// <summary>Encodes the result.</summary>
-    public static byte[] EncodeInstances(IReadOnlyList<ServiceInstance> instances)
-    {
-        var bytes = new ArrayBufferWriter<byte>(1024);
-        new FieldWriter(bytes).List(instances, static (writer, instance) =>
-        {
-            CatalogCodec.Write(writer, instance.Node, withIndexes: true);
-            CatalogCodec.Write(writer, instance.Service, withIndexes: true);
-            writer.List(instance.Checks, static (writer, check) => CatalogCodec.Write(writer, check, withIndexes: true));
-        });
-        return bytes.WrittenSpan.ToArray();
-    }
-
-    /// <summary>Decodes what <see cref="EncodeInstances"/> wrote.</summary>
-    /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static ServiceInstance[] DecodeInstances(ReadOnlySpan<byte> answer)
-    {
-        var reader = new FieldReader(answer);
-        return reader.List(3, static (ref from) => new ServiceInstance(
-            CatalogCodec.ReadNode(ref from, withIndexes: true),
-            CatalogCodec.ReadService(ref from, withIndexes: true),
-            from.List(1, static (ref from) => CatalogCodec.ReadCheck(ref from, withIndexes: true)) ?? [])) ?? [];
     }
 }

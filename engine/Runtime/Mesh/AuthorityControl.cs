@@ -66,8 +66,11 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
                 return;
             CertificateAuthority next = await NextAsync(current, current.Configuration, cancellation).ConfigureAwait(false);
             // If a client changes the authority meanwhile, the next time is soon enough.
-            if (!AuthorityRotation.HaveSameKeys(current, next))
-                await server.ProposeAsync(new SetCertificateAuthority(next, current.Index).Encode(), cancellation).ConfigureAwait(false);
+            if (AuthorityRotation.HaveSameKeys(current, next))
+                return;
+            CommandResult result = await server.ProposeAsync(new SetCertificateAuthority(next, current.Index).Encode(), cancellation).ConfigureAwait(false);
+            if (result.IsApplied && next.ActiveRoot!.Id != current.ActiveRoot?.Id)
+                AuthorityLog.NewRoot(log, current.Configuration.Provider, next.ActiveRoot.Id, current.ActiveRoot?.Id ?? "none");
         }
         finally
         {
@@ -101,7 +104,9 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
 
         if (keys.ClusterId.Length > 0)
             current = current with { ClusterId = keys.ClusterId };
-        string? crossSigned = configuration.ForceWithoutCrossSigning ? null : await CrossSignAsync(keys.Root, current, cancellation).ConfigureAwait(false);
+        // The key of the previous root stayed in the previous primary datacenter (datacenters 11.3).
+        bool isNewPrimary = keys.ClusterId.Length == 0 && Signer.IsOfSecondary(current);
+        string? crossSigned = configuration.ForceWithoutCrossSigning || isNewPrimary ? null : await CrossSignAsync(keys.Root, current, cancellation).ConfigureAwait(false);
         return AuthorityRotation.Next(current, configuration, provider.Title, keys, crossSigned, time.GetUtcNow());
     }
 

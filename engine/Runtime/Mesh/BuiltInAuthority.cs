@@ -24,7 +24,8 @@ public sealed class BuiltInAuthority(SerialNumbers serials, TimeProvider time) :
     /// <inheritdoc/>
     public async Task<AuthorityKeys> SetUpAsync(AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation)
     {
-        if (current is { Configuration: { Provider: Name } before, ActiveRoot: { } active } && before.Values.HasKeyOf(settings))
+        // A datacenter that has become the primary lacks the key of the root, and needs a new one (datacenters 11.3).
+        if (current is { Configuration: { Provider: Name } before, ActiveRoot: { } active } && before.Values.HasKeyOf(settings) && !Signer.IsOfSecondary(current))
             return new AuthorityKeys(active.Certificate, [], current.SigningKey);
         if (settings is { RootCertificate.Length: > 0, PrivateKey.Length: 0 })
             throw new AuthorityRefusedException("must provide a private key when providing a root cert");

@@ -111,6 +111,8 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
             caller.RefuseIfMissing(caller.Authorizer.Missing(new AclRight(AclResource.Operator, AclLevel.Write)));
         }
 
+        if (Signer.IsOfSecondary(authority))
+            throw Refused($"datacenter {server.Datacenter} has no root of its own: is primary_datacenter the same everywhere?");
         if (authority.Configuration is not { } configuration || !providers.TryGetValue(configuration.Provider, out IAuthorityProvider? provider))
             throw Refused("CA has not finished initializing");
         try

@@ -32,7 +32,7 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     {
         PrimaryRoot root = await AskAsync(0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         _known = root;
-        if (current.ClusterId == root.ClusterId && current.ActiveRoot is { Intermediates.Count: > 0 } active && active.Certificate == root.Certificate && HasLongToLive(active.Intermediates[^1]))
+        if (current.ClusterId == root.ClusterId && Signer.IsOfSecondary(current) && current.ActiveRoot is { } active && active.Certificate == root.Certificate && HasLongToLive(active.Intermediates[^1]))
             return new AuthorityKeys(root.Certificate, [active.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId };
         using var key = SigningKey.Create(settings.KeyType, settings.KeyBits);
         string signed = PemOf(await SendAsync(new AuthorityRequest(token(), 0, RequestFor(key, root.ClusterId)), TimeSpan.Zero, cancellation).ConfigureAwait(false));

@@ -48,6 +48,15 @@ internal sealed class Signer(X509Certificate2 certificate, SigningKey key) : IDi
         return isRoot ? certificate : last;
     }
 
+    /// <summary>True if the key in the state is that of an intermediate, which the primary datacenter has signed. It can only sign leaf certificates.</summary>
+    public static bool IsOfSecondary(CertificateAuthority authority)
+    {
+        if (authority is not { SigningKey.IsEmpty: false, ActiveRoot: { Intermediates.Count: > 0 } active })
+            return false;
+        using X509Certificate2 root = X509Certificate2.CreateFromPem(active.Certificate), last = X509Certificate2.CreateFromPem(active.Intermediates[^1]);
+        return !HaveSameKey(root, last);
+    }
+
     /// <summary>True if both certificates are for the same key.</summary>
     public static bool HaveSameKey(X509Certificate2 one, X509Certificate2 other) =>
         one.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(other.PublicKey.ExportSubjectPublicKeyInfo());

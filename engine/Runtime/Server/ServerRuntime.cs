@@ -5,7 +5,6 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
-using Praetor.Core.State.Txn;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Sessions;
@@ -246,14 +245,8 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// </summary>
     public bool IsFresh => _reads.IsFresh;
 
-    /// <summary>Executes a read-only transaction on a root that satisfies the consistency.</summary>
-    /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
-    public async Task<TxnOutcome> ReadTxnAsync(IReadOnlyList<TxnOp> ops, ReadConsistency consistency, CancellationToken cancellation)
-    {
-        StateRoot root = await ReadAsync(consistency, cancellation).ConfigureAwait(false);
-        using IDisposable pinned = _apply.Pin(root);
-        return await StateMachine.ReadAsync(root, Heap, ops, cancellation).ConfigureAwait(false);
-    }
+    /// <summary>Keeps the values of a root that was just read in the heap, until disposed.</summary>
+    public IDisposable Pin(StateRoot root) => _apply.Pin(root);
 
     /// <summary>Renews a session and returns it; null if it does not exist.</summary>
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>

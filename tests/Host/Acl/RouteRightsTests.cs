@@ -163,6 +163,10 @@ public sealed class RouteRightsTests
         DELETE /v1/operator/raft/peer|?id=x||operator:write
         POST /v1/operator/raft/transfer-leader|||operator:write
         GET /v1/operator/usage|||operator:read
+        GET /v1/operator/kv-replication|||operator:read
+        GET /v1/internal/federation-states|||operator:read
+        GET /v1/internal/federation-states/mesh-gateways|||200 {}
+        GET /v1/internal/federation-state/{rest}|dc1||operator:read
         GET /v1/peering/{rest}|named||peering:read
         DELETE /v1/peering/{rest}|named||peering:write
         POST /v1/peering/establish||{"PeerName":"x","PeeringToken":"y"}|peering:write

@@ -196,6 +196,11 @@ public sealed partial class ConformanceTests
         GET /v1/operator/autopilot/health||200|{"Healthy":true
         GET /v1/operator/autopilot/state||200|{"Healthy":true
         GET /v1/operator/usage||200|{"Usage":
+        GET /v1/operator/kv-replication||200|[]
+        GET /v1/internal/federation-states||200|[]
+        GET /v1/internal/federation-states/mesh-gateways||200|{}
+        GET /v1/internal/federation-state/||400|Missing datacenter name
+        GET /v1/internal/federation-state/nowhere||404|
         GET /v1/operator/keyring||500|
         POST /v1/operator/keyring|{|400|Request decode failed: 
         PUT /v1/operator/keyring?relay-factor=9|{"Key": ""}|400|Invalid relay-factor

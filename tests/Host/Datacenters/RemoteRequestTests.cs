@@ -89,7 +89,7 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     public async Task An_event_is_fired_in_the_datacenter_that_is_named_14()
     {
         Assert.Equal(200, (await cluster.Server.SendAsync("PUT", "/v1/event/fire/by-server?dc=dc2")).Status);
-        Assert.Equal(200, (await cluster.Client.SendAsync("PUT", "/v1/event/fire/by-client?dc=dc2")).Status);
+        Assert.Equal(0, (await cluster.Client.RunAsync("event", "-name=by-client", "-datacenter=dc2")).Code);
 
         await cluster.FarClient.UntilAsync(async () => (await cluster.FarClient.JsonAsync("/v1/event/list")).GetArrayLength() == 2, "both events");
         Assert.Equal("[]", (await cluster.Client.GetAsync("/v1/event/list")).Body);
@@ -128,6 +128,13 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
 
         Assert.Equal(status, across.Status);
         Assert.StartsWith(text, across.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Global_usage_counts_each_datacenter()
+    {
+        Assert.Equal(["dc1"], (await cluster.Client.JsonAsync("/v1/operator/usage")).GetProperty("Usage").EnumerateObject().Select(static each => each.Name));
+        Assert.Contains("\ndc2 Billable Service Instances: ", (await cluster.Client.RunAsync("operator", "usage", "instances", "-all-datacenters")).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -140,6 +140,22 @@ public sealed class ReplicationTests(Federated cluster) : IClassFixture<Federate
         Assert.All(await RootsAsync(), static roots => Assert.Equal(2, roots.GetProperty("Roots").GetArrayLength()));
     }
 
+    [Fact]
+    public async Task Every_datacenter_knows_the_mesh_gateways_of_the_others()
+    {
+        const string Gateways = "/v1/internal/federation-states/mesh-gateways";
+        async Task<string> GetAsync(string path) => (await cluster.Asking.SendAsync("GET", path, header: Federated.Management)).Body;
+        await cluster.Copying.SendAsync("PUT", "/v1/catalog/register", """{"Node": "edge", "Address": "10.2.0.9", "Service": {"Kind": "mesh-gateway", "Service": "gateway", "Port": 8443}}""", Federated.Management);
+
+        await cluster.Asking.UntilAsync(async () => (await GetAsync(Gateways)).StartsWith("""{"dc2":[{"Node":""", StringComparison.Ordinal), "gateway");
+        await cluster.Asking.UntilAsync(async () => JsonDocument.Parse(await GetAsync("/v1/internal/federation-states")).RootElement.GetArrayLength() == 3, "state of each datacenter");
+        Assert.StartsWith("""{"State":{"Datacenter":"dc1","UpdatedAt":""", await GetAsync("/v1/internal/federation-state/dc1"), StringComparison.Ordinal);
+        Assert.Equal("{}", (await cluster.Asking.GetAsync(Gateways)).Body);
+
+        await cluster.Copying.SendAsync("PUT", "/v1/catalog/deregister", """{"Node": "edge"}""", Federated.Management);
+        await cluster.Asking.UntilAsync(async () => await GetAsync(Gateways) == "{}", "removal");
+    }
+
     private Task WithSameRootAsync() => cluster.Asking.UntilAsync(
         async () => (await RootsAsync()).Select(static roots => roots.TryGetProperty("ActiveRootID", out JsonElement id) ? id.GetString() : null).Distinct().ToArray() is [{ Length: > 0 }], "the same root everywhere");
 
@@ -158,7 +174,7 @@ public sealed class ReplicationTests(Federated cluster) : IClassFixture<Federate
     private static JsonElement ActiveOf(JsonElement roots) => roots.GetProperty("Roots").EnumerateArray().Single(static root => root.GetProperty("Active").GetBoolean());
 
     /// <summary>Whether the chain of a leaf certificate ends at the active root.</summary>
-    private static bool IsTrusted(string leaf, JsonElement roots)
+    internal static bool IsTrusted(string leaf, JsonElement roots)
     {
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPem(JsonDocument.Parse(leaf).RootElement.GetProperty("CertPEM").GetString());
@@ -218,6 +234,7 @@ public sealed class Federated : IAsyncLifetime
             await agent.UntilAsync(async () => (await agent.SendAsync("GET", "/v1/agent/members?wan=1", header: Management)).Body.Split("\"Name\"").Length == 4, "all servers in the WAN pool");
         foreach (HostedAgent agent in All)
             await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "yes", Management)).Status == 200, "the management token");
+        await Copying.UntilAsync(async () => (await Copying.SendAsync("GET", "/v1/acl/policy/name/global-management", header: Management)).Status == 200, "copied policies");
     }
 
     public async ValueTask DisposeAsync()
@@ -225,6 +242,10 @@ public sealed class Federated : IAsyncLifetime
         foreach (AgentCluster cluster in _clusters)
             await cluster.DisposeAsync();
     }
+
+    /// <summary>Restarts a datacenter with another primary. It copies tokens.</summary>
+    internal Task<HostedAgent> RestartAsync(int number, string primary) => _clusters[number - 1].RestartAloneAsync(TwoDatacenters.Settings($"dc{number}", Copying.Address,
+        $$"""{"primary_datacenter": "{{primary}}", "acl": {"enabled": true, "default_policy": "deny", "enable_token_replication": true, "tokens": {"replication": "{{Secret}}"} } }"""));
 
     private async Task StartAsync(string datacenter, string token, string more = "")
     {

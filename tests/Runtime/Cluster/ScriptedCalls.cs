@@ -24,7 +24,7 @@ internal sealed class ScriptedCalls : IRpcClient
     {
         var answer = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
         _asked.Writer.TryWrite((to, answer));
-        return new(answer.Task);
+        return new(answer.Task.WaitAsync(cancellation));
     }
 
     public Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Runtime.Cluster;
 using Praetor.Tests.Support;
@@ -22,6 +24,20 @@ public sealed class FederationTests
         (_roundTrips["b1.far"], _roundTrips["b2.far"], _roundTrips["c1.near"], _roundTrips["c2.near"]) = (0.001, 0.050, 0.020, 0.030);
 
         Assert.Equal(["dc1", "near", "far", "also-unplaced", "unplaced"], Federation().ByDistance());
+    }
+
+    [Fact]
+    public async Task A_silent_datacenter_leaves_time_for_the_next_one()
+    {
+        _members = [Server("b1", "dc2"), Server("c1", "dc3")];
+        var failover = new QueryFailover(null!, Federation(), null, static _ => false, new Random(1), _time);
+
+        Task<QueryResult> found = failover.RunAsync(new PreparedQuery { Service = new() { NearestN = 2 } }, "", limit: 0, default, TestContext.Current.CancellationToken);
+        await _calls.NextAsync();
+        _time.Advance(TimeSpan.FromSeconds(2));
+        (await _calls.NextAsync().WaitAsync(TimeSpan.FromMinutes(1))).Answer.SetResult(InstanceCodec.Encode([]));
+
+        Assert.Equal("dc3", (await found).Datacenter);
     }
 
     [Theory]

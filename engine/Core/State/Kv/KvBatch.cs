@@ -4,6 +4,7 @@ using System.Numerics;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State.History;
+using Praetor.Core.State.Replication;
 
 namespace Praetor.Core.State.Kv;
 
@@ -41,7 +42,30 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     /// <summary>
     /// Set or check-and-set (5.2). Keeps CreateIndex and Session, and sets LockIndex to 0. An identical write changes nothing.
     /// </summary>
-    public CommandResult Set(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex)
+    public CommandResult Set(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex) =>
+        ReplicaOf(key) is { } replica ? replica.Refuse(index) : Write(index, key, value, flags, casIndex);
+
+    /// <summary>Makes a range of a copied prefix equal to that of its source (datacenters 11.1).</summary>
+    public void Copy(long index, byte[] prefix, KeyRange range)
+    {
+        byte[] first = [.. prefix, .. range.From];
+        List<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> gone = [];
+        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in _entries.ScanFrom(prefix, first))
+        {
+            if (!KeyRange.IsBefore(pair.Key.Span[prefix.Length..], range.Until))
+                break;
+            // A lock from before the rule must go: the end of its session could delete the copy.
+            if (range.Value is null || pair.Value.Session is not null || !pair.Key.Span.SequenceEqual(first))
+                gone.Add(pair);
+        }
+
+        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in gone)
+            RemoveWithTombstone(index, key.ToArray(), entry);
+        if (range.Value is not null)
+            Write(index, first, range.Value, range.Flags, casIndex: null);
+    }
+
+    private CommandResult Write(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex)
     {
         _entries.TryGet(key, out KvEntry? old);
         if (casIndex is { } expected && (old?.ModifyIndex ?? 0) != expected)
@@ -71,10 +95,9 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
             return new CommandResult(index, CommandOutcome.Applied);
         if (casIndex is { } expected && old.ModifyIndex != expected)
             return new CommandResult(index, CommandOutcome.NotApplied);
-        byte[] owned = key.ToArray();
-        Remove(index, owned, old);
-        Tombstones.Set(owned, index);
-        _indexes = _indexes with { Entries = index, Tombstones = index };
+        if (ReplicaOf(key) is { } replica)
+            return replica.Refuse(index);
+        RemoveWithTombstone(index, key.ToArray(), old);
         return new CommandResult(index, CommandOutcome.Applied);
     }
 
@@ -84,6 +107,12 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
         List<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> below = [.. _entries.Scan(prefix)];
         if (below.Count == 0)
             return new CommandResult(index, CommandOutcome.Applied);
+        foreach ((ReadOnlyMemory<byte> key, _) in below)
+        {
+            if (ReplicaOf(key.Span) is { } replica)
+                return replica.Refuse(index);
+        }
+
         foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in below)
             Remove(index, key.ToArray(), entry);
         TreeTombstones.Set(prefix, index);
@@ -97,6 +126,8 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
         _isPurging = true;
         CommandResult result = isPrefix ? DeleteTree(index, key.ToArray()) : Delete(index, key, casIndex: null);
         _isPurging = false;
+        if (!result.IsApplied)
+            return result;
         state.History.Forget(HistoryKey.OfKey(key), isPrefix);
         state.Changes.KvPurged(new KvPurge(key.ToArray(), isPrefix, index));
         return result;
@@ -108,6 +139,8 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     /// </summary>
     public CommandResult Acquire(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, string session)
     {
+        if (ReplicaOf(key) is { } replica)
+            return replica.Refuse(index);
         _entries.TryGet(key, out KvEntry? old);
         bool isHolder = old?.Session == session;
         if (old?.Session is not null && !isHolder)
@@ -135,6 +168,8 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     /// <summary>Releases a key (7.4). Only the holder can; it also writes value and flags.</summary>
     public CommandResult Release(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, string session)
     {
+        if (ReplicaOf(key) is { } replica)
+            return replica.Refuse(index);
         if (!_entries.TryGet(key, out KvEntry? old) || old.Session != session)
             return new CommandResult(index, CommandOutcome.NotApplied);
         Put(key, old with { Version = Keep(value), ModifyIndex = index, Flags = flags, Session = null, ValueLength = value.Length, ValueSum = SumOf(value), Writer = Writer }, old, IsSame(old, value, flags));
@@ -155,9 +190,7 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
                 continue;
             if (delete)
             {
-                Remove(index, key, entry);
-                Tombstones.Set(key, index);
-                _indexes = _indexes with { Entries = index, Tombstones = index };
+                RemoveWithTombstone(index, key, entry);
                 continue;
             }
 
@@ -238,6 +271,25 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
             return entry.Version;
         state.History.Add(HistoryKey.OfKey(key), new PastValue(entry, index, Writer));
         return 0;
+    }
+
+    /// <summary>The copied prefix that contains a key; null if clients may write it.</summary>
+    private KeyReplica? ReplicaOf(ReadOnlySpan<byte> key)
+    {
+        foreach (KeyReplica replica in state.Root.KeyReplicas)
+        {
+            if (key.StartsWith(replica.Destination))
+                return replica;
+        }
+
+        return null;
+    }
+
+    private void RemoveWithTombstone(long index, byte[] key, KvEntry entry)
+    {
+        Remove(index, key, entry);
+        Tombstones.Set(key, index);
+        _indexes = _indexes with { Entries = index, Tombstones = index };
     }
 
     private void Remove(long index, byte[] key, KvEntry entry)

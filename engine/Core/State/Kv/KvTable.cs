@@ -126,6 +126,14 @@ public sealed class KvTable
             index = Math.Max(index, pair.Value);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in TreeTombstones.Scan(prefix))
             index = Math.Max(index, pair.Value);
+        index = Math.Max(index, DeletedAbove(prefix));
+        return index == 0 ? TableIndex : Math.Max(index, Indexes.Reaped);
+    }
+
+    /// <summary>Index of the last recursive delete of a shorter prefix; 0 without one.</summary>
+    internal long DeletedAbove(byte[] prefix)
+    {
+        long index = 0;
         if (TreeTombstones.Count > 0)
         {
             for (int length = 0; length < prefix.Length; length++)
@@ -135,7 +143,7 @@ public sealed class KvTable
             }
         }
 
-        return index == 0 ? TableIndex : Math.Max(index, Indexes.Reaped);
+        return index;
     }
 }
 

@@ -11,6 +11,9 @@ namespace Praetor.Core.State.Replication;
 /// <param name="ClusterId">Id of the primary's cluster.</param>
 public sealed record SetReplicaSource(string Table, string ClusterId) : ICommand<SetReplicaSource>
 {
+    /// <summary>Name of the table of policies.</summary>
+    public const string Policies = "policies";
+
     public static CommandKind Kind => CommandKind.ReplicaSourceSet;
 
     public static int Level => FeatureLevel.Federation;
@@ -26,6 +29,9 @@ public sealed record SetReplicaSource(string Table, string ClusterId) : ICommand
     public CommandResult Apply(long index, StateBatch state)
     {
         state.Root = state.Root with { ReplicaSources = state.Root.ReplicaSources.SetItem(Table, ClusterId) };
+        // If this datacenter becomes the primary, a caller without a token must not get a management token from it (datacenters 11.3).
+        if (Table == Policies && state.Acl.BootstrapIndex == 0)
+            state.Acl.BootstrapIndex = index;
         return new CommandResult(index, CommandOutcome.Applied);
     }
 }

@@ -4,6 +4,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.Replication;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 
@@ -37,11 +38,17 @@ public abstract class ReplicatedTable
     /// <summary>Config entries, which contain the intentions.</summary>
     public static ReplicatedTable ConfigEntries { get; } = new EntryTable();
 
+    /// <summary>The mesh gateways of all datacenters.</summary>
+    public static ReplicatedTable FederationStates { get; } = new GatewayTable();
+
     /// <summary>All tables.</summary>
-    public static IReadOnlyList<ReplicatedTable> All { get; } = [Policies, Roles, Tokens, ConfigEntries];
+    public static IReadOnlyList<ReplicatedTable> All { get; } = [Policies, Roles, Tokens, ConfigEntries, FederationStates];
 
     /// <summary>Name in requests, texts and metrics.</summary>
     public abstract string Name { get; }
+
+    /// <summary>True for the tables of access control.</summary>
+    internal bool IsOfAcl => this is AclReplica;
 
     /// <summary>The table for watches.</summary>
     internal abstract WatchTable Table { get; }
@@ -106,11 +113,9 @@ public abstract class ReplicatedTable
         return refused;
     }
 
-    /// <summary>Tables of access control: their records do not depend on each other when they are put.</summary>
-    private abstract class AclReplica : ReplicatedTable
+    /// <summary>Tables whose records do not depend on each other when they are put.</summary>
+    private abstract class PlainReplica : ReplicatedTable
     {
-        internal override string? Refusal(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Acl, AclLevel.Read)) is null ? null : "the replication token does not grant acl:read";
-
         internal override async Task<IReadOnlyList<string>> DeleteAsync(IReplicaHost server, IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
             [.. (await ProposeAsync(server, keys, Deletion, cancellation).ConfigureAwait(false)).Select(static refused => refused.Reason)];
 
@@ -122,10 +127,36 @@ public abstract class ReplicatedTable
                 return command;
             }, cancellation);
 
+        protected abstract CommandBuffer Deletion(string key);
+    }
+
+    private sealed class GatewayTable : PlainReplica
+    {
+        public override string Name => "federation-state";
+
+        internal override WatchTable Table => WatchTable.FederationStates;
+
+        internal override long IndexOf(StateRoot root) => root.FederationStates.Index;
+
+        internal override string? Refusal(Authorizer rights, StateRoot root) =>
+            rights.Allows(new AclRight(AclResource.Operator, AclLevel.Read)) ? null : "the replication token does not grant operator:read";
+
+        internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.FederationStates.ByDatacenter.Keys.Select(key => Find(root, key)!);
+
+        internal override ReplicaRecord? Find(StateRoot root, string key) =>
+            root.FederationStates.ByDatacenter.TryGetValue(key, out FederationState? state) ? new ReplicaRecord(key, ContentOf(new SetFederationState(state))) : null;
+
+        internal override string? KeyOf(byte[] content) => CommandOf<SetFederationState>(content).Wanted.Datacenter;
+
+        protected override CommandBuffer Deletion(string key) => new DeleteFederationState(key).Encode();
+    }
+
+    private abstract class AclReplica : PlainReplica
+    {
+        internal override string? Refusal(Authorizer rights, StateRoot root) => rights.Missing(new AclRight(AclResource.Acl, AclLevel.Read)) is null ? null : "the replication token does not grant acl:read";
+
         internal override Task ReleaseNamesAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) =>
             ProposeAsync(server, records.Where(record => Find(server.Root, record.Key) is not null), Release, cancellation);
-
-        protected abstract CommandBuffer Deletion(string key);
 
         /// <summary>The command that frees the name of a record. Links are by id, so rights stay in force under any name.</summary>
         protected abstract CommandBuffer Release(ReplicaRecord record);
@@ -133,7 +164,7 @@ public abstract class ReplicatedTable
 
     private sealed class PolicyTable : AclReplica
     {
-        public override string Name => "policies";
+        public override string Name => SetReplicaSource.Policies;
 
         internal override WatchTable Table => WatchTable.AclPolicies;
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Replication;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 
@@ -25,10 +24,6 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
 
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(16);
-
-    private readonly TokenBucket _pace = new(1, 5, time);
 
     /// <summary>What has become of the last rounds.</summary>
     public ReplicationStatus Status { get; } = new(table.Name);
@@ -36,65 +31,15 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     /// <summary>Publishes the status as gauges.</summary>
     public ReplicationDuty Observe(Meter meter)
     {
-        string name = table == ReplicatedTable.ConfigEntries ? table.Name : $"acl-{table.Name}";
+        string name = table.IsOfAcl ? $"acl-{table.Name}" : table.Name;
         meter.CreateObservableGauge($"leader.replication.{name}.status", () => server.IsReadyLeader && Status.HasWorked ? 1 : 0);
         meter.CreateObservableGauge($"leader.replication.{name}.index", () => server.IsReadyLeader ? Status.Index : 0);
         return this;
     }
 
     /// <summary>Runs until cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Task restart = server.NextRestart;
-            Status.Reset();
-            using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            Task work = server.IsReadyLeader ? LeadAsync(leading.Token) : restart.WaitAsync(cancellation);
-            await Task.WhenAny(work, restart).ConfigureAwait(false);
-            leading.Cancel();
-            await work.ConfigureAwait(false);
-            cancellation.ThrowIfCancellationRequested();
-        }
-    }
-
-    private async Task LeadAsync(CancellationToken cancellation)
-    {
-        (TimeSpan pause, bool isDone) = (s_pause, false);
-        while (!cancellation.IsCancellationRequested)
-        {
-            Task returned = federation.NextJoin;
-            // Without a token, nothing is tried until there is one.
-            bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && (table == ReplicatedTable.ConfigEntries || token().Length > 0);
-            isDone = isAllowed && await TryAsync(isDone ? s_wait : TimeSpan.Zero, cancellation).ConfigureAwait(false);
-            if (isDone || !isAllowed)
-                pause = s_pause;
-            if (isDone && _pace.TryTake())
-                continue;
-            await returned.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (isAllowed && !isDone)
-                pause = returned.IsCompleted ? s_pause : pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
-        }
-    }
-
-    private async Task<bool> TryAsync(TimeSpan wait, CancellationToken cancellation)
-    {
-        try
-        {
-            await RoundAsync(wait, cancellation).ConfigureAwait(false);
-            return true;
-        }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-        {
-            return false;
-        }
-        catch (Exception failure) when (failure is IOException or InvalidDataException or NotLeaderException || FailedWrite.CanRetry(failure))
-        {
-            Status.Failed(failure.Message, time.GetUtcNow());
-            ReplicationLog.Failed(log, table.Name, failure.Message);
-            return false;
-        }
-    }
+    public Task RunAsync(CancellationToken cancellation) => new ReplicationRounds(server, federation, time, log)
+        .RunAsync(Status, () => !table.IsOfAcl || token().Length > 0, (followsSuccess, cancelled) => RoundAsync(followsSuccess ? s_wait : TimeSpan.Zero, cancelled), cancellation);
 
     /// <summary>One comparison, once the primary has changed or the wait is over.</summary>
     private async Task RoundAsync(TimeSpan wait, CancellationToken cancellation)

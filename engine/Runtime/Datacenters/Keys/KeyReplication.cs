@@ -1,0 +1,95 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Core.State;
+using Praetor.Core.State.Replication;
+using Praetor.Runtime.Datacenters.Replication;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Datacenters.Keys;
+
+/// <summary>Duty of the leader: puts the <c>kv_replication</c> rules of its configuration into force, and runs a <see cref="KeyCopy"/> for each (datacenters 11.1).</summary>
+/// <param name="rules">Returns the configured rules.</param>
+/// <param name="server">This server.</param>
+/// <param name="federation">The other datacenters.</param>
+/// <param name="rounds">Repeats the work.</param>
+/// <param name="token">Returns the replication token; empty without one. Secret.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRuntime server, Federation federation, ReplicationRounds rounds, Func<string> token, TimeProvider time, ILogger log)
+{
+    /// <summary>A reload or a restore that changes the rules is noticed within this time.</summary>
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
+
+    private volatile KeyCopy[] _copies = [];
+
+    /// <summary>The running copies; empty on a server that does not lead.</summary>
+    public IReadOnlyList<KeyCopy> Copies => _copies;
+
+    /// <summary>Publishes the status of each rule as gauges.</summary>
+    public void Observe(Meter meter)
+    {
+        Gauge("status", static copy => copy.Status.HasWorked ? 1 : 0);
+        Gauge("index", static copy => copy.Index);
+        Gauge("lag", static copy => (long)copy.Lag.TotalSeconds);
+
+        void Gauge(string name, Func<KeyCopy, long> value) => meter.CreateObservableGauge<long>($"leader.replication.kv.{name}",
+            () => _copies.Select(copy => new Measurement<long>(value(copy), KeyValuePair.Create<string, object?>("prefix", copy.Rule.Destination))));
+    }
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Task leadershipChange = server.NextLeadershipChange;
+            IReadOnlyList<KeyRule> wanted = rules();
+            if (server.IsReadyLeader && await SetAsync(wanted, cancellation).ConfigureAwait(false) && wanted.Count > 0)
+                await CopyAsync(wanted, leadershipChange, cancellation).ConfigureAwait(false);
+            else
+                await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    private bool AreInForce(IReadOnlyList<KeyRule> wanted) => server.Root.KeyReplicas.Select(static replica => replica.Rule).SequenceEqual(wanted);
+
+    private async Task<bool> SetAsync(IReadOnlyList<KeyRule> wanted, CancellationToken cancellation)
+    {
+        try
+        {
+            int before = server.Root.KeyReplicas.Length;
+            if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
+            {
+                await server.ProposeAsync(new SetKeyRules(wanted).Encode(), cancellation).ConfigureAwait(false);
+                DatacenterLog.KeyRules(log, wanted.Count, before);
+            }
+
+            return AreInForce(wanted);
+        }
+        catch (Exception lost) when (FailedWrite.CanRetry(lost))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Copies until the leader or the rules change. The fault of a copy ends the duty.</summary>
+    private async Task CopyAsync(IReadOnlyList<KeyRule> wanted, Task leadershipChange, CancellationToken cancellation)
+    {
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        _copies = [.. wanted.Select(rule => new KeyCopy(rule, server, federation, token, time))];
+        Task[] loops = [.. _copies.Select(copy => rounds.RunAsync(copy.Status, static () => true, (_, cancelled) => copy.PassAsync(cancelled), running.Token))];
+        Task end = Task.WhenAny([leadershipChange, .. loops]);
+        while (!end.IsCompleted && rules().SequenceEqual(wanted) && AreInForce(wanted))
+            await end.WaitAsync(s_period, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _copies = [];
+        await running.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await Task.WhenAll(loops).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // All loops have ended as asked.
+        }
+    }
+}

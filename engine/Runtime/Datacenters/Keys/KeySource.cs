@@ -1,0 +1,100 @@
+using System.Buffers;
+using System.Text;
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+using Praetor.Core.Ports;
+using Praetor.Core.State;
+using Praetor.Core.State.Replication;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Watches;
+
+namespace Praetor.Runtime.Datacenters.Keys;
+
+/// <summary>A request for the next piece of a prefix.</summary>
+/// <param name="Prefix">The prefix in the source.</param>
+/// <param name="Token">The replication token. Secret.</param>
+/// <param name="Position">What the copy has.</param>
+/// <param name="MayWait">True if the source may wait for a change.</param>
+internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Position, bool MayWait)
+{
+    /// <summary>Longest wait for a change. It is short, because a silent cut is only noticed behind it.</summary>
+    public static readonly TimeSpan Wait = TimeSpan.FromSeconds(30);
+
+    private const byte Version = 1;
+
+    /// <summary>Encodes the request.</summary>
+    public byte[] Encode()
+    {
+        var bytes = new ArrayBufferWriter<byte>(256);
+        var writer = new FieldWriter(bytes);
+        writer.Byte(Version);
+        writer.Text(Prefix);
+        writer.Text(Token);
+        Position.Write(writer);
+        writer.Bool(MayWait);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public static KeyRequest Decode(ReadOnlySpan<byte> request)
+    {
+        var reader = new FieldReader(request);
+        reader.Version(Version);
+        return new KeyRequest(reader.Text(), reader.Text(), KeyPosition.Read(ref reader), reader.Bool());
+    }
+}
+
+/// <summary>Any server sends the changes of a prefix to callers that may read all of it (datacenters 11.1). Thread-safe.</summary>
+/// <param name="server">This server.</param>
+/// <param name="callers">Resolves tokens; null while access control is off.</param>
+/// <param name="needsListRight">acl.enable_key_list_policy.</param>
+public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bool needsListRight)
+{
+    /// <summary>Length of a piece. It becomes one log entry of the copy, and other writes wait behind it.</summary>
+    private const int PieceBytes = 1024 * 1024;
+
+    /// <summary>Answers one request with a <see cref="KeyPiece"/>.</summary>
+    /// <exception cref="ServerErrorException">The caller may not copy the prefix.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        KeyRequest asked = KeyRequest.Decode(request.Span);
+        byte[] prefix = Encoding.UTF8.GetBytes(asked.Prefix);
+        using WatchTicket ticket = server.Watches.Register(WatchTopic.KvPrefix(prefix));
+        KeyPiece piece = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
+        if (asked.MayWait && piece.Ranges.Count == 0)
+        {
+            await ticket.WaitAsync(KeyRequest.Wait, cancellation).ConfigureAwait(false);
+            piece = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
+        }
+
+        var bytes = new ArrayBufferWriter<byte>(4096);
+        piece.Write(new FieldWriter(bytes));
+        return bytes.WrittenMemory;
+    }
+
+    private static ServerErrorException Refused(string reason) => new((byte)ServerError.Other, reason);
+
+    private async Task<KeyPiece> ReadAsync(KeyRequest asked, byte[] prefix, CancellationToken cancellation)
+    {
+        // A part of the prefix would not do: hidden keys would be deleted in the copy.
+        Authorizer rights = callers is null ? Authorizer.Everything : (await callers.ResolveAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer;
+        if (!rights.KeyReadTree(prefix) || (needsListRight && rights.MissingKey(AclLevel.List, prefix) is not null))
+            throw Refused($"the replication token may not {(needsListRight ? "list and read" : "read")} all keys under {GoQuote.Quote(asked.Prefix)}");
+        StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        using IDisposable pinned = server.Pin(root);
+        // Two such rules could copy each other's copies, with longer keys each time.
+        if (Array.Find(root.KeyReplicas, replica => replica.Destination.Length > prefix.Length && replica.Destination.AsSpan().StartsWith(prefix)) is { } inner)
+            throw Refused($"{GoQuote.Quote(asked.Prefix)} contains {GoQuote.Quote(inner.Rule.Destination)}, which is a copy itself: give each part a rule of its own");
+        KeyChanges changes = KeyChanges.After(asked.Position, root, server.ClusterId, prefix, PieceBytes);
+        var ranges = new List<KeyRange>(changes.Ranges.Count);
+        foreach (ChangedRange range in changes.Ranges)
+        {
+            byte[]? value = range.Entry is not { } entry ? null : entry.ValueLength == 0 ? []
+                : await server.Heap.ReadAsync(entry.Version, cancellation).ConfigureAwait(false) ?? throw Refused("the keys were replaced while they were read");
+            ranges.Add(new KeyRange(range.From, range.Until, range.Entry?.Flags ?? 0, value));
+        }
+
+        return new KeyPiece(ranges, changes.Position);
+    }
+}

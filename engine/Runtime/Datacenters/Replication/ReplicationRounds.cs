@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Core.State;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Datacenters.Replication;
+
+/// <summary>One exchange with another datacenter. It may only wait for a change if the round before it has succeeded.</summary>
+internal delegate Task ReplicationRound(bool followsSuccess, CancellationToken cancellation);
+
+/// <summary>Repeats rounds while this server leads: one a second after a burst, and with growing pauses after failures (datacenters 4.2). Thread-safe.</summary>
+public sealed class ReplicationRounds(IReplicaHost server, Federation federation, TimeProvider time, ILogger log)
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(16);
+
+    /// <summary>Runs until cancelled. Nothing is tried while <paramref name="mayRun"/> is false, for example without a token.</summary>
+    internal async Task RunAsync(ReplicationStatus status, Func<bool> mayRun, ReplicationRound round, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Task restart = server.NextRestart;
+            status.Reset();
+            using var leading = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            Task work = server.IsReadyLeader ? LeadAsync(status, mayRun, round, leading.Token) : restart.WaitAsync(cancellation);
+            await Task.WhenAny(work, restart).ConfigureAwait(false);
+            leading.Cancel();
+            await work.ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task LeadAsync(ReplicationStatus status, Func<bool> mayRun, ReplicationRound round, CancellationToken cancellation)
+    {
+        var pace = new TokenBucket(1, 5, time);
+        (TimeSpan pause, bool isDone) = (s_pause, false);
+        while (!cancellation.IsCancellationRequested)
+        {
+            Task returned = federation.NextJoin;
+            bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && mayRun();
+            isDone = isAllowed && await TryAsync(status, round(isDone, cancellation), cancellation).ConfigureAwait(false);
+            if (isDone || !isAllowed)
+                pause = s_pause;
+            if (isDone && pace.TryTake())
+                continue;
+            await returned.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isAllowed && !isDone)
+                pause = returned.IsCompleted ? s_pause : pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
+        }
+    }
+
+    private async Task<bool> TryAsync(ReplicationStatus status, Task round, CancellationToken cancellation)
+    {
+        try
+        {
+            await round.ConfigureAwait(false);
+            return true;
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+        catch (Exception failure) when (failure is IOException or InvalidDataException or NotLeaderException or CommandTooLongException || FailedWrite.CanRetry(failure))
+        {
+            status.Failed(failure.Message, time.GetUtcNow());
+            ReplicationLog.Failed(log, status.Table, failure.Message);
+            return false;
+        }
+    }
+}
