@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 
 namespace Praetor.Runtime.Datacenters;
@@ -16,6 +15,6 @@ public static class ForeignPrimary
         Member server = change.Member;
         string theirs = server.Tags.GetValueOrDefault(Tag) ?? server.Tags.GetValueOrDefault("dc", "");
         if (change.Kind is MemberChangeKind.Joined or MemberChangeKind.Updated && theirs != primary)
-            DatacenterLog.ForeignPrimary(log, GoQuote.Quote(server.Name), GoQuote.Quote(theirs), GoQuote.Quote(primary));
+            DatacenterLog.ForeignPrimary(log, server.Name, theirs, primary);
     }
 }
