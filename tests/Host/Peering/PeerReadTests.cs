@@ -43,9 +43,28 @@ public sealed class PeerReadTests(PeeredClusters both) : IClassFixture<PeeredClu
             return expected == $"{found.GetProperty("Datacenter")}/{found.GetProperty("PeerName")}/{found.GetProperty("Failovers")} {await TargetAsync($"{query}.query.consul")}";
         }, expected);
 
-        async Task<string?> TargetAsync(string name) =>
-            (await DnsClient.AskAsync(new IPEndPoint(IPAddress.Parse(client.Address), 8600), new DnsQuery(name, "SRV"))).AnswerData.SingleOrDefault()?.Split(' ')[^1];
+        async Task<string?> TargetAsync(string name) => (await AskAsync(client, name, "SRV")).AnswerData.SingleOrDefault()?.Split(' ')[^1];
     }
+
+    [Fact]
+    public async Task The_agent_that_is_asked_decides_whether_addresses_of_a_peer_are_translated()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        HostedAgent server = cluster.Agents[0], client = await cluster.AddAsync(isServer: false, more: """{"translate_wan_addrs": true}""");
+        await server.DialAsync(both.East, "wan");
+        await both.East.ExportWebAsync("wan");
+        await both.East.SendAsync("PUT", "/v1/catalog/register", """{"Node": "n1", "Address": "10.0.0.1", "TaggedAddresses": {"wan": "198.51.100.1"}}""");
+        await server.SendAsync("POST", "/v1/query", """{"Name": "q", "Service": {"Service": "web", "Peer": "wan"}}""");
+
+        foreach ((HostedAgent agent, string address) in new[] { (client, "198.51.100.1"), (server, "10.0.0.1") })
+        {
+            await agent.UntilBodyAsync("/v1/query/q/execute", $"\"Address\":\"{address}\"");
+            foreach (string name in new[] { "web.service.wan.peer.consul", "n1.node.wan.peer.consul", "q.query.consul" })
+                Assert.Equal([address], (await AskAsync(agent, name, "A")).AnswerData);
+        }
+    }
+
+    private static Task<DnsMessage> AskAsync(HostedAgent agent, string name, string type) => DnsClient.AskAsync(new IPEndPoint(IPAddress.Parse(agent.Address), 8600), new DnsQuery(name, type));
 
     private async Task<bool> IsAuthorizedAsync(HostedAgent issuer)
     {
