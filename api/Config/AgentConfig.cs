@@ -80,6 +80,8 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public AclSettings Acl { get; } = new(Keys);
     /// <summary>TLS of each interface.</summary>
     public TlsSettings Tls { get; init; } = TlsSettings.Read(Keys);
+    /// <summary>Certificates and settings that client agents get from the servers.</summary>
+    public EnrollmentSettings Enrollment { get; } = new(Keys);
     /// <summary>DNS.</summary>
     public DnsSettings Dns { get; } = new(Keys);
     /// <summary>HTTP and UI.</summary>

@@ -40,7 +40,7 @@ public sealed class CheckSettings(ConfigReader keys)
 /// <summary>Mesh and peering (config 5.10).</summary>
 public sealed class MeshSettings(ConfigReader keys)
 {
-    public bool ConnectEnabled { get; } = keys.Flag("connect.enabled", true) || keys.Flag("auto_encrypt.allow_tls") || keys.Flag("auto_config.enabled");
+    public bool ConnectEnabled { get; } = keys.Flag("connect.enabled", true) || keys.Flag("auto_encrypt.allow_tls") || keys.Flag("auto_config.enabled") || keys.Flag("auto_config.authorization.enabled");
     /// <summary>Empty means consul.</summary>
     public string CaProvider { get; } = keys.Text("connect.ca_provider");
     /// <summary>config_entries.bootstrap.</summary>
@@ -50,8 +50,6 @@ public sealed class MeshSettings(ConfigReader keys)
     public bool PeeringEnabled { get; } = keys.Flag("peering.enabled", true);
     /// <summary>Imported instances turn critical this long after the last contact with their peer; zero for never.</summary>
     public TimeSpan PeerCriticalAfter { get; } = keys.Duration("peering.critical_after");
-    public bool AutoEncryptTls { get; } = keys.Flag("auto_encrypt.tls");
-    public bool AutoEncryptAllowTls { get; } = keys.Flag("auto_encrypt.allow_tls");
 }
 
 /// <summary>How metrics are kept, and where they are sent (config 5.11).</summary>

@@ -34,10 +34,10 @@ public sealed class ClusterSettings(ConfigReader keys)
     /// <summary>The WAN pool.</summary>
     public GossipSettings Wan { get; } = new(keys, "gossip_wan", gossipMs: 500, probeMs: 5000, probeTimeoutMs: 3000, suspicionMult: 6);
 
-    private static IReadOnlyList<string> Addresses(ConfigReader keys, string path) =>
+    internal static IReadOnlyList<string> Addresses(ConfigReader keys, string path) =>
         [.. keys.List(path).Where(static entry => !CloudJoinLine.Is(entry)).SelectMany(entry => keys.Expand(path, entry))];
 
-    private static List<CloudJoinLine> Clouds(ConfigReader keys, string path)
+    internal static List<CloudJoinLine> Clouds(ConfigReader keys, string path)
     {
         var lines = new List<CloudJoinLine>();
         foreach (var entry in keys.List(path).Where(CloudJoinLine.Is))

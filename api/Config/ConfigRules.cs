@@ -266,28 +266,16 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         if (config.Mesh.CaProvider is not ("" or "consul" or "vault" or "aws-pca"))
             yield return $"{config.Mesh.CaProvider} is not a valid CA provider";
-        if (config is { Server: true, Mesh.AutoEncryptTls: true })
+        if (config is { Server: true, Enrollment.AutoEncrypt: true })
             yield return "auto_encrypt.tls can only be used on a client.";
-        if (config is { Server: false, Mesh.AutoEncryptAllowTls: true })
+        if (config is { Server: false, Enrollment.AllowsAutoEncrypt: true })
             yield return "auto_encrypt.allow_tls can only be used on a server.";
         if (config.Server && config.Cluster.AdvertiseReconnectTimeout > TimeSpan.Zero)
             yield return "advertise_reconnect_timeout can only be used on a client";
         var connections = config.Limits.HttpMaxConnsPerClient;
         if (connections > 0 && FileDescriptorLimit() is { } limit && limit < connections + FileDescriptorReserve)
             yield return $"system allows a max of {limit} file descriptors, but limits.http_max_conns_per_client: {connections} needs at least {connections + FileDescriptorReserve}";
-        if (!_keys.Flag("auto_config.enabled"))
-            yield break;
-        if (!config.Tls.InternalRpc.VerifyOutgoing)
-            yield return "auto_config.enabled cannot be set without configuring TLS for server communications";
-        if (config.Server)
-            yield return "auto_config.enabled cannot be set to true for server agents.";
-        if (_keys.Text("auto_config.intro_token").Length == 0 && _keys.Text("auto_config.intro_token_file").Length == 0
-            && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN")))
-            yield return "One of auto_config.intro_token, auto_config.intro_token_file or the CONSUL_INTRO_TOKEN environment variable must be set to enable auto_config";
-        if (_keys.Items("auto_config.server_addresses").Count == 0)
-            yield return "auto_config.enabled is set without providing a list of addresses";
-        if (config.Mesh.AutoEncryptTls)
-            yield return "both auto_encrypt.tls and auto_config.enabled cannot be set to true.";
+        yield return First(config.Enrollment.Errors(config));
     }
 
     /// <summary>The soft limit on open files; null where the system does not publish it.</summary>

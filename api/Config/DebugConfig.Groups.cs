@@ -129,8 +129,8 @@ public static partial class DebugConfig
     private static void AddGroups(SortedList<string, object?> fields, AgentConfig config)
     {
         var (log, mesh, telemetry) = (config.Log, config.Mesh, config.Telemetry);
-        fields["AutoEncryptAllowTLS"] = mesh.AutoEncryptAllowTls;
-        fields["AutoEncryptTLS"] = mesh.AutoEncryptTls;
+        fields["AutoEncryptAllowTLS"] = config.Enrollment.AllowsAutoEncrypt;
+        fields["AutoEncryptTLS"] = config.Enrollment.AutoEncrypt;
         fields["ConnectCAConfig"] = Object();
         fields["ConnectCAProvider"] = mesh.CaProvider;
         fields["ConnectEnabled"] = mesh.ConnectEnabled;

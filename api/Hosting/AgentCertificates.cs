@@ -7,8 +7,11 @@ namespace Praetor.Api.Hosting;
 /// <summary>The agent's certificates, for calls between nodes and for HTTPS.</summary>
 internal sealed class AgentCertificates
 {
+    private readonly bool _enrolls;
+
     private AgentCertificates(AgentConfig config)
     {
+        _enrolls = config.Enrollment.Enrolls;
         Rpc = TlsContext.Load(RpcSettings(config));
         Https = TlsContext.Load(HttpsSettings(config));
     }
@@ -59,20 +62,24 @@ internal sealed class AgentCertificates
                 ? "tls.internal_rpc.verify_server_hostname is not set: every holder of a certificate of the CA can act as a server of this datacenter, and read and change all its data"
                 : null;
 
-    private static TlsSettings RpcSettings(AgentConfig config) => Settings(config, config.Tls.InternalRpc) with
+    private TlsSettings RpcSettings(AgentConfig config) => Settings(config, config.Tls.InternalRpc) with
     {
-        VerifyOutgoing = config.Tls.InternalRpc.VerifyOutgoing,
+        // The certificate from the servers replaces that of the files. The token for it only goes to a verified server.
+        CertFile = _enrolls ? "" : config.Tls.InternalRpc.CertFile,
+        KeyFile = _enrolls ? "" : config.Tls.InternalRpc.KeyFile,
+        VerifyOutgoing = config.Tls.InternalRpc.VerifyOutgoing || _enrolls,
         VerifyServerHostname = config.Tls.VerifyServerHostname,
     };
 
-    private static TlsSettings HttpsSettings(AgentConfig config) => Settings(config, config.Tls.Https);
+    private TlsSettings HttpsSettings(AgentConfig config) => Settings(config, config.Tls.Https);
 
-    private static TlsSettings Settings(AgentConfig config, TlsInterfaceSettings given) => new()
+    private TlsSettings Settings(AgentConfig config, TlsInterfaceSettings given) => new()
     {
         CaFile = given.CaFile,
         CaPath = given.CaPath,
         CertFile = given.CertFile,
         KeyFile = given.KeyFile,
+        ExpectsCertificate = _enrolls,
         VerifyIncoming = given.VerifyIncoming,
         MinVersion = given.MinVersion,
         CipherSuites = given.CipherSuites,

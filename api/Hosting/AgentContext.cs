@@ -21,7 +21,7 @@ internal sealed class AgentContext(AgentSetup setup)
     private volatile AgentConfig _current = setup.Config;
 
     /// <summary>Settings and the connections to the process.</summary>
-    public AgentSetup Setup { get; } = setup;
+    public AgentSetup Setup { get; private set; } = setup;
 
     /// <summary>The configuration at the start.</summary>
     public AgentConfig Config => Setup.Config;
@@ -30,7 +30,7 @@ internal sealed class AgentContext(AgentSetup setup)
     public AgentConfig Current => _current;
 
     /// <summary>The tokens that the agent uses itself.</summary>
-    public AgentTokens Tokens { get; } = TokensOf(setup);
+    public AgentTokens Tokens { get; private set; } = TokensOf(setup);
 
     /// <summary>Loggers by dotted name.</summary>
     public ILoggerFactory Loggers => Setup.Loggers;
@@ -55,6 +55,16 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>Ends the agent, because an essential part has failed permanently.</summary>
     public void Fail(Exception cause) => _died.TrySetResult(cause);
+
+    /// <summary>Replaces the configuration of the start with one that has the settings of auto_config. Call it before the parts start.</summary>
+    public void StartWith(AgentConfig config)
+    {
+        string received = Tokens.Received;
+        _current = config with { NodeId = Config.NodeId };
+        Setup = Setup with { Config = _current };
+        Tokens = TokensOf(Setup);
+        Tokens.Received = received;
+    }
 
     /// <summary>Takes ownership of a part. It is disposed after all parts that start later.</summary>
     public T Keep<T>(T part)

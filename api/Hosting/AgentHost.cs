@@ -1,6 +1,7 @@
 using Praetor.Api.Config;
 using Praetor.Api.Dns;
 using Praetor.Api.Hosting.Data;
+using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
@@ -51,8 +52,10 @@ public sealed class AgentHost : IAsyncDisposable
             }
 
             var autoReload = new AutoReload(context);
-            Telemetry telemetry = await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
             AgentCertificates certificates = AgentCertificates.Load(config);
+            ClientEnrollment? enrollment = await ClientEnrollment.StartAsync(context, certificates, cancellation).ConfigureAwait(false);
+            config = context.Config;
+            Telemetry telemetry = await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
             IDatacenter datacenter = config.Server
                 ? await ServerAgent.OpenAsync(context, certificates, cancellation).ConfigureAwait(false)
                 : await ClientAgent.OpenAsync(context, certificates).ConfigureAwait(false);
@@ -75,6 +78,7 @@ public sealed class AgentHost : IAsyncDisposable
             new RetryJoining(context, datacenter.Pools).Start();
             if (!config.DisableCoordinates)
                 context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
+            enrollment?.StartRenewal(datacenter);
             autoReload.Start(reload);
             return new AgentHost(context, http, leave, reload, telemetry.Store);
         }

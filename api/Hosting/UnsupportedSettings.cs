@@ -12,7 +12,6 @@ internal static class UnsupportedSettings
     [
         ("mesh gateways", ["primary_gateways", "connect.enable_mesh_gateway_wan_federation"]),
         ("configuration of Envoy", ["xds"]),
-        ("automatic configuration of clients", ["auto_config", "auto_encrypt"]),
         ("gRPC API", ["ports.grpc", "addresses.grpc"]),
     ];
 

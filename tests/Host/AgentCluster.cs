@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
@@ -133,13 +134,17 @@ internal sealed class HostedAgent : IAsyncDisposable
         StartAsync(TimeProvider.System, name, address, isServer, settings, files);
 
     /// <summary>The same with a clock of its own.</summary>
-    public static async Task<HostedAgent> StartAsync(TimeProvider time, string name, string address, bool isServer, IReadOnlyList<string> settings, params IReadOnlyList<string> files)
+    public static Task<HostedAgent> StartAsync(TimeProvider time, string name, string address, bool isServer, IReadOnlyList<string> settings, params IReadOnlyList<string> files) =>
+        StartAsync(time, NullLoggerFactory.Instance, name, address, isServer, settings, files);
+
+    /// <summary>The same with a log.</summary>
+    public static async Task<HostedAgent> StartAsync(TimeProvider time, ILoggerFactory log, string name, string address, bool isServer, IReadOnlyList<string> settings, params IReadOnlyList<string> files)
     {
         var input = new ConfigInput { Paths = files, Fragments = settings };
         ConfigLoad load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
         Assert.Null(load.Error);
         Assert.Null(NodeIdFile.Resolve(load.Config!.NodeId, load.Config.DataDirectory, Guid.NewGuid, out string id));
-        var setup = new AgentSetup(load.Config with { NodeId = id }, NullLoggerFactory.Instance, time, () => ConfigLoader.Load(input, HostFacts.OfThisMachine()), static _ => { })
+        var setup = new AgentSetup(load.Config with { NodeId = id }, log, time, () => ConfigLoader.Load(input, HostFacts.OfThisMachine()), static _ => { })
         {
             ConfigPaths = files,
         };

@@ -10,7 +10,6 @@ public sealed class UnsupportedSettingsTests
 {
     [Theory]
     [InlineData("""{"xds": {"update_max_per_second": 10}}""", "xds: this version of Praetor has no configuration of Envoy; the setting has no effect")]
-    [InlineData("""{"server": true, "auto_encrypt": {"allow_tls": true}}""", "auto_encrypt: this version of Praetor has no automatic configuration of clients; the setting has no effect")]
     [InlineData("""{"ports": {"grpc": 8502}}""", "ports.grpc: this version of Praetor has no gRPC API; the setting has no effect")]
     public void A_setting_without_effect_causes_a_warning(string config, string warning) => Assert.Equal([warning], UnsupportedSettings.Warnings(ConfigHarness.Good(config)));
 

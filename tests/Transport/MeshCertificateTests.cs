@@ -75,6 +75,20 @@ public sealed class MeshCertificateTests : IDisposable
     public async Task A_caller_without_a_certificate_may_only_ask_a_server_that_issues_them_for_one(bool issues, string datacenter, string allowed) =>
         Assert.Equal(allowed, await AllowedAsync(Server(issues ? _files.OtherCa : null, "ca server incoming"), _files.ContextOf("ca hostname", "c")!, datacenter));
 
+    [Theory]
+    [InlineData("ca server", "Http Propose")]
+    [InlineData("ca other", "Http Propose")]
+    [InlineData("ca client", "")]
+    public async Task An_agent_verifies_servers_with_the_CAs_and_the_name_check_that_it_has_received(string server, string allowed)
+    {
+        TlsContext agent = _files.ContextOf("ca outgoing", "c")!;
+        (string certificate, string key) = _files.Ca.Issue("localhost");
+
+        agent.Use(new ReceivedTls(await File.ReadAllTextAsync(certificate), await File.ReadAllTextAsync(key), await File.ReadAllTextAsync(_files.OtherCa.CaFile), VerifyServerHostname: true));
+
+        Assert.Equal(allowed, await AllowedAsync(_files.ContextOf(server, "s")!, agent));
+    }
+
     [Fact]
     public void A_newcomer_has_the_right_to_two_calls() => Assert.Equal(["Call AutoEncrypt", "Call AutoConfig"],
         from form in Enum.GetValues<MethodForm>()

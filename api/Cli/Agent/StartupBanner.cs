@@ -36,7 +36,7 @@ internal static class StartupBanner
             $"[{string.Join(' ', config.Addresses.Client)}] (HTTP: {ports.Http}, HTTPS: {ports.Https}, gRPC: {NoPort}, gRPC-TLS: {NoPort}, DNS: {ports.Dns})");
         yield return ("Cluster Addr", $"{config.Addresses.Advertise} (LAN: {ports.SerfLan}, WAN: {ports.SerfWan})");
         yield return ("Gossip Encryption", Bool(config.EncryptKey.Length > 0));
-        yield return ("Auto-Encrypt-TLS", Bool(config.Mesh.AutoEncryptTls || config.Mesh.AutoEncryptAllowTls));
+        yield return ("Auto-Encrypt-TLS", Bool(config.Enrollment.AutoEncrypt || config.Enrollment.AllowsAutoEncrypt));
         yield return ("ACL Enabled", Bool(config.Acl.Enabled));
         if (config.Server)
             yield return ("Reporting Enabled", Bool(false));

@@ -34,7 +34,13 @@ internal static class ConfigSources
                 return error;
         }
 
-        return null;
+        // The other sources name the data directory, so this one is read last. They all win over it.
+        if (AutoConfigFile.SourceFor(merged) is not { } saved)
+            return null;
+        var received = ConfigValue.NewObject();
+        var savedError = Add(saved, warnings, ref received);
+        merged = ConfigMerge.Merge(received, merged, AgentSchema.Root);
+        return savedError;
     }
 
     private static string? Add(ConfigSource source, List<string> warnings, ref ConfigValue merged)

@@ -5,6 +5,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Forwarding;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
@@ -16,6 +17,7 @@ using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
@@ -93,10 +95,13 @@ internal sealed class ServerAgent : IDatacenter
             HostLog.ConfigWarning(context.Log, warning);
         var tokens = new ServerTokens(context, () => server.Root);
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
+        if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
+            certificates.Rpc.AgentAuthority = () => server.Root.CertificateAuthority;
         await ListenAsync(context, identity, callee, certificates, cancellation).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         pools = await GossipPools.OpenAsServerAsync(context, server.ClusterId).ConfigureAwait(false);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
+        new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
         agent._peerings = await ServerPeering.StartAsync(context, server, agent._duties.Authority.Issuer, callee, cancellation).ConfigureAwait(false);
         return agent;
     }

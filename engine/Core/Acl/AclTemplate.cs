@@ -91,6 +91,14 @@ public sealed partial class AclTemplate
             return $"service identity {GoQuote.Quote(name)} has an invalid name. Only lowercase alphanumeric characters, '-' and '_' are allowed";
         if (this == Node && !IsIdentityName(name))
             return $"node identity {GoQuote.Quote(name)}  has an invalid name. Only lowercase alphanumeric characters, '-' and '_' are allowed";
+        return ExpansionRefusal(name);
+    }
+
+    /// <summary>Returns why the value cannot stand in the rules, or null. Allows more than clients may write: tokens of auto_config name hosts (datacenters 7).</summary>
+    internal string? ExpansionRefusal(string name)
+    {
+        if (!HasVariable)
+            return null;
         if (name.Length == 0)
             return Errors("name is required");
         // Names may come from a login. A character that ends the label could inject rules.
@@ -99,10 +107,10 @@ public sealed partial class AclTemplate
             : null;
     }
 
-    /// <summary>Returns the policy for a value that <see cref="Refusal"/> accepts.</summary>
+    /// <summary>Returns the policy for a value that <see cref="ExpansionRefusal"/> accepts.</summary>
     public AclPolicy Expand(string name, IReadOnlyList<string> datacenters)
     {
-        if (Refusal(name) is { } refusal)
+        if (ExpansionRefusal(name) is { } refusal)
             throw new ArgumentException(refusal, nameof(name));
         var rules = AclRules.Known(Rules.Replace(Variable, name, StringComparison.Ordinal));
         string id = Convert.ToHexStringLower(Encoding.UTF8.GetBytes(rules.Text)) + IdEnd;

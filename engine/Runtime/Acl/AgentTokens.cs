@@ -54,7 +54,10 @@ public sealed class AgentTokens
     public string this[string name] => _tokens.GetValueOrDefault(name, "");
 
     /// <summary>The token for the agent's own calls. Secret.</summary>
-    public string OfAgent => Texts.FirstOf(this[Agent], this[Default]);
+    public string OfAgent => Texts.FirstOf(this[Agent], Received, this[Default]);
+
+    /// <summary>The agent token from auto_config; empty for none. One that the operator sets wins. Secret.</summary>
+    public string Received { get; set; } = "";
 
     /// <summary>The token for DNS queries. Secret.</summary>
     public string OfDns => Texts.FirstOf(this[Dns], this[Default]);

@@ -60,6 +60,12 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Returns the status of the streams to peers; null until it is ready.</summary>
     public ForwardedAnswer? PeeringStreams { get; set; }
 
+    /// <summary>auto_encrypt; null until it is ready.</summary>
+    public ForwardedAnswer? AutoEncrypt { get; set; }
+
+    /// <summary>auto_config; null until it is ready.</summary>
+    public ForwardedAnswer? AutoConfig { get; set; }
+
     /// <summary>Measures the own disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
 
@@ -100,6 +106,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
+        ServerMethod.AutoEncrypt => ForwardAsync(AutoEncrypt, request, cancellation),
+        ServerMethod.AutoConfig => ForwardAsync(AutoConfig, request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.PeeringStreams => ForwardAsync(PeeringStreams, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),

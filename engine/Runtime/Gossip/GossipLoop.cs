@@ -230,6 +230,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         }
     }
 
+    /// <summary>The key that encrypts gossip, as base64; empty without one. Secret.</summary>
+    public string PrimaryKey => _keyRing?.Keys is [string primary, ..] ? primary : "";
+
     /// <summary>Executes an operation on this node's key ring.</summary>
     /// <exception cref="PacketExchangeException">The operation was refused; the text is for the operator.</exception>
     internal byte[] OwnKeyRing(ReadOnlySpan<byte> request)

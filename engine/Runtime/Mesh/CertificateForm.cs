@@ -24,6 +24,10 @@ public static class CertificateForm
     public static byte[] KeyId(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray() ?? KeyId(certificate.PublicKey);
 
+    /// <summary>Identifier of the key that signed a certificate, as hexadecimal bytes with colons.</summary>
+    internal static string SigningKeyId(X509Certificate2 certificate) =>
+        Hex((certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier ?? default).Span);
+
     /// <summary>Subject key identifier.</summary>
     public static X509Extension SubjectKey(PublicKey key) => new X509SubjectKeyIdentifierExtension(KeyId(key), critical: false);
 

@@ -94,7 +94,7 @@ public sealed class AclTables
 
     /// <summary>Expands a template. Returns nothing for invalid values, which only a restored archive can contain.</summary>
     private static IEnumerable<AclPolicyRecord> Made(AclTemplate? template, string name, IReadOnlyList<string> datacenters) =>
-        template is null || template.Refusal(name) is not null ? [] : [AclPolicyRecord.Of(template.Expand(name, datacenters))];
+        template is null || template.ExpansionRefusal(name) is not null ? [] : [AclPolicyRecord.Of(template.Expand(name, datacenters))];
 
     /// <summary>Returns why a bootstrap is refused (acl 5.1), or null.</summary>
     /// <param name="resetIndex">The index from the reset file; 0 without one.</param>

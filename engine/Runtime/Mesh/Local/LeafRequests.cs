@@ -18,7 +18,8 @@ public readonly record struct LeafResult(LeafCertificate? Certificate, Datacente
 /// <param name="datacenter">Name of the datacenter.</param>
 internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
 {
-    private const string Target = "/v1/internal/connect/sign";
+    /// <summary>The endpoint that signs.</summary>
+    public const string Target = "/v1/internal/connect/sign";
 
     private static readonly X500DistinguishedName s_noName = new([0x30, 0x00]);
 
@@ -57,7 +58,6 @@ internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
         using JsonDocument json = JsonDocument.Parse(answer);
         string chain = Text(json, "CertPEM");
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(chain);
-        ReadOnlyMemory<byte> signer = certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier ?? default;
         return new LeafCertificate
         {
             Service = Text(json, "Service"),
@@ -67,7 +67,7 @@ internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
             PrivateKey = key.ExportECPrivateKeyPem() + "\n",
             ValidAfter = Time(json, "ValidAfter"),
             ValidBefore = Time(json, "ValidBefore"),
-            SigningKeyId = CertificateForm.Hex(signer.Span),
+            SigningKeyId = CertificateForm.SigningKeyId(certificate),
             // Two certificates can be signed at the same index of the state, but blocking reads need a higher one.
             Index = Math.Max(previousIndex + 1, json.RootElement.GetProperty("ModifyIndex").GetInt64()),
         };

@@ -14,10 +14,13 @@ internal sealed class RenewalTimes(Random random)
     private const int MaxWindows = 10;
 
     /// <summary>Returns the time of the regular renewal.</summary>
-    public DateTimeOffset Regular(LeafCertificate leaf) => At(leaf, EarliestPart + ((LatestPart - EarliestPart) * random.NextDouble()));
+    public DateTimeOffset Regular(LeafCertificate leaf) => Regular(leaf.ValidAfter, leaf.ValidBefore);
+
+    /// <summary>Returns the time of the regular renewal of a certificate with this validity.</summary>
+    public DateTimeOffset Regular(DateTimeOffset begin, DateTimeOffset end) => At(begin, end, EarliestPart + ((LatestPart - EarliestPart) * random.NextDouble()));
 
     /// <summary>Returns the time after which a reader must not get the certificate without an attempt to renew it.</summary>
-    public static DateTimeOffset Latest(LeafCertificate leaf) => At(leaf, LatestPart);
+    public static DateTimeOffset Latest(LeafCertificate leaf) => At(leaf.ValidAfter, leaf.ValidBefore, LatestPart);
 
     /// <summary>Returns the delay after a change of the root.</summary>
     public TimeSpan AfterRootChange() => Window * random.NextDouble();
@@ -25,5 +28,5 @@ internal sealed class RenewalTimes(Random random)
     /// <summary>Returns the delay after failed attempts. Each failure moves the next attempt to a later window.</summary>
     public TimeSpan AfterFailures(int failures) => Window * (Math.Min(failures, MaxWindows) - 1 + random.NextDouble());
 
-    private static DateTimeOffset At(LeafCertificate leaf, double part) => leaf.ValidAfter + ((leaf.ValidBefore - leaf.ValidAfter) * part);
+    private static DateTimeOffset At(DateTimeOffset begin, DateTimeOffset end, double part) => begin + ((end - begin) * part);
 }

@@ -1,0 +1,124 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Enrollment;
+using Praetor.Transport.Tls;
+
+namespace Praetor.Api.Hosting.Enrollment;
+
+/// <summary>The client agent's side of auto_encrypt and auto_config (datacenters 7). Used by the start, then only by the renewal.</summary>
+internal sealed class ClientEnrollment : IEnrolledAgent
+{
+    private const int LongestPauseSeconds = 600;
+
+    private readonly AgentContext _context;
+    private readonly AgentCertificates _certificates;
+    private readonly EnrollmentCalls _calls;
+    private readonly ILogger _log;
+    private Credentials? _credentials;
+    private ServerDirectory? _servers;
+
+    private ClientEnrollment(AgentContext context, AgentCertificates certificates)
+    {
+        AgentConfig config = context.Config;
+        (_context, _certificates, _log) = (context, certificates, context.LogOf("agent.auto_config"));
+        Names = new AgentNames(config.Datacenter, config.NodeName, config.Enrollment.Names, config.Enrollment.Addresses);
+        _calls = new EnrollmentCalls(context, certificates.Rpc, Names, _log);
+    }
+
+    public AgentNames Names { get; }
+
+    public AgentCertificate Certificate => _credentials!.Certificate;
+
+    public string Token => _context.Tokens.OfAgent;
+
+    /// <summary>Completes when the agent has a certificate, and the context has the settings from the servers. Null if the agent does not enroll.</summary>
+    /// <exception cref="AgentStartException">The settings from the servers do not fit the local ones.</exception>
+    /// <exception cref="IOException">They cannot be saved.</exception>
+    public static async Task<ClientEnrollment?> StartAsync(AgentContext context, AgentCertificates certificates, CancellationToken cancellation)
+    {
+        EnrollmentSettings settings = context.Config.Enrollment;
+        if (!settings.Enrolls)
+            return null;
+        var enrollment = new ClientEnrollment(context, certificates);
+        if (settings.AutoConfig && enrollment.TryRestore())
+            return enrollment;
+        for (int seconds = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); seconds = Math.Clamp(seconds * 2, 1, LongestPauseSeconds))
+            await Task.Delay(TimeSpan.FromMilliseconds(seconds * RandomNumberGenerator.GetInt32(1000, 1250)), context.Time, cancellation).ConfigureAwait(false);
+        if (!settings.AutoConfig)
+            return enrollment;
+        // The new file is one of the sources.
+        ConfigLoad load = context.Setup.Load();
+        if ((load.Error ?? certificates.Reload(load.Config!)) is { } error)
+            throw new AgentStartException($"Failed to apply the settings of auto_config: {error}");
+        context.StartWith(load.Config!);
+        return enrollment;
+    }
+
+    /// <summary>Keeps the certificate valid from now on.</summary>
+    public void StartRenewal(IDatacenter datacenter)
+    {
+        _servers = datacenter.Pools.Servers;
+        _context.RunInBackground("agent certificate", new AgentRenewal(this, datacenter.AskAsync, _context.Time, RandomNumberGenerator.GetInt32(int.MaxValue), _log).RunAsync);
+    }
+
+    public void Use(AgentCertificate certificate) => Keep(_credentials! with { Certificate = certificate });
+
+    public async Task<bool> TryEnrollAsync(CancellationToken cancellation)
+    {
+        Credentials received;
+        try
+        {
+            received = await _calls.AskAsync(_servers?.All.Select(static server => server.Address) ?? [], cancellation).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            EnrollmentLog.Failed(_log, failure.Message);
+            return false;
+        }
+
+        Keep(received);
+        return true;
+    }
+
+    /// <summary>Also accepts an expired certificate: the agent can run its checks until the renewal gets another.</summary>
+    private bool TryRestore()
+    {
+        if (!File.Exists(AutoConfigFile.PathIn(_context.Config.DataDirectory)))
+            return false;
+        try
+        {
+            Apply(Credentials.Load(_context.Config));
+            return true;
+        }
+        catch (Exception unusable) when (unusable is InvalidDataException or CryptographicException)
+        {
+            EnrollmentLog.NotRestored(_log, unusable.Message);
+            return false;
+        }
+    }
+
+    /// <summary>Saves last, so that a full disk does not cost a running agent its certificate.</summary>
+    private void Keep(Credentials credentials)
+    {
+        Apply(credentials);
+        if (_context.Config.Enrollment.AutoConfig)
+            credentials.Save(_context.Config.DataDirectory);
+    }
+
+    private void Apply(Credentials credentials)
+    {
+        AgentCertificate certificate = credentials.Certificate;
+        _certificates.Rpc.Use(new ReceivedTls(certificate.Chain, certificate.PrivateKey, credentials.Authorities, credentials.VerifyServerHostname));
+        // Only local files decide who may call the HTTPS API.
+        _certificates.Https.Use(new ReceivedTls(certificate.Chain, certificate.PrivateKey));
+        _credentials = credentials;
+        _context.Tokens.Received = credentials.Token;
+        _context.Tokens.Recheck();
+        string until = certificate.ValidBefore.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
+        EnrollmentLog.Issued(_log, until);
+    }
+}
