@@ -28,10 +28,10 @@ internal static class ServerPeering
         var certificate = new PeeringCertificate(server, issuer, context.Time);
         string? cannotAccept = !config.Mesh.ConnectEnabled ? "connect.enabled must be set to true in the server's configuration when generating peering tokens"
             : PortOf(config) == 0 ? "TLS for gRPC must be enabled when generating peering tokens"
-            : await ListenAsync(context, () => new PeeringListener(certificate.GetAsync, new PeerAcceptor(server, streams).ServeAsync, context.Time, log), cancellation).ConfigureAwait(false);
+            : await ListenAsync(context, () => new PeeringListener(certificate.GetAsync, new PeerAcceptor(server, streams, context.Meter).ServeAsync, context.Time, log), cancellation).ConfigureAwait(false);
         var calls = new PeerCalls(() => server.Root, new PeeringDialer(context.Time).DialAsync, context.Time);
         context.RunInBackground("peering", new PeeringDuty(server, calls, streams, config.Mesh.PeerCriticalAfter, context.Time).RunAsync);
-        return new Peerings(server, calls, streams, context.Time) { CannotAccept = cannotAccept };
+        return new Peerings(server, calls, streams, context.Time, context.Meter) { CannotAccept = cannotAccept };
     }
 
     /// <summary>Returns why the default port cannot be used, or null. Earlier releases did not bind it, and an upgrade must not stop at it.</summary>

@@ -14,7 +14,9 @@ namespace Praetor.Api.Http.Forwarding;
 /// <param name="datacenters">All datacenters, the own one first.</param>
 /// <param name="ask">Sends a part of a request to a datacenter.</param>
 /// <param name="time">Clock.</param>
+#pragma warning disable CA1001 // SemaphoreSlim holds no handle unless AvailableWaitHandle is used.
 internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Func<ApiRequest, string, string, CancellationToken, ValueTask<DatacenterAnswer>> ask, TimeProvider time)
+#pragma warning restore CA1001
 {
     /// <summary>The value of <c>dc</c> for all datacenters.</summary>
     public const string Name = "*";

@@ -23,8 +23,7 @@ internal sealed class PeeringsQuery(string? name) : BlockingQuery
     public override async ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request)
     {
         request.Caller.RefuseIfMissing(request.Caller.Authorizer.Missing(new AclRight(AclResource.Peering, AclLevel.Read)));
-        PeerStreams streams = request.Services.Peerings.Streams;
-        _streams = root.Peerings.Count == 0 ? [] : await streams.AskAsync(request.Aborted).ConfigureAwait(false);
+        _streams = await request.Services.Peerings.StreamsAsync(isList: name is null, request.Aborted).ConfigureAwait(false);
         return root;
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text;
 using Praetor.Core.Codec;
@@ -10,7 +11,7 @@ using Praetor.Runtime.Server;
 namespace Praetor.Runtime.Peering;
 
 /// <summary>The acceptor's side of a new connection. Any program may connect; without a secret it changes and learns nothing (datacenters 6.1, 6.3). Thread-safe.</summary>
-public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams)
+public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams, Meter meter)
 {
     internal const int MaxGreetingBytes = 4096;
     internal const string InvalidEstablishment = "invalid peering establishment secret";
@@ -40,6 +41,7 @@ public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams)
 
     private async Task ExchangeAsync(IPeeringConnection connection, string id, string secret, CancellationToken cancellation)
     {
+        using var timer = new PeeringTimer(meter, "exchange_secret");
         PeeringRecord exchanged = await server.ChangePeeringAsync(id, peering => !Matches(secret, peering.Secrets.Establishment) ? null
             : peering with { Secrets = peering.Secrets with { Establishment = "", Pending = Guid.NewGuid().ToString() } }, cancellation).ConfigureAwait(false)
             ?? throw new PeeringException(InvalidEstablishment);

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
@@ -12,20 +13,27 @@ namespace Praetor.Runtime.Peering;
 /// <param name="calls">Calls acceptors.</param>
 /// <param name="streams">The streams of the leader.</param>
 /// <param name="time">Clock.</param>
-public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams streams, TimeProvider time)
+/// <param name="meter">Times the operations.</param>
+public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams streams, TimeProvider time, Meter meter)
 {
     private const int MaxNameLength = 63;
 
     /// <summary>Why this server cannot be an acceptor; null if it can.</summary>
     public string? CannotAccept { get; init; }
 
-    /// <summary>The streams of the leader.</summary>
-    public PeerStreams Streams => streams;
+    /// <summary>Returns the status of all streams, for a read of one peering or of the list.</summary>
+    /// <exception cref="NoLeaderException">There is no leader to ask.</exception>
+    public async Task<IReadOnlyList<StreamStatus>> StreamsAsync(bool isList, CancellationToken cancellation)
+    {
+        using var timer = new PeeringTimer(meter, isList ? "list" : "read");
+        return server.Root.Peerings.Count == 0 ? [] : await streams.AskAsync(cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Makes this cluster the acceptor of a peering. An earlier token that was not used becomes void.</summary>
     /// <exception cref="PeeringException">Refused.</exception>
     public async Task<string> GenerateTokenAsync(string name, IReadOnlyDictionary<string, string>? meta, IReadOnlyList<string> manualAddresses, CancellationToken cancellation)
     {
+        using var timer = new PeeringTimer(meter, "generate_token");
         Check(name, meta);
         PeeringToken.CheckAddresses(manualAddresses);
         StateRoot current = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
@@ -48,6 +56,7 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
     /// <exception cref="InvalidDataException">The token claims the identity of another mesh.</exception>
     public async Task EstablishAsync(string name, IReadOnlyDictionary<string, string>? meta, string encodedToken, CancellationToken cancellation)
     {
+        using var timer = new PeeringTimer(meter, "establish");
         Check(name, meta);
         PeeringToken token = PeeringToken.Decode(encodedToken);
         PeeringRecord? wanted = null;
@@ -66,8 +75,13 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
     }
 
     /// <summary>Begins the deletion, which <see cref="PeeringDuty"/> completes (datacenters 6.6). An unknown name is no error.</summary>
-    public Task DeleteAsync(string name, CancellationToken cancellation) => server.WritePeeringAsync(
-        root => root.Peerings.Find(name) is { State: not PeeringState.Deleting } peering ? peering.Ended(PeeringState.Deleting) with { DeletedAt = time.GetUtcNow() } : null, cancellation);
+    public async Task DeleteAsync(string name, CancellationToken cancellation)
+    {
+        using var timer = new PeeringTimer(meter, "delete");
+        await server.WritePeeringAsync(root => root.Peerings.Find(name) is { State: not PeeringState.Deleting } peering
+            ? peering.Ended(PeeringState.Deleting) with { DeletedAt = time.GetUtcNow() }
+            : null, cancellation).ConfigureAwait(false);
+    }
 
     private static PeeringRecord New(string name, IReadOnlyDictionary<string, string>? meta) => new() { Id = Guid.NewGuid().ToString(), Name = name, Meta = meta };
 

@@ -197,6 +197,14 @@ public sealed partial class ConformanceTests
         GET /v1/operator/autopilot/state||200|{"Healthy":true
         GET /v1/operator/usage||200|{"Usage":
         GET /v1/operator/kv-replication||200|[]
+        GET /v1/peerings||200|[]
+        GET /v1/peering/east||404|Peering not found for "east"
+        GET /v1/peering/||400|Must specify a name to fetch.
+        DELETE /v1/peering/east||200|
+        POST /v1/peering/token|{}|400|PeerName is required in the payload when generating a new peering token.
+        POST /v1/peering/establish|{}|400|PeerName is required in the payload when establishing a peering.
+        POST /v1/peering/token|{"PeerName": "east", "ServerExternalAddresses": ["192.0.2.1:8503"]}|200|{"PeeringToken":"
+        POST /v1/peering/establish|{"PeerName": "west", "PeeringToken": "e30="}|500|peering token server addresses value is empty
         GET /v1/internal/federation-states||200|[]
         GET /v1/internal/federation-states/mesh-gateways||200|{}
         GET /v1/internal/federation-state/||400|Missing datacenter name

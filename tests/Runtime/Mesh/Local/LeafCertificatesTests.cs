@@ -114,15 +114,17 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     public async Task A_renewal_that_is_refused_keeps_the_old_certificate_and_is_tried_again()
     {
         LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
-        int refusals = 0;
-        _datacenter.Refuse = () => Interlocked.Increment(ref refusals) <= 3 ? new DatacenterAnswer(429, 0, default) : null;
+        int refusals = 0, lastRefused = int.MaxValue;
+        _datacenter.Refuse = () => Interlocked.Increment(ref refusals) <= Volatile.Read(ref lastRefused) ? new DatacenterAnswer(429, 0, default) : null;
         _time.Advance(_datacenter.Lifetime * 0.9);
         await UntilAsync(() => Volatile.Read(ref refusals) > 0);
 
         Assert.Same(first, (await ReadAsync("web")).Result.Certificate);
         Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
+        // Attempts also run while the clock advances, so their number up to here varies.
+        Volatile.Write(ref lastRefused, Volatile.Read(ref refusals) + 1);
         await AdvanceUntilAsync(() => waiting.IsCompleted, TimeSpan.FromSeconds(5));
-        Assert.Equal(4, refusals);
+        Assert.Equal(lastRefused + 1, refusals);
         Assert.NotSame(first, (await waiting).Result.Certificate);
     }
 

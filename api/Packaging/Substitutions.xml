@@ -1,0 +1,9 @@
+<!-- FASTER can store objects as XML. The record heap stores only bytes, so the native binary needs neither that serializer nor the XML writers behind it. -->
+<linker>
+  <assembly fullname="FASTER.core">
+    <type fullname="FASTER.core.DataContractObjectSerializer`1">
+      <method signature="System.Void Serialize(T&amp;)" body="remove" />
+      <method signature="System.Void Deserialize(T&amp;)" body="remove" />
+    </type>
+  </assembly>
+</linker>

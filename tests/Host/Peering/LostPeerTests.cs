@@ -1,0 +1,68 @@
+namespace Praetor.Tests.Host.Peering;
+
+/// <summary>Peerings while servers fail (datacenters 6.5, 8). Numbers are rows of the checklist (datacenters 10).</summary>
+public sealed class LostPeerTests
+{
+    private const string Passing = "web:overall-check=passing";
+
+    [Fact]
+    public async Task The_stream_follows_the_leaders_of_both_sides_and_no_instance_vanishes_40()
+    {
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 3), west = await AgentCluster.StartAsync(servers: 3);
+        await east.Agents[0].UntilAsync(async () => (await east.Agents[0].JsonAsync("/v1/catalog/service/consul")).GetArrayLength() == 3, "three servers in the catalog");
+        await west.Agents[0].DialAsync(east.Agents[0], "p");
+        await east.Agents[0].ExportWebAsync("p");
+        await west.Agents[0].UntilWebAsync("p", Passing);
+        long created = await CreatedAsync();
+
+        foreach ((AgentCluster cluster, string status) in new[] { (east, "warning"), (west, "critical") })
+        {
+            HostedAgent leader = await cluster.LeaderAsync();
+            cluster.Agents.Remove(leader);
+            await leader.DisposeAsync();
+            await east.Agents[0].ExportWebAsync("p", status);
+            await west.Agents[0].UntilWebAsync("p", $"web:overall-check={status}");
+        }
+
+        await Task.WhenAll(east.Agents.Concat(west.Agents).Select(static agent => agent.UntilStateAsync("p", "ACTIVE")));
+        Assert.Equal(created, await CreatedAsync());
+
+        async Task<long> CreatedAsync() => (await west.Agents[0].JsonAsync("/v1/health/service/web?peer=p"))[0].GetProperty("Service").GetProperty("CreateIndex").GetInt64();
+    }
+
+    [Theory]
+    [InlineData("0s", "passing")]
+    [InlineData("200ms", "critical")]
+    public async Task Instances_of_a_dead_peer_stay_marked_until_a_new_token_leads_to_its_new_address_41(string criticalAfter, string status)
+    {
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1), west = await AgentCluster.StartAsync(servers: 1, settings: $$$"""{"peering": {"critical_after": "{{{criticalAfter}}}"}}""");
+        HostedAgent importer = west.Agents[0];
+        await importer.DialAsync(east.Agents[0], "p");
+        await east.Agents[0].ExportWebAsync("p");
+        await importer.UntilWebAsync("p", Passing);
+
+        await east.Agents[0].StopAsync();
+        await importer.UntilStateAsync("p", "FAILING");
+        await importer.UntilWebAsync("p", $"peerHealth={status} {Passing}");
+
+        HostedAgent moved = await east.AddAsync(isServer: true, expect: 1, name: "s1");
+        await moved.UntilBodyAsync("/v1/catalog/service/consul", $"\"wan\":\"{moved.Address}\"");
+        await importer.DialAsync(moved, "p");
+        await importer.UntilWebAsync("p", Passing);
+    }
+
+    [Fact]
+    public async Task Imports_are_current_again_after_a_restore_of_an_old_snapshot()
+    {
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1), west = await AgentCluster.StartAsync(servers: 1);
+        await west.Agents[0].DialAsync(east.Agents[0], "p");
+        await east.Agents[0].ExportWebAsync("p", "critical");
+        await west.Agents[0].UntilWebAsync("p", "web:overall-check=critical");
+        byte[] archive = (await west.Agents[0].GetAsync("/v1/snapshot")).Bytes;
+        await east.Agents[0].ExportWebAsync("p");
+        await west.Agents[0].UntilWebAsync("p", Passing);
+
+        Assert.Equal(200, (await west.Agents[0].SendAsync("PUT", "/v1/snapshot", archive)).Status);
+        await west.Agents[0].UntilWebAsync("p", Passing);
+    }
+}
