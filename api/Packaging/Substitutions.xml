@@ -2,8 +2,9 @@
 <linker>
   <assembly fullname="FASTER.core">
     <type fullname="FASTER.core.DataContractObjectSerializer`1">
-      <method signature="System.Void Serialize(T&amp;)" body="remove" />
-      <method signature="System.Void Deserialize(T&amp;)" body="remove" />
+      <!-- The compiler writes a parameter of type T without a name. -->
+      <method signature="System.Void Serialize(&amp;)" body="remove" />
+      <method signature="System.Void Deserialize(&amp;)" body="remove" />
     </type>
   </assembly>
 </linker>
