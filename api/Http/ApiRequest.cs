@@ -241,7 +241,6 @@ public sealed partial class ApiRequest
         int query = RawTarget.IndexOf('?');
         PathLength = query < 0 ? RawTarget.Length : query;
         _tailLength = 0;
-        _readBody = null;
         _path = null;
         _tailText = null;
         Rules = RouteRules.None;
@@ -256,6 +255,7 @@ public sealed partial class ApiRequest
         _in = null!;
         _out = null!;
         _body = null!;
+        _readBody = null;
         _rendering?.Release();
         _compressed?.Release();
         if (_tail.Length > KeptTailBytes)

@@ -28,8 +28,8 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
     /// <summary>Starts to answer both methods.</summary>
     public void Serve(ServerRpcHandler callee)
     {
-        callee.AutoEncrypt = (request, cancellation) => AnswerAsync(EncryptAsync, request, cancellation);
-        callee.AutoConfig = (request, cancellation) => AnswerAsync(ConfigureAsync, request, cancellation);
+        callee.Serve(ServerMethod.AutoEncrypt, (request, cancellation) => AnswerAsync(EncryptAsync, request, cancellation));
+        callee.Serve(ServerMethod.AutoConfig, (request, cancellation) => AnswerAsync(ConfigureAsync, request, cancellation));
     }
 
     /// <summary>Refusals go to the caller and not to the log, which strangers could flood.</summary>

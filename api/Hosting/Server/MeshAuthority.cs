@@ -1,5 +1,6 @@
 using Praetor.Api.Config;
 using Praetor.Api.Vault;
+using Praetor.Core.Ports;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
@@ -27,7 +28,7 @@ internal sealed class MeshAuthority : IDisposable
         SecondaryAuthority? secondary = config.IsPrimary ? null : new SecondaryAuthority(_builtIn, federation.AskPrimaryAuthorityAsync, () => context.Tokens[AgentTokens.Replication], context.Time);
         var providers = new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = secondary ?? (IAuthorityProvider)_builtIn, [VaultAuthority.Name] = secondary ?? (IAuthorityProvider)_vault };
         if (config.Mesh.ConnectEnabled)
-            callee.Authority = new PrimaryAuthority(server, providers, federation.Callers).AnswerAsync;
+            callee.Serve(ServerMethod.Authority, new PrimaryAuthority(server, providers, federation.Callers).AnswerAsync);
         Control = new AuthorityControl(server, providers, context.Time, context.LogOf("agent.server.connect"));
         Issuer = new CertificateIssuer(() => server.Root, config.Datacenter, providers, context.Time);
         _duty = new AuthorityDuty(server, Control, new AuthorityConfiguration(config.Mesh.CaProvider is { Length: > 0 } provider ? provider : BuiltInAuthority.Name, config.Mesh.CaSettings), context.Time, context.LogOf("agent.server.connect"))

@@ -33,16 +33,16 @@ internal sealed class ServerFederation
         tokens.Federation = Datacenters;
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);
         Names = new OtherDatacenters(Datacenters, tokens.IsLocal);
-        callee.Queries = Failover.AnswerAsync;
+        callee.Serve(ServerMethod.RunQuery, Failover.AnswerAsync);
         var host = new ReplicaHost(server);
-        callee.Replicas = new ReplicaServer(host, tokens.Callers).AnswerAsync;
-        callee.Keys = new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy).AnswerAsync;
+        callee.Serve(ServerMethod.Replicate, new ReplicaServer(host, tokens.Callers).AnswerAsync);
+        callee.Serve(ServerMethod.CopyKeys, new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy).AnswerAsync);
         ILogger log = context.LogOf("agent.server.replication");
         var rounds = new ReplicationRounds(host, Datacenters, context.Time, log);
         Keys = new KeyReplication(() => context.Current.KeyRules, server, Datacenters, rounds, ReplicationToken, context.Time, log);
         Keys.Observe(context.Meter);
         _gateways = new GatewayReports(server, Datacenters, rounds, config.PrimaryDatacenter, tokens.Callers, ReplicationToken, context.Time);
-        callee.Gateways = _gateways.AnswerAsync;
+        callee.Serve(ServerMethod.ReportGateways, _gateways.AnswerAsync);
         ReplicatedTable[] copied = config.IsPrimary ? [] : config.Acl switch
         {
             { Enabled: false } => [ReplicatedTable.ConfigEntries, ReplicatedTable.FederationStates],

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Peering;
@@ -21,7 +22,7 @@ internal static class ServerPeering
         AgentConfig config = context.Config;
         ILogger log = context.LogOf("agent.server.peering");
         var streams = new PeerStreams(server, context.Time, log);
-        callee.PeeringStreams = (_, _) => new(streams.Answer());
+        callee.Serve(ServerMethod.PeeringStreams, (_, _) => new(streams.Answer()));
         if (!config.Mesh.PeeringEnabled)
             return null;
         streams.Observe(context.Meter);

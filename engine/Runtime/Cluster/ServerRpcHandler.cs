@@ -29,6 +29,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     private readonly Counter<long>? _queries = meter?.CreateCounter<long>("rpc.query");
     private readonly Counter<long>? _errors = meter?.CreateCounter<long>("rpc.request_error");
     private readonly ServerCatalogAccess _catalog = new(server, callers);
+    private readonly ForwardedAnswer?[] _served = new ForwardedAnswer?[byte.MaxValue + 1];
 
     /// <summary>The HTTP API; null until it is ready.</summary>
     public ForwardedAnswer? Http { get; set; }
@@ -39,35 +40,14 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>DNS; null until it is ready.</summary>
     public ForwardedAnswer? Dns { get; set; }
 
-    /// <summary>Runs the prepared queries of other datacenters; null until it is ready.</summary>
-    public ForwardedAnswer? Queries { get; set; }
-
-    /// <summary>Returns the tables that other datacenters copy; null until it is ready.</summary>
-    public ForwardedAnswer? Replicas { get; set; }
-
-    /// <summary>Returns the keys that other datacenters copy; null until it is ready.</summary>
-    public ForwardedAnswer? Keys { get; set; }
-
-    /// <summary>Stores the mesh gateways of other datacenters; null until it is ready.</summary>
-    public ForwardedAnswer? Gateways { get; set; }
-
-    /// <summary>The certificate authority for other datacenters; null until it is ready, and without a mesh.</summary>
-    public ForwardedAnswer? Authority { get; set; }
-
     /// <summary>The HTTP API for requests of any length; null until it is ready.</summary>
     public StreamedAnswer? HttpStream { get; set; }
 
-    /// <summary>Returns the status of the streams to peers; null until it is ready.</summary>
-    public ForwardedAnswer? PeeringStreams { get; set; }
-
-    /// <summary>auto_encrypt; null until it is ready.</summary>
-    public ForwardedAnswer? AutoEncrypt { get; set; }
-
-    /// <summary>auto_config; null until it is ready.</summary>
-    public ForwardedAnswer? AutoConfig { get; set; }
-
     /// <summary>Measures the own disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
+
+    /// <summary>Starts to answer a method of federation, peering or enrollment. Until then, its callers try another server.</summary>
+    public void Serve(ServerMethod method, ForwardedAnswer answer) => _served[(byte)method] = answer;
 
     /// <inheritdoc/>
     public void Receive(Caller from, ServerMethod method, ReadOnlyMemory<byte> message) => server.Receive(from, method, message);
@@ -88,7 +68,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         {
             _errors?.Add(1);
             // These are answers for another datacenter, and no faults of this server.
-            if (method is ServerMethod.Replicate or ServerMethod.RunQuery or ServerMethod.Authority && failure is NoLeaderException or Core.Acl.UnknownTokenException)
+            if (method is ServerMethod.Replicate or ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.CopyKeys or ServerMethod.ReportGateways
+                && failure is NoLeaderException or Core.Acl.PermissionDeniedException)
                 throw new ServerErrorException((byte)(failure is NoLeaderException ? ServerError.NotLeader : ServerError.Other), failure.Message);
             throw;
         }
@@ -106,16 +87,11 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
-        ServerMethod.AutoEncrypt => ForwardAsync(AutoEncrypt, request, cancellation),
-        ServerMethod.AutoConfig => ForwardAsync(AutoConfig, request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
-        ServerMethod.PeeringStreams => ForwardAsync(PeeringStreams, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
-        ServerMethod.CopyKeys => ForwardElsewhereAsync(Keys, request, cancellation),
-        ServerMethod.ReportGateways => ForwardAsync(Gateways, request, cancellation),
-        ServerMethod.RunQuery => ForwardAsync(Queries, request, cancellation),
-        ServerMethod.Replicate => ForwardElsewhereAsync(Replicas, request, cancellation),
-        ServerMethod.Authority => ForwardAsync(Authority, request, cancellation),
+        ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
+            ForwardAsync(_served[(byte)method], request, cancellation),
         _ => server.AnswerAsync(from, method, request, cancellation),
     };
 
@@ -187,7 +163,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         (string secret, string? elsewhere) = asked;
         if (tokens is null)
             return new TokenAnswer(null, TokenAnswer.Disabled).Encode();
-        // Nobody asks the primary by way of a third datacenter.
+        // Questions from other datacenters are not passed on.
         if (AskPrimary is not null && elsewhere is null && !tokens.Has(secret))
             return (await AskPrimary(secret).ConfigureAwait(false)).Encode();
         TokenAnswer answer = tokens.Find(secret, elsewhere);

@@ -1,0 +1,28 @@
+using Praetor.Core.Ports;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Tests.Runtime.Cluster;
+
+/// <summary>What other datacenters get when a server cannot answer. Any other exception would be logged as a fault.</summary>
+public class ServerRpcHandlerTests
+{
+    public static TheoryData<ServerMethod> Methods => [ServerMethod.Replicate, ServerMethod.RunQuery, ServerMethod.Authority, ServerMethod.CopyKeys, ServerMethod.ReportGateways];
+
+    [Theory]
+    [MemberData(nameof(Methods))]
+    public async Task A_server_without_a_leader_sends_the_caller_to_the_next_one(ServerMethod method) =>
+        Assert.Equal(ServerError.NotLeader, await ErrorAsync(method, new NoLeaderException()));
+
+    [Theory]
+    [MemberData(nameof(Methods))]
+    public async Task A_token_without_the_right_is_a_refusal(ServerMethod method) =>
+        Assert.Equal(ServerError.Other, await ErrorAsync(method, new Praetor.Core.Acl.PermissionDeniedException()));
+
+    private static async Task<ServerError> ErrorAsync(ServerMethod method, Exception failure)
+    {
+        var handler = new ServerRpcHandler(server: null!);
+        handler.Serve(method, (_, _) => throw failure);
+        return (ServerError)(await Assert.ThrowsAsync<ServerErrorException>(() => handler.AnswerAsync(default, method, default, CancellationToken.None).AsTask())).Code;
+    }
+}
