@@ -7,6 +7,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Mesh;
@@ -46,7 +47,7 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
         }
         catch (Exception refused) when (refused is PermissionDeniedException or SigningRefusedException or IOException or ServerStoppedException || FailedWrite.CanRetry(refused))
         {
-            throw Refusal(refused.Message);
+            throw new ServerErrorException(refused.Message);
         }
         finally
         {
@@ -54,24 +55,22 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
         }
     }
 
-    private static ServerErrorException Refusal(string text) => new(0, text);
-
     private async Task<EnrollmentAnswer> EncryptAsync(EnrollmentRequest request, CancellationToken cancellation)
     {
         if (!context.Config.Enrollment.AllowsAutoEncrypt)
-            throw Refusal("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint");
+            throw new ServerErrorException("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint");
         if (request.Datacenter != context.Config.Datacenter)
-            throw Refusal($"mismatched datacenter (client_dc='{request.Datacenter}' server_dc='{context.Config.Datacenter}'); check client has same datacenter set as servers");
-        Caller caller = datacenter.Callers is { } callers ? await callers.ResolveAsync(request.Secret, cancellation).ConfigureAwait(false) : Caller.Unrestricted;
+            throw new ServerErrorException($"mismatched datacenter (client_dc='{request.Datacenter}' server_dc='{context.Config.Datacenter}'); check client has same datacenter set as servers");
+        Caller caller = await datacenter.Callers.CallerAsync(request.Secret, cancellation).ConfigureAwait(false);
         return await signing.SignAsync(request, caller, cancellation).ConfigureAwait(false);
     }
 
     private async Task<EnrollmentAnswer> ConfigureAsync(EnrollmentRequest request, CancellationToken cancellation)
     {
         if (_intros is null)
-            throw Refusal("Auto Config is disabled");
+            throw new ServerErrorException("Auto Config is disabled");
         if (request.Datacenter != context.Config.Datacenter)
-            throw Refusal($"invalid datacenter {GoQuote.Quote(request.Datacenter)} - agent auto configuration cannot target a remote datacenter");
+            throw new ServerErrorException($"invalid datacenter {GoQuote.Quote(request.Datacenter)} - agent auto configuration cannot target a remote datacenter");
         await _intros.VerifyAsync(request.Secret, request.Node, cancellation).ConfigureAwait(false);
         EnrollmentAnswer answer = await signing.SignAsync(request, Caller.Unrestricted, cancellation).ConfigureAwait(false);
         if (request.Csr.IsEmpty)

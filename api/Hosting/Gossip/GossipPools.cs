@@ -209,7 +209,7 @@ internal sealed class GossipPools
         UsesTls = config.Tls.InternalRpc.CaFile.Length > 0 || config.Tls.InternalRpc.CaPath.Length > 0,
     };
 
-    /// <summary>Nobody fires events to the servers of all datacenters.</summary>
+    /// <summary>The WAN pool has no user events.</summary>
     private sealed class WanListener(GossipPools pools) : IPoolListener
     {
         public ValueTask OnMemberAsync(MemberChange change)

@@ -31,7 +31,8 @@ internal sealed class MeshAuthority : IDisposable
             callee.Serve(ServerMethod.Authority, new PrimaryAuthority(server, providers, federation.Callers).AnswerAsync);
         Control = new AuthorityControl(server, providers, context.Time, context.LogOf("agent.server.connect"));
         Issuer = new CertificateIssuer(() => server.Root, config.Datacenter, providers, context.Time);
-        _duty = new AuthorityDuty(server, Control, new AuthorityConfiguration(config.Mesh.CaProvider is { Length: > 0 } provider ? provider : BuiltInAuthority.Name, config.Mesh.CaSettings), context.Time, context.LogOf("agent.server.connect"))
+        var configured = new AuthorityConfiguration(config.Mesh.CaProvider is { Length: > 0 } provider ? provider : BuiltInAuthority.Name, config.Mesh.CaSettings);
+        _duty = new AuthorityDuty(server, Control, configured, context.Time, context.LogOf("agent.server.connect"))
         {
             NextRoot = secondary is null ? null : secondary.NextRootAsync,
             LongestPause = TimeSpan.FromSeconds(secondary is null ? 256 : 16),

@@ -78,7 +78,15 @@ internal sealed class ServerDuties
         Run("feature level", new FeatureLevelDuty(_server, _directory, config.NodeId, _context.Time, _log).RunAsync);
         Run("history", new HistoryDuty(_server, config.HistoryMaxBytes, _context.Time, _log).RunAsync);
         if (config.Acl.Enabled)
-            Run("access control", new AclDuty(_server, config.Acl.Tokens.GetValueOrDefault("initial_management", ""), _context.Time, _context.LogOf("agent.server.acl")) { IsPrimary = config.IsPrimary, Bootstrapped = _context.Tokens.Recheck }.RunAsync);
+        {
+            var duty = new AclDuty(_server, config.Acl.Tokens.GetValueOrDefault("initial_management", ""), _context.Time, _context.LogOf("agent.server.acl"))
+            {
+                IsPrimary = config.IsPrimary,
+                Bootstrapped = _context.Tokens.Recheck,
+            };
+            Run("access control", duty.RunAsync);
+        }
+
         if (config.IsPrimary)
         {
             Run("config entries", new BootstrapDuty(_server, () => _context.Current.Mesh.Entries, _context.Time, _log).RunAsync);

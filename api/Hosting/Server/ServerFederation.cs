@@ -78,7 +78,7 @@ internal sealed class ServerFederation
     /// <summary>Starts the duties.</summary>
     public void Start()
     {
-        // Whoever can join the WAN pool can claim to be a server of another datacenter.
+        // Any program that can join the WAN pool can claim to be a server of another datacenter.
         if (Replication.Count + _context.Config.KeyRules.Count > 0 && ReplicationToken().Length > 0 && !_context.Config.Tls.VerifyServerHostname)
             HostLog.ConfigWarning(_context.Log, "tls.internal_rpc.verify_server_hostname is not set: the replication token is sent to every program that joins the WAN pool as a server of the primary datacenter");
         if (_flooding is not null)

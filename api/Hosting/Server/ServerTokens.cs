@@ -10,7 +10,7 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>How a server finds out who a token belongs to: from its state, and outside the primary datacenter also from there (datacenters 4.1). Thread-safe.</summary>
 internal sealed class ServerTokens
 {
-    /// <summary>Whoever tries secrets must not keep the connection to the primary busy.</summary>
+    /// <summary>A caller that guesses secrets must not keep the connection to the primary busy.</summary>
     private const int AskedPerSecond = 10_000;
 
     private readonly AgentContext _context;
@@ -51,8 +51,9 @@ internal sealed class ServerTokens
             throw new IOException("too many tokens are unknown here");
         if (Federation is null)
             throw new IOException("agent is starting");
+        byte[] question = new TokenQuestion(secret, _context.Config.Datacenter).Encode();
         ReadOnlyMemory<byte> answer = await Federation.AskAsync(
-            _context.Config.PrimaryDatacenter, ServerMethod.ResolveToken, new TokenQuestion(secret, _context.Config.Datacenter).Encode(), isRead: true, TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
+            _context.Config.PrimaryDatacenter, ServerMethod.ResolveToken, question, isRead: true, TimeSpan.Zero, _context.CallTimeout, CancellationToken.None).ConfigureAwait(false);
         return TokenAnswer.Decode(answer.Span);
     }
 }

@@ -47,7 +47,10 @@ internal sealed partial class AuthMethodEndpoints(LoginMethods logins)
         AuthMethod wanted = given with { Name = given.Name.Length > 0 ? given.Name : name };
         if (wanted.Type.Length == 0)
             wanted = wanted with { Type = tables.FindAuthMethod(wanted.Name)?.Type ?? "" };
-        if ((Refusal(wanted) ?? (wanted.TokenLocality == "global" && !request.Options.IsPrimary ? "Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter" : null) ?? await logins.RefusalAsync(wanted.Type, wanted.ConfigJson).ConfigureAwait(false)) is { } refusal)
+        string? refusal = Refusal(wanted)
+            ?? (wanted.TokenLocality == "global" && !request.Options.IsPrimary ? "Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter" : null)
+            ?? await logins.RefusalAsync(wanted.Type, wanted.ConfigJson).ConfigureAwait(false);
+        if (refusal is not null)
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
         else
             await AclRequests.SetAsync<AuthMethod>(request, request.Authorized(new SetAuthMethod(wanted)), static (json, method) => AclJson.Method(json, method, isListed: false)).ConfigureAwait(false);

@@ -23,7 +23,15 @@ internal static class ReplicationEndpoint
     private static void Write(GoJsonWriter json, IReadOnlyList<ReplicationStatus> tables, string primary)
     {
         ReplicationStatus[] acl = [.. tables.Where(static table => table.Table != ReplicatedTable.ConfigEntries.Name)];
-        ReplicationStatus? failed = acl.MaxBy(static table => table.LastError ?? s_never);
+        ReplicationStatus? failed = null, oldest = null;
+        foreach (ReplicationStatus table in acl)
+        {
+            if (table.LastError > (failed?.LastError ?? s_never))
+                failed = table;
+            if (oldest is null || (table.LastSuccess ?? s_never) < oldest.LastSuccess)
+                oldest = table;
+        }
+
         json.BeginObject();
         json.Member("Enabled"u8, primary.Length > 0);
         json.Member("Running"u8, primary.Length > 0);
@@ -32,7 +40,7 @@ internal static class ReplicationEndpoint
         json.Member("ReplicatedIndex"u8, Find(acl, ReplicatedTable.Policies)?.Index ?? 0);
         json.Member("ReplicatedRoleIndex"u8, Find(acl, ReplicatedTable.Roles)?.Index ?? 0);
         json.Member("ReplicatedTokenIndex"u8, Find(acl, ReplicatedTable.Tokens)?.Index ?? 0);
-        Times(json, acl.Length == 0 ? null : acl.Min(static table => table.LastSuccess ?? s_never), failed?.LastError, failed?.LastErrorMessage ?? "");
+        Times(json, oldest?.LastSuccess, failed?.LastError, failed?.LastErrorMessage ?? "");
         if (tables.Count > 0)
         {
             json.Name("Tables"u8);

@@ -64,7 +64,7 @@ public static class CatalogEndpoints
         if (!TryReadName(request, "Missing service name", out string service, out refusal)
             || !TryReadSelection(request, useTags: true, out InstanceSelection? selection, out refusal))
             return false;
-        query = new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/service", request.Query)) { Source = InstanceSource.Service, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, Form, selection, "catalog/service", request) { Source = InstanceSource.Service, WithChecks = false };
         return true;
     }
 
@@ -74,7 +74,7 @@ public static class CatalogEndpoints
         if (!TryReadName(request, "Missing service name", out string service, out refusal)
             || !TryReadSelection(request, useTags: false, out InstanceSelection? selection, out refusal))
             return false;
-        query = new InstancesQuery(service, Form, selection, ShareKeys.Of("catalog/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = false, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, Form, selection, "catalog/connect", request) { Source = InstanceSource.Endpoints, WithChecks = false };
         return true;
     }
 

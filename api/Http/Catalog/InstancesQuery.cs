@@ -30,17 +30,22 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
 {
     private static readonly ServiceView s_none = new(0, 0, []);
 
+    /// <summary>The query of an endpoint, with the order, addresses and settings that the request asks for.</summary>
+    public InstancesQuery(string service, InstanceForm form, InstanceSelection selection, string endpoint, ApiRequest request)
+        : this(service, form, selection, ShareKeys.Of(endpoint, request.Query)) =>
+        (IsMerged, Near, IsForWan) = (CentralConfigRead.IsWanted(request.Query), NearOrder.Read(request), WanAddresses.AreWanted(request));
+
     /// <summary>The order of the rows; null for that of the catalog. An order depends on coordinates, so such an answer is never shared.</summary>
-    public NearOrder? Near { get; init; }
+    private NearOrder? Near { get; }
 
     /// <summary>True to show WAN addresses. Such an answer is never shared.</summary>
-    public bool IsForWan { get; init; }
+    private bool IsForWan { get; }
 
     /// <summary>The instances that the client asks for.</summary>
     public required InstanceSource Source { get; init; }
 
     /// <summary>True to show the settings of config entries, too. Such an answer is never shared.</summary>
-    public bool IsMerged { get; init; }
+    private bool IsMerged { get; }
 
     /// <summary>Whether checks are shown (health) or not (catalog). Without them a change of a check does not wake the watcher.</summary>
     public required bool WithChecks { get; init; }

@@ -36,6 +36,6 @@ internal static class WanAddresses
     public static ServiceRecord Of(ServiceRecord service) =>
         service.TaggedAddresses?.TryGetValue(Wan, out ServiceAddress? address) == true ? service with { Address = address.Address, Port = address.Port } : service;
 
-    /// <summary>Both.</summary>
+    /// <summary>An instance and its node at their WAN addresses.</summary>
     public static ServiceInstance Of(ServiceInstance instance) => new(Of(instance.Node), Of(instance.Service), instance.Checks);
 }

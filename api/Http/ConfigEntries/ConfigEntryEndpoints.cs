@@ -45,7 +45,7 @@ public static class ConfigEntryEndpoints
             await request.RespondBoolAsync(result.IsApplied).ConfigureAwait(false);
     }
 
-    /// <summary>The primary datacenter owns all entries. What it exports is its own, so nobody may set that by mistake (mesh 3).</summary>
+    /// <summary>The primary datacenter owns all entries. Its exports are not copied, so a write of them must name it (mesh 3).</summary>
     private static ValueTask SetInPrimaryAsync(ApiRequest request, EntryKind kind)
     {
         string datacenter = CommonParameters.DatacenterOf(request.Query);

@@ -7,7 +7,7 @@ namespace Praetor.Api.Http.Forwarding;
 /// Passes requests that name another datacenter on, unchanged, so that endpoints only know their own (datacenters 2). The answering server checks rights
 /// and parameters. Thread-safe.
 /// </summary>
-/// <param name="knows">True if requests for a datacenter, which is not the own one, can be passed on.</param>
+/// <param name="knows">True if requests for another datacenter can be passed on.</param>
 /// <param name="requestsTo">Returns the way to a datacenter.</param>
 /// <param name="streamsTo">Returns the way to a datacenter for requests and answers of any length.</param>
 /// <param name="isLocalToken">True for a token that is only valid in this datacenter. In others, its requests are anonymous (datacenters 2.5).</param>

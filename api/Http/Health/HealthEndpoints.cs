@@ -64,7 +64,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: true, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/service", request.Query)) { Source = InstanceSource.Service, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, "health/service", request) { Source = InstanceSource.Service, WithChecks = true };
         return true;
     }
 
@@ -73,7 +73,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: false, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/connect", request.Query)) { Source = InstanceSource.Endpoints, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, "health/connect", request) { Source = InstanceSource.Endpoints, WithChecks = true, Guard = ReaderOf(service) };
         return true;
     }
 
@@ -85,7 +85,7 @@ public static class HealthEndpoints
         query = null;
         if (!TryReadSelection(request, useTags: false, out string service, out InstanceSelection? selection, out refusal))
             return false;
-        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, ShareKeys.Of("health/ingress", request.Query)) { Source = InstanceSource.Ingress, WithChecks = true, IsMerged = CentralConfigRead.IsWanted(request.Query), Near = NearOrder.Read(request), IsForWan = WanAddresses.AreWanted(request), Guard = ReaderOf(service) };
+        query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, "health/ingress", request) { Source = InstanceSource.Ingress, WithChecks = true, Guard = ReaderOf(service) };
         return true;
     }
 

@@ -9,7 +9,7 @@ public sealed record HttpOptions
     /// <summary>Datacenter of this agent, in lower case.</summary>
     public string Datacenter { get; init; } = "dc1";
 
-    /// <summary>The datacenter that owns access control and config entries; the own one unless set.</summary>
+    /// <summary>The datacenter that owns access control and config entries; the local one unless set.</summary>
     public string PrimaryDatacenter { get => field.Length > 0 ? field : Datacenter; init; } = "";
 
     /// <summary>True in the primary datacenter.</summary>

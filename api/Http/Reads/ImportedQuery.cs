@@ -18,7 +18,17 @@ internal sealed class ImportedQuery(BlockingQuery read, string peer) : BlockingQ
     /// <summary>Returns the read for the peer that the request names; the read itself if it names none.</summary>
     public static BlockingQuery IfWanted(ApiRequest request, BlockingQuery read) => request.Query.Get("peer") is { Length: > 0 } name ? new ImportedQuery(read, name) : read;
 
-    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => [.. read.FurtherTopics(root.OfPeer(peer)).Select(topic => topic.OfPeer(peer)).Where(topic => topic != Topic)];
+    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root)
+    {
+        List<WatchTopic> topics = [];
+        foreach (WatchTopic local in read.FurtherTopics(root.OfPeer(peer)))
+        {
+            if (local.OfPeer(peer) is var topic && topic != Topic)
+                topics.Add(topic);
+        }
+
+        return topics;
+    }
 
     public override long IndexOf(StateRoot root) => read.IndexOf(root.OfPeer(peer));
 

@@ -20,7 +20,9 @@ internal static class ChangesEndpoint
         string about = request.Query.Get("about");
         string kind = request.Query.Get("kind");
         RecentChange[] found = [.. request.Services.Changes.After(since)
-            .Where(change => (kind.Length == 0 || ChangesTopic.NameOf(change.Change.Thing) == kind) && (about.Length == 0 || change.Change.Name == about || change.Change.Place.StartsWith(about, StringComparison.Ordinal)) && change.Change.IsVisibleTo(request.Caller.Authorizer))
+            .Where(change => kind.Length == 0 || ChangesTopic.NameOf(change.Change.Thing) == kind)
+            .Where(change => about.Length == 0 || change.Change.Name == about || change.Change.Place.StartsWith(about, StringComparison.Ordinal))
+            .Where(change => change.Change.IsVisibleTo(request.Caller.Authorizer))
             .Take(MaxRows)];
         return request.RespondJsonAsync(json =>
         {

@@ -105,6 +105,11 @@ public sealed class ServerCallException(string message, bool mayHaveRun, Excepti
 /// <param name="text">Text for clients.</param>
 public sealed class ServerErrorException(byte code, string text) : Exception(text)
 {
+    /// <summary>A refusal that only its text describes. It has code 0.</summary>
+    public ServerErrorException(string text) : this(0, text)
+    {
+    }
+
     /// <summary>The error code.</summary>
     public byte Code { get; } = code;
 }

@@ -11,3 +11,12 @@ public interface ICallerResolver
     /// <exception cref="UnknownTokenException">No such token exists, or it has expired.</exception>
     ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation);
 }
+
+/// <summary>For parts whose resolver is null while access control is off.</summary>
+public static class OptionalCallers
+{
+    /// <summary>The caller behind a token; an unrestricted one without a resolver.</summary>
+    /// <exception cref="UnknownTokenException">No such token exists, or it has expired.</exception>
+    public static ValueTask<Caller> CallerAsync(this ICallerResolver? callers, string secret, CancellationToken cancellation) =>
+        callers is null ? new(Caller.Unrestricted) : callers.ResolveAsync(secret, cancellation);
+}

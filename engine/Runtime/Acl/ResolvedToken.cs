@@ -13,7 +13,7 @@ public sealed record ResolvedToken(string AccessorId, DateTimeOffset? Expiration
 
 /// <summary>A question for a token: by a client agent with the secret alone, as in releases before federation, or by a server of another datacenter.</summary>
 /// <param name="Secret">The token's secret.</param>
-/// <param name="Elsewhere">The other datacenter; null for the own one.</param>
+/// <param name="Elsewhere">The other datacenter; null for the local one.</param>
 public readonly record struct TokenQuestion(string Secret, string? Elsewhere = null)
 {
     private const char End = '\0';

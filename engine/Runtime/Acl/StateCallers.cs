@@ -52,7 +52,7 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     /// <summary>Answers a client agent, or a server of another datacenter, that asks for a token.</summary>
     /// <param name="secret">The token's secret.</param>
-    /// <param name="elsewhere">The other datacenter: local tokens are not valid there, and other policies count. Null for the own one.</param>
+    /// <param name="elsewhere">The other datacenter: local tokens are not valid there, and other policies count. Null for the local one.</param>
     public TokenAnswer Find(string secret, string? elsewhere = null)
     {
         AclTables tables = root().Acl;

@@ -38,7 +38,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
 
-    /// <summary>All datacenters: the own one, then the others by round-trip time. That of a datacenter is the upper median of its servers.</summary>
+    /// <summary>All datacenters: the local one, then the others by round-trip time. That of a datacenter is the upper median of its servers.</summary>
     public IReadOnlyList<string> ByDistance()
     {
         IReadOnlyDictionary<string, double> roundTrips = wan.RoundTrips();

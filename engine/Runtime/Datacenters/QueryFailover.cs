@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -103,17 +102,14 @@ internal sealed record RemoteQuery(QueriedService Service, string Token, int Lim
     private const byte Version = 1;
 
     /// <summary>Encodes the query.</summary>
-    public byte[] Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
-        var writer = new FieldWriter(bytes);
         writer.Byte(Version);
         new PreparedQuery { Service = Service }.Write(writer);
         writer.Text(Token);
         writer.Int(Limit);
         writer.Byte((byte)Consistency);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>

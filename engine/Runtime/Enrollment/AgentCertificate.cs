@@ -52,9 +52,8 @@ public sealed record AgentNames(string Datacenter, string Node, IReadOnlyList<st
     public (string PrivateKey, byte[] Csr) NewRequest(string trustDomain)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            CertificateForm.Identity(SpiffeId.OfAgent(trustDomain, Datacenter, Node).ToString(), ["localhost", .. Names], [IPAddress.Loopback, IPAddress.IPv6Loopback, .. Addresses]));
+        CertificateRequest request = CertificateForm.RequestFor(
+            key, SpiffeId.OfAgent(trustDomain, Datacenter, Node), ["localhost", .. Names], [IPAddress.Loopback, IPAddress.IPv6Loopback, .. Addresses]);
         return (key.ExportECPrivateKeyPem(), request.CreateSigningRequest());
     }
 }

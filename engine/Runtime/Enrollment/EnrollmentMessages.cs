@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Enrollment;
@@ -11,16 +10,13 @@ namespace Praetor.Runtime.Enrollment;
 public sealed record EnrollmentRequest(string Datacenter, string Node, string Secret, ReadOnlyMemory<byte> Csr = default)
 {
     /// <summary>Encodes the request.</summary>
-    public ReadOnlyMemory<byte> Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new FieldWriter(bytes);
         writer.Text(Datacenter);
         writer.Text(Node);
         writer.Text(Secret);
         writer.Bytes(Csr.Span);
-        return bytes.WrittenMemory;
-    }
+    });
 
     /// <summary>Reads a request. Ignores fields that a later build appends.</summary>
     /// <exception cref="InvalidDataException">It is malformed.</exception>
@@ -41,18 +37,15 @@ public sealed record EnrollmentRequest(string Datacenter, string Node, string Se
 public sealed record EnrollmentAnswer(string TrustDomain, string Chain = "", string Authorities = "", bool VerifyServerHostname = false, string Settings = "{}", string Token = "")
 {
     /// <summary>Encodes the answer.</summary>
-    public ReadOnlyMemory<byte> Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new FieldWriter(bytes);
         writer.Text(TrustDomain);
         writer.Text(Chain);
         writer.Text(Authorities);
         writer.Bool(VerifyServerHostname);
         writer.Text(Settings);
         writer.Text(Token);
-        return bytes.WrittenMemory;
-    }
+    });
 
     /// <summary>Reads an answer. Ignores fields that a later build appends.</summary>
     /// <exception cref="InvalidDataException">It is malformed.</exception>

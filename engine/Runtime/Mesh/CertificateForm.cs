@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Mesh.Identities;
 
 namespace Praetor.Runtime.Mesh;
 
@@ -70,6 +71,10 @@ public static class CertificateForm
 
         return new X509Extension(AlternativeNamesOid, writer.Encode(), isCritical);
     }
+
+    /// <summary>A request for a leaf certificate, which has no subject.</summary>
+    internal static CertificateRequest RequestFor(ECDsa key, SpiffeId identity, IReadOnlyList<string>? names = null, IReadOnlyList<IPAddress>? addresses = null) =>
+        new("", key, HashAlgorithmName.SHA256) { CertificateExtensions = { Identity(identity.ToString(), names, addresses) } };
 
     /// <summary>Names and addresses, names first.</summary>
     public static X509Extension Names(IEnumerable<string> names, IEnumerable<IPAddress> addresses)

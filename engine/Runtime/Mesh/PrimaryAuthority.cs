@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
@@ -21,17 +20,14 @@ internal sealed record AuthorityRequest(string Token, long After, byte[] Csr)
     private const byte Version = 1;
 
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode(TimeSpan wait)
+    public byte[] Encode(TimeSpan wait) => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
-        var writer = new FieldWriter(bytes);
         writer.Byte(Version);
         writer.Text(Token);
         writer.Int(After);
         writer.Int(wait.Ticks);
         writer.Bytes(Csr);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
@@ -54,16 +50,13 @@ internal sealed record AuthorityRequest(string Token, long After, byte[] Csr)
 internal sealed record PrimaryRoot(long Index, string ClusterId, string Certificate, string CrossSigned)
 {
     /// <summary>Encodes the root.</summary>
-    public byte[] Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(2048);
-        var writer = new FieldWriter(bytes);
         writer.Int(Index);
         writer.Text(ClusterId);
         writer.Text(Certificate);
         writer.Text(CrossSigned);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
@@ -98,34 +91,30 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
 
         CertificateAuthority authority = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).CertificateAuthority;
         if (authority.ActiveRoot is not { } root)
-            throw Refused("CA has not finished initializing");
+            throw new ServerErrorException("CA has not finished initializing");
         return new PrimaryRoot(authority.RootsIndex, authority.ClusterId, root.Certificate, root.Intermediates.FirstOrDefault(each => IsFor(each, root)) ?? "").Encode();
     }
 
     private async Task<byte[]> SignAsync(AuthorityRequest asked, CancellationToken cancellation)
     {
         CertificateAuthority authority = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).CertificateAuthority;
-        if (callers is not null)
-        {
-            Core.Acl.Caller caller = await callers.ResolveAsync(asked.Token, cancellation).ConfigureAwait(false);
-            caller.RefuseIfMissing(caller.Authorizer.Missing(new AclRight(AclResource.Operator, AclLevel.Write)));
-        }
-
+        Core.Acl.Caller caller = await callers.CallerAsync(asked.Token, cancellation).ConfigureAwait(false);
+        caller.RefuseIfMissing(caller.Authorizer.Missing(new AclRight(AclResource.Operator, AclLevel.Write)));
         if (Signer.IsOfSecondary(authority))
-            throw Refused($"datacenter {server.Datacenter} has no root of its own: is primary_datacenter the same everywhere?");
+            throw new ServerErrorException($"datacenter {server.Datacenter} has no root of its own: is primary_datacenter the same everywhere?");
         if (authority.Configuration is not { } configuration || !providers.TryGetValue(configuration.Provider, out IAuthorityProvider? provider))
-            throw Refused("CA has not finished initializing");
+            throw new ServerErrorException("CA has not finished initializing");
         try
         {
             var csr = SigningRequest.Parse(asked.Csr);
             if (csr.Uri != SpiffeId.OfAuthority(authority.TrustDomain).ToString() || csr.Names.Count + csr.Addresses.Count > 0)
-                throw Refused("the request is not for the certificate of an authority of this mesh");
+                throw new ServerErrorException("the request is not for the certificate of an authority of this mesh");
             using X509Certificate2 signed = X509Certificate2.CreateFromPem(await provider.SignAuthorityAsync(asked.Csr, csr.Key, authority, cancellation).ConfigureAwait(false));
             return signed.RawData;
         }
         catch (Exception refused) when (refused is SigningRefusedException or AuthorityRefusedException)
         {
-            throw Refused(refused.Message);
+            throw new ServerErrorException(refused.Message);
         }
     }
 
@@ -134,6 +123,4 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(pem), other = X509Certificate2.CreateFromPem(root.Certificate);
         return Signer.HaveSameKey(certificate, other);
     }
-
-    private static ServerErrorException Refused(string reason) => new((byte)ServerError.Other, reason);
 }

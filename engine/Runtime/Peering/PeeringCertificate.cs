@@ -40,9 +40,8 @@ public sealed class PeeringCertificate(ServerRuntime server, ICertificateIssuer 
         if (trustDomain.Length == 0)
             throw new PeeringException(NoAuthority);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("", key, HashAlgorithmName.SHA256);
         string name = new PeerFacts { Datacenter = server.Datacenter, TrustDomain = trustDomain }.ServerName;
-        request.CertificateExtensions.Add(CertificateForm.Identity(SpiffeId.OfServer(trustDomain, server.Datacenter).ToString(), [name]));
+        CertificateRequest request = CertificateForm.RequestFor(key, SpiffeId.OfServer(trustDomain, server.Datacenter), [name]);
         IssuedCertificate issued = await issuer.SignOwnAsync(request.CreateSigningRequest(), CancellationToken.None).ConfigureAwait(false);
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(issued.Chain);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Json;
@@ -15,11 +14,8 @@ namespace Praetor.Runtime.Peering;
 public sealed record PeeringToken(PeerFacts Acceptor, IReadOnlyList<string> ManualAddresses, string PeerId, string Secret)
 {
     /// <summary>Consul's form, with one more field that tells it from Consul's tokens.</summary>
-    public string Encode()
+    public string Encode() => Convert.ToBase64String(CompactJson.BytesOf(json =>
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        var json = new GoJsonWriter();
-        json.Reset(bytes, pretty: false);
         json.BeginObject();
         json.Name("CA"u8);
         json.StringList(Acceptor.Roots);
@@ -39,9 +35,7 @@ public sealed record PeeringToken(PeerFacts Acceptor, IReadOnlyList<string> Manu
         json.EndObject();
         json.Member("Protocol"u8, IPeeringConnection.Protocol);
         json.EndObject();
-        json.Flush();
-        return Convert.ToBase64String(bytes.WrittenSpan);
-    }
+    }));
 
     /// <summary>Reads and checks a token.</summary>
     /// <exception cref="PeeringException">It is not usable.</exception>

@@ -1,15 +1,13 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Cli.Commands.Cluster;
 
 /// <summary>maint (cli 8.14).</summary>
 internal sealed class MaintCommand : ClientCommand
 {
-    private const string NodeCheck = "_node_maintenance";
-    private const string ServiceCheckPrefix = "_service_maintenance:";
-
     private readonly BoolFlag _enable;
     private readonly BoolFlag _disable;
     private readonly StringFlag _reason;
@@ -72,9 +70,9 @@ internal sealed class MaintCommand : ClientCommand
             return call.Io.Fail($"Error getting checks: {answer.Error ?? "the agent's answer is not JSON"}");
         foreach (var check in json.RootElement.Members())
         {
-            if (check.Name == NodeCheck)
+            if (check.Name == CheckRecord.NodeMaintenance)
                 Show(call, "Node:", "Name:  ", check.Value.Text("Node"), check.Value.Text("Notes"));
-            else if (check.Name.StartsWith(ServiceCheckPrefix, StringComparison.Ordinal))
+            else if (check.Name.StartsWith(CheckRecord.ServiceMaintenance, StringComparison.Ordinal))
                 Show(call, "Service:", "ID:    ", check.Value.Text("ServiceID"), check.Value.Text("Notes"));
         }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Codec;
 
 namespace Praetor.Core.State.Catalog;
@@ -7,17 +6,12 @@ namespace Praetor.Core.State.Catalog;
 public static class InstanceCodec
 {
     /// <summary>Encodes a list.</summary>
-    public static byte[] Encode(IReadOnlyList<ServiceInstance> instances)
+    public static byte[] Encode(IReadOnlyList<ServiceInstance> instances) => FieldWriter.ToBytes(to => to.List(instances, static (writer, instance) =>
     {
-        var bytes = new ArrayBufferWriter<byte>(1024);
-        new FieldWriter(bytes).List(instances, static (writer, instance) =>
-        {
-            CatalogCodec.Write(writer, instance.Node, withIndexes: true);
-            CatalogCodec.Write(writer, instance.Service, withIndexes: true);
-            writer.List(instance.Checks, static (writer, check) => CatalogCodec.Write(writer, check, withIndexes: true));
-        });
-        return bytes.WrittenSpan.ToArray();
-    }
+        CatalogCodec.Write(writer, instance.Node, withIndexes: true);
+        CatalogCodec.Write(writer, instance.Service, withIndexes: true);
+        writer.List(instance.Checks, static (writer, check) => CatalogCodec.Write(writer, check, withIndexes: true));
+    }));
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>

@@ -197,6 +197,12 @@ public static class CheckStatus
 /// <summary>A health check of a node or of a service instance. Immutable.</summary>
 public sealed record CheckRecord
 {
+    /// <summary>Id of the check that means maintenance of the node.</summary>
+    public const string NodeMaintenance = "_node_maintenance";
+
+    /// <summary>Begins the ids of the checks that mean maintenance of a service.</summary>
+    public const string ServiceMaintenance = "_service_maintenance:";
+
     /// <summary>Node name.</summary>
     public string Node { get; init; } = "";
     /// <summary>Check id, unique on the node (case-insensitive).</summary>
@@ -233,7 +239,7 @@ public sealed record CheckRecord
     public long ModifyIndex { get; init; }
 
     /// <summary>True for the check that puts a node or service into maintenance.</summary>
-    public bool IsMaintenance => CheckId == "_node_maintenance" || CheckId.StartsWith("_service_maintenance:", StringComparison.Ordinal);
+    public bool IsMaintenance => CheckId == NodeMaintenance || CheckId.StartsWith(ServiceMaintenance, StringComparison.Ordinal);
 }
 
 /// <summary>The Definition object of a catalog check. Durations are in nanoseconds.</summary>

@@ -6,14 +6,8 @@ namespace Praetor.Runtime.Agent.Checks;
 /// <summary>Names of the checks that mean maintenance (http-agent 2.4, 2.10).</summary>
 public static class MaintenanceChecks
 {
-    /// <summary>Id of the check that means maintenance of the node.</summary>
-    private const string Node = "_node_maintenance";
-
-    /// <summary>Begins the ids of the checks that mean maintenance of a service.</summary>
-    private const string ServicePrefix = "_service_maintenance:";
-
     /// <summary>A check of this id means maintenance.</summary>
-    public static bool Is(string checkId) => checkId == Node || checkId.StartsWith(ServicePrefix, StringComparison.Ordinal);
+    public static bool Is(string checkId) => checkId == CheckRecord.NodeMaintenance || checkId.StartsWith(CheckRecord.ServiceMaintenance, StringComparison.Ordinal);
 
     /// <summary>The check that means maintenance of a service; without an id, that of the node.</summary>
     internal static CheckRecord Of(string serviceId, string reason)
@@ -21,7 +15,7 @@ public static class MaintenanceChecks
         bool isNode = serviceId.Length == 0;
         return new CheckRecord
         {
-            CheckId = isNode ? Node : ServicePrefix + serviceId,
+            CheckId = isNode ? CheckRecord.NodeMaintenance : CheckRecord.ServiceMaintenance + serviceId,
             Name = isNode ? "Node Maintenance Mode" : "Service Maintenance Mode",
             Notes = reason.Length > 0 ? reason : $"Maintenance mode is enabled for this {(isNode ? "node" : "service")}, but no reason was provided. This is a default message.",
             ServiceId = serviceId,

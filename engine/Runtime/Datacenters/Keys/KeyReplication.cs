@@ -33,7 +33,7 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
         Gauge("lag", static copy => (long)copy.Lag.TotalSeconds);
 
         void Gauge(string name, Func<KeyCopy, long> value) => meter.CreateObservableGauge<long>($"leader.replication.kv.{name}",
-            () => _copies.Select(copy => new Measurement<long>(value(copy), KeyValuePair.Create<string, object?>("prefix", copy.Rule.Destination))));
+            () => Array.ConvertAll(_copies, copy => new Measurement<long>(value(copy), KeyValuePair.Create<string, object?>("prefix", copy.Rule.Destination))));
     }
 
     /// <summary>Runs until cancelled.</summary>

@@ -24,17 +24,14 @@ internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Posit
     private const byte Version = 1;
 
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
-        var writer = new FieldWriter(bytes);
         writer.Byte(Version);
         writer.Text(Prefix);
         writer.Text(Token);
         Position.Write(writer);
         writer.Bool(MayWait);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <exception cref="InvalidDataException">Malformed.</exception>
     public static KeyRequest Decode(ReadOnlySpan<byte> request)
@@ -73,25 +70,23 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
         return bytes.WrittenMemory;
     }
 
-    private static ServerErrorException Refused(string reason) => new((byte)ServerError.Other, reason);
-
     private async Task<KeyPiece> ReadAsync(KeyRequest asked, byte[] prefix, CancellationToken cancellation)
     {
         // A part of the prefix would not do: hidden keys would be deleted in the copy.
-        Authorizer rights = callers is null ? Authorizer.Everything : (await callers.ResolveAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = (await callers.CallerAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer;
         if (!rights.KeyReadTree(prefix) || (needsListRight && rights.MissingKey(AclLevel.List, prefix) is not null))
-            throw Refused($"the replication token may not {(needsListRight ? "list and read" : "read")} all keys under {GoQuote.Quote(asked.Prefix)}");
+            throw new ServerErrorException($"the replication token may not {(needsListRight ? "list and read" : "read")} all keys under {GoQuote.Quote(asked.Prefix)}");
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         using IDisposable pinned = server.Pin(root);
         // Two such rules could copy each other's copies, with longer keys each time.
         if (Array.Find(root.KeyReplicas, replica => replica.Destination.Length > prefix.Length && replica.Destination.AsSpan().StartsWith(prefix)) is { } inner)
-            throw Refused($"{GoQuote.Quote(asked.Prefix)} contains {GoQuote.Quote(inner.Rule.Destination)}, which is a copy itself: give each part a rule of its own");
+            throw new ServerErrorException($"{GoQuote.Quote(asked.Prefix)} contains {GoQuote.Quote(inner.Rule.Destination)}, which is a copy itself: give each part a rule of its own");
         KeyChanges changes = KeyChanges.After(asked.Position, root, server.ClusterId, prefix, PieceBytes);
         var ranges = new List<KeyRange>(changes.Ranges.Count);
         foreach (ChangedRange range in changes.Ranges)
         {
             byte[]? value = range.Entry is not { } entry ? null : entry.ValueLength == 0 ? []
-                : await server.Heap.ReadAsync(entry.Version, cancellation).ConfigureAwait(false) ?? throw Refused("the keys were replaced while they were read");
+                : await server.Heap.ReadAsync(entry.Version, cancellation).ConfigureAwait(false) ?? throw new ServerErrorException("the keys were replaced while they were read");
             ranges.Add(new KeyRange(range.From, range.Until, range.Entry?.Flags ?? 0, value));
         }
 

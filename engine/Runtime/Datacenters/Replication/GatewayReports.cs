@@ -1,4 +1,3 @@
-using System.Buffers;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -50,12 +49,12 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
         var reader = new FieldReader(request.Span);
         reader.Version(Version);
         (string secret, string datacenter, byte[] gateways) = (reader.Text(), reader.Text(), reader.TakeRest().ToArray());
-        Authorizer rights = callers is null ? Authorizer.Everything : (await callers.ResolveAsync(secret, cancellation).ConfigureAwait(false)).Authorizer;
+        Authorizer rights = (await callers.CallerAsync(secret, cancellation).ConfigureAwait(false)).Authorizer;
         string? refusal = !rights.Allows(new AclRight(AclResource.Operator, AclLevel.Write)) ? "the replication token does not grant operator:write"
             : !IsPrimary ? $"datacenter {server.Datacenter} is not the primary"
             : !federation.Knows(datacenter) ? "the primary knows no server of this datacenter"
             : await StoreAsync(datacenter, gateways, cancellation).ConfigureAwait(false);
-        return refusal is null ? ReadOnlyMemory<byte>.Empty : throw new ServerErrorException((byte)ServerError.Other, refusal);
+        return refusal is null ? ReadOnlyMemory<byte>.Empty : throw new ServerErrorException(refusal);
     }
 
     private async Task ReportAsync(bool followsSuccess, CancellationToken cancellation)
@@ -68,13 +67,14 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
         }
         else if (!followsSuccess || !gateways.AsSpan().SequenceEqual(_reported) || time.GetElapsedTime(_reportedAt) > s_repetition)
         {
-            var request = new ArrayBufferWriter<byte>();
-            var writer = new FieldWriter(request);
-            writer.Byte(Version);
-            writer.Text(token());
-            writer.Text(server.Datacenter);
-            writer.Raw(gateways);
-            await federation.AskAsync(primary, ServerMethod.ReportGateways, request.WrittenMemory, isRead: true, TimeSpan.Zero, s_timeout, cancellation).ConfigureAwait(false);
+            byte[] request = FieldWriter.ToBytes(writer =>
+            {
+                writer.Byte(Version);
+                writer.Text(token());
+                writer.Text(server.Datacenter);
+                writer.Raw(gateways);
+            });
+            await federation.AskAsync(primary, ServerMethod.ReportGateways, request, isRead: true, TimeSpan.Zero, s_timeout, cancellation).ConfigureAwait(false);
             (_reported, _reportedAt) = (gateways, time.GetTimestamp());
         }
     }

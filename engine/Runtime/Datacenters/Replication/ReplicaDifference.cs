@@ -21,6 +21,6 @@ internal sealed record ReplicaDifference(IReadOnlyList<string> Gone, IReadOnlyLi
                 + "Restore a snapshot there. To give them up, write one of them there");
         }
 
-        return new ReplicaDifference(gone, [.. there.Digests.Where(record => !here.TryGetValue(record.Key, out byte[]? digest) || !digest.AsSpan().SequenceEqual(record.Value)).Select(static record => record.Key)]);
+        return new ReplicaDifference(gone, [.. there.Digests.Keys.Where(key => !here.TryGetValue(key, out byte[]? digest) || !digest.AsSpan().SequenceEqual(there.Digests[key]))]);
     }
 }

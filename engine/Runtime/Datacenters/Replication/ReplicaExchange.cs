@@ -14,18 +14,15 @@ internal sealed record ReplicaRequest(string Table, string Token, long After, Ti
     private const byte Version = 1;
 
     /// <summary>Encodes the request.</summary>
-    public byte[] Encode()
+    public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
-        var bytes = new ArrayBufferWriter<byte>(256);
-        var writer = new FieldWriter(bytes);
         writer.Byte(Version);
         writer.Text(Table);
         writer.Text(Token);
         writer.Int(After);
         writer.Int(Wait.Ticks);
         writer.TextList(Keys);
-        return bytes.WrittenSpan.ToArray();
-    }
+    });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
@@ -81,7 +78,6 @@ internal static class ReplicaContents
     /// <summary>Encodes records, as many as fit.</summary>
     public static byte[] Encode(IEnumerable<ReplicaRecord> records)
     {
-        var bytes = new ArrayBufferWriter<byte>(4096);
         var sent = new List<ReplicaRecord>();
         long length = 0;
         foreach (ReplicaRecord record in records)
@@ -91,12 +87,11 @@ internal static class ReplicaContents
                 break;
         }
 
-        new FieldWriter(bytes).List(sent, static (writer, record) =>
+        return FieldWriter.ToBytes(to => to.List(sent, static (writer, record) =>
         {
             writer.Text(record.Key);
             writer.Bytes(record.Content);
-        });
-        return bytes.WrittenSpan.ToArray();
+        }));
     }
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>

@@ -2,7 +2,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Acl;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 
@@ -18,7 +17,7 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         ReplicaRequest asked = ReplicaRequest.Decode(request.Span);
-        ReplicatedTable table = ReplicatedTable.All.FirstOrDefault(table => table.Name == asked.Table) ?? throw Refused($"this release does not replicate {asked.Table}");
+        ReplicatedTable table = ReplicatedTable.All.FirstOrDefault(table => table.Name == asked.Table) ?? throw new ServerErrorException($"this release does not replicate {asked.Table}");
         // Also before the wait: a caller without the right must not occupy this server for minutes.
         StateRoot root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);
         if (asked.Keys is not null)
@@ -32,13 +31,11 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
         return ReplicaList.Encode(server.ClusterId, table.IndexOf(root), table.Records(root));
     }
 
-    private static ServerErrorException Refused(string reason) => new((byte)ServerError.Other, reason);
-
     private async Task<StateRoot> ReadAsync(ReplicatedTable table, string token, CancellationToken cancellation)
     {
         // A server that is behind would make others take back what they have.
         StateRoot root = await server.ReadAsync(cancellation).ConfigureAwait(false);
-        Authorizer rights = callers is null ? Authorizer.Everything : (await callers.ResolveAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
-        return table.Refusal(rights, root) is { } refusal ? throw Refused(refusal) : root;
+        Authorizer rights = (await callers.CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        return table.Refusal(rights, root) is { } refusal ? throw new ServerErrorException(refusal) : root;
     }
 }

@@ -20,6 +20,9 @@ internal sealed record ReplicaRecord(string Key, byte[] Content)
     public byte[] Digest => SHA256.HashData(Content)[..DigestBytes];
 }
 
+/// <summary>A record or key whose write the state has refused.</summary>
+internal sealed record Refused<T>(T Record, string Reason);
+
 /// <summary>A table that the primary datacenter owns, and that all others copy (datacenters 4.1). The same code reads it on both sides. Immutable.</summary>
 public abstract class ReplicatedTable
 {
@@ -78,7 +81,7 @@ public abstract class ReplicatedTable
 
     /// <summary>Creates or replaces records. What is refused is not written.</summary>
     /// <returns>The refused ones with the reason.</returns>
-    internal abstract Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation);
+    internal abstract Task<IReadOnlyList<Refused<ReplicaRecord>>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation);
 
     /// <summary>Frees the unique names that these records have here, so that others can take them.</summary>
     internal virtual Task ReleaseNamesAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) => Task.CompletedTask;
@@ -100,14 +103,18 @@ public abstract class ReplicatedTable
     }
 
     /// <summary>Writes commands of the same kind, many at a time.</summary>
-    private protected static async Task<IReadOnlyList<(T Item, string Reason)>> ProposeAsync<T>(
+    private protected static async Task<IReadOnlyList<Refused<T>>> ProposeAsync<T>(
         IReplicaHost server, IEnumerable<T> items, Func<T, CommandBuffer> command, CancellationToken cancellation)
     {
-        var refused = new List<(T, string)>();
+        var refused = new List<Refused<T>>();
         foreach (T[] some in items.Chunk(Together))
         {
             CommandResult[] results = await Task.WhenAll(some.Select(item => server.WriteAsync(command(item), cancellation))).ConfigureAwait(false);
-            refused.AddRange(some.Zip(results).Where(static each => each.Second.Refusal is not null).Select(static each => (each.First, each.Second.Refusal!)));
+            for (int i = 0; i < some.Length; i++)
+            {
+                if (results[i].Refusal is { } reason)
+                    refused.Add(new Refused<T>(some[i], reason));
+            }
         }
 
         return refused;
@@ -119,7 +126,7 @@ public abstract class ReplicatedTable
         internal override async Task<IReadOnlyList<string>> DeleteAsync(IReplicaHost server, IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
             [.. (await ProposeAsync(server, keys, Deletion, cancellation).ConfigureAwait(false)).Select(static refused => refused.Reason)];
 
-        internal override Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) =>
+        internal override Task<IReadOnlyList<Refused<ReplicaRecord>>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation) =>
             ProposeAsync(server, records, static record =>
             {
                 var command = new CommandBuffer(record.Content.Length);
@@ -246,8 +253,8 @@ public abstract class ReplicatedTable
         internal override long IndexOf(StateRoot root) => root.ConfigEntries.Index;
 
         internal override string? Refusal(Authorizer rights, StateRoot root) =>
-            root.ConfigEntries.All().Where(static entry => entry.Kind != NotCopied).Select(entry => EntryAccess.MissingRead(rights, entry.Kind, entry.Name)).FirstOrDefault(static missing => missing is not null) is { } missing
-                ? $"the replication token may not read all config entries: it lacks {missing}" : null;
+            root.ConfigEntries.All().FirstOrDefault(entry => entry.Kind != NotCopied && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is not null) is { } hidden
+                ? $"the replication token may not read all config entries: it lacks {EntryAccess.MissingRead(rights, hidden.Kind, hidden.Name)}" : null;
 
         internal override IEnumerable<ReplicaRecord> Records(StateRoot root) => root.ConfigEntries.All().Where(static entry => entry.Kind != NotCopied).Select(RecordOf);
 
@@ -268,7 +275,7 @@ public abstract class ReplicatedTable
             return [];
         }
 
-        internal override async Task<IReadOnlyList<(ReplicaRecord Record, string Reason)>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
+        internal override async Task<IReadOnlyList<Refused<ReplicaRecord>>> PutAsync(IReplicaHost server, IReadOnlyList<ReplicaRecord> records, CancellationToken cancellation)
         {
             foreach (ReplicaRecord record in records)
             {
