@@ -51,12 +51,7 @@ internal sealed class JwtKeys
     {
         if (HasProvider && !_settings.Algorithms.Contains(token.Alg))
             throw new LoginRefusedException($"id token signed with unsupported algorithm, expected [{string.Join(' ', _settings.Algorithms.Select(GoQuote.Quote))}]");
-        VerificationKeys keys = await _published.GetAsync(null, cancellation).ConfigureAwait(false);
-        if (await keys.HaveSignedAsync(token).ConfigureAwait(false))
-            return keys;
-        // The provider may have published a new key in the meantime.
-        VerificationKeys newer = await _published.GetAsync(keys, cancellation).ConfigureAwait(false);
-        return newer != keys && await newer.HaveSignedAsync(token).ConfigureAwait(false) ? newer : throw new LoginRefusedException("failed to verify id token signature");
+        return await _published.FindSignerAsync(token, cancellation).ConfigureAwait(false) ?? throw new LoginRefusedException("failed to verify id token signature");
     }
 
     private async Task<VerificationKeys> FetchAsync()

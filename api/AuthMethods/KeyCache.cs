@@ -1,3 +1,5 @@
+using Microsoft.IdentityModel.JsonWebTokens;
+
 namespace Praetor.Api.AuthMethods;
 
 /// <summary>
@@ -5,10 +7,10 @@ namespace Praetor.Api.AuthMethods;
 /// requests has a minimum, so that invalid tokens cannot flood the provider. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // SemaphoreSlim holds no handle unless AvailableWaitHandle is used.
-internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> fetch)
+internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> fetch, TimeSpan? maxAge = null)
 #pragma warning restore CA1001
 {
-    /// <summary>Maximum age while the provider answers. A withdrawn key is valid for this long.</summary>
+    /// <summary>Maximum age while the provider answers, unless another is given. A withdrawn key is valid for this long.</summary>
     internal static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(15);
 
     /// <summary>Maximum age while the provider does not answer.</summary>
@@ -32,7 +34,7 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            bool isWanted = _keys is null || _keys == insufficient || IsOver(_fetched, MaxAge);
+            bool isWanted = _keys is null || _keys == insufficient || IsOver(_fetched, maxAge ?? MaxAge) || IsOver(_fetched, MaxAgeWithoutAnswer);
             if (isWanted && IsOver(_tried, Pause))
                 await FetchAsync().ConfigureAwait(false);
             return _keys is not null && !IsOver(_fetched, MaxAgeWithoutAnswer) ? _keys : throw new LoginRefusedException(_error);
@@ -41,6 +43,18 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
         {
             _turn.Release();
         }
+    }
+
+    /// <summary>Returns the keys of which one has signed a token; null if none has.</summary>
+    /// <exception cref="LoginRefusedException">No keys are available.</exception>
+    public async Task<VerificationKeys?> FindSignerAsync(JsonWebToken token, CancellationToken cancellation)
+    {
+        VerificationKeys keys = await GetAsync(null, cancellation).ConfigureAwait(false);
+        if (await keys.HaveSignedAsync(token).ConfigureAwait(false))
+            return keys;
+        // The provider may have published a new key in the meantime.
+        VerificationKeys newer = await GetAsync(keys, cancellation).ConfigureAwait(false);
+        return newer != keys && await newer.HaveSignedAsync(token).ConfigureAwait(false) ? newer : null;
     }
 
     /// <summary>Continues if the caller is cancelled, because other logins wait for the same keys.</summary>

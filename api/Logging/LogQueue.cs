@@ -23,6 +23,9 @@ internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> de
     private bool _closed;
     private Thread? _writer;
 
+    /// <summary>True once the sinks are no longer written.</summary>
+    public bool HasEnded => _closed && _writer?.IsAlive != true;
+
     /// <summary>Queues one line with its newline; never waits for the writer.</summary>
     public void Add(byte[] line)
     {

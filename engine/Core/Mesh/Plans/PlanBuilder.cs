@@ -213,10 +213,19 @@ internal sealed class PlanBuilder : IConfigEntries
         Clusters = [.. _clusters.Values],
         TokenProviders = [.. _providers.Values],
         ExposesChecks = proxy.Proxy?.ExposeChecks == true,
-        AccessLogs = proxy.Proxy?.AccessLogs is { Enabled: true } logs ? logs : null,
+        AccessLogs = proxy.Proxy?.AccessLogs is { Enabled: true } logs && MayWrite(logs) ? logs : null,
         Http = Mesh?.Http,
         Problems = _problems,
     };
+
+    /// <summary>Only an operator chooses a file and what is written to it. Otherwise, the right to register a service would be one to write the agent's files.</summary>
+    private bool MayWrite(AccessLogs logs)
+    {
+        if (logs.Type != "file" || (this.Find(ProxyDefaults.Description, ProxyDefaults.Global)?.AccessLogs is { } all && (all.Path, all.JsonFormat, all.TextFormat) == (logs.Path, logs.JsonFormat, logs.TextFormat)))
+            return true;
+        AddProblem("access logs to a file can only be set in proxy-defaults");
+        return false;
+    }
 
     /// <summary>Asks the state, and notes the answer.</summary>
     public object? Ask(PlanRead read)

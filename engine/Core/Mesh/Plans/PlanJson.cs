@@ -31,12 +31,7 @@ public static class PlanJson
         });
         Items(json, "Listeners"u8, plan.Listeners, Write);
         Items(json, "Clusters"u8, plan.Clusters, Write);
-        Items(json, "TokenProviders"u8, plan.TokenProviders, static (json, provider) =>
-        {
-            json.BeginObject();
-            provider.Kind.WriteMembers(json, provider);
-            json.EndObject();
-        });
+        Items(json, "TokenProviders"u8, plan.TokenProviders, Write);
         json.MemberIfTrue("ExposesChecks"u8, plan.ExposesChecks);
         if (plan.AccessLogs is { } logs)
         {
@@ -51,7 +46,16 @@ public static class PlanJson
         }
 
         Part(json, "HTTP"u8, MeshHttp.Fields, plan.Http);
+        json.MemberIfNotEmpty("PrometheusAddress"u8, plan.PrometheusAddress);
         WriteTexts(json, "Problems"u8, plan.Problems);
+        json.EndObject();
+    }
+
+    /// <summary>Writes a provider of tokens as an object.</summary>
+    public static void Write(GoJsonWriter json, JwtProvider provider)
+    {
+        json.BeginObject();
+        provider.Kind.WriteMembers(json, provider);
         json.EndObject();
     }
 
@@ -76,6 +80,7 @@ public static class PlanJson
         WriteTexts(json, "ServerNames"u8, entrance.ServerNames);
         WriteTexts(json, "Addresses"u8, entrance.Addresses);
         json.MemberIfNotZero("DestinationPort"u8, entrance.DestinationPort);
+        WriteTexts(json, "Sources"u8, entrance.Sources);
         if (entrance.Tls is { } tls)
         {
             json.Name("TLS"u8);
@@ -119,6 +124,7 @@ public static class PlanJson
         Part(json, "Match"u8, RouteHttpMatch.Fields, route.Match);
         Part(json, "Settings"u8, RouteDestination.Fields, route.Settings);
         Duration(json, "RequestTimeout"u8, route.RequestTimeoutNs);
+        Duration(json, "IdleTimeout"u8, route.IdleTimeoutNs);
         json.MemberIfTrue("RewritesHost"u8, route.RewritesHost);
         Part(json, "HashBalancer"u8, LoadBalancer.Fields, route.HashBalancer);
         Items(json, "Shares"u8, route.Shares, static (json, share) =>

@@ -27,6 +27,7 @@ public static class PlanReader
         Datacenter = plan.Text("Datacenter"),
         TrustDomain = plan.Text("TrustDomain"),
         Identity = plan.Text("Identity"),
+        PrometheusAddress = plan.Text("PrometheusAddress"),
         Roots = plan.Texts("Roots"),
         Peers = plan.Items("Peers", static peer => new PlanPeer(peer.Text("Name"), peer.Text("TrustDomain"), peer.Texts("Roots"))),
         Listeners = plan.Items("Listeners", Listener),
@@ -58,6 +59,7 @@ public static class PlanReader
     {
         ServerNames = entrance.Texts("ServerNames"),
         Addresses = entrance.Texts("Addresses"),
+        Sources = entrance.Texts("Sources"),
         DestinationPort = (int)entrance.Number("DestinationPort"),
         Tls = entrance.One("TLS", static tls => new PlanServerTls(tls.Text("Certificate"), tls.Flag("RequiresClient"), tls.One("Versions", TlsSettings.Fields)) { Peers = tls.Texts("Peers") }),
         Protocol = entrance.Text("Protocol"),
@@ -78,6 +80,7 @@ public static class PlanReader
         Match = route.One("Match", RouteHttpMatch.Fields),
         Settings = route.One("Settings", RouteDestination.Fields),
         RequestTimeoutNs = route.Duration("RequestTimeout"),
+        IdleTimeoutNs = route.Duration("IdleTimeout"),
         RewritesHost = route.Flag("RewritesHost"),
         HashBalancer = route.One("HashBalancer", LoadBalancer.Fields),
     };

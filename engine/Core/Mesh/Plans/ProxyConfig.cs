@@ -11,7 +11,9 @@ internal sealed class ProxyConfig
         .Int("BindPort", static c => c.BindPort, static (c, v) => c.BindPort = v)
         .Int("MaxInboundConnections", static c => c.MaxInboundConnections, static (c, v) => c.MaxInboundConnections = v)
         .Int("LocalConnectTimeoutMs", static c => c.LocalConnectTimeoutMs, static (c, v) => c.LocalConnectTimeoutMs = v)
-        .Int("LocalRequestTimeoutMs", static c => c.LocalRequestTimeoutMs, static (c, v) => c.LocalRequestTimeoutMs = v);
+        .Add("LocalRequestTimeoutMs", FieldTypes.OptionalNumber, static c => c.LocalRequestTimeoutMs, static (c, v) => c.LocalRequestTimeoutMs = v)
+        .Add("LocalIdleTimeoutMs", FieldTypes.OptionalNumber, static c => c.LocalIdleTimeoutMs, static (c, v) => c.LocalIdleTimeoutMs = v)
+        .String("EnvoyPrometheusBindAddr", static c => c.PrometheusAddress, static (c, v) => c.PrometheusAddress = v);
 
     /// <summary>Protocol of the service in lower case; empty for tcp.</summary>
     public string Protocol { get; private set; } = "";
@@ -28,8 +30,14 @@ internal sealed class ProxyConfig
     /// <summary>0 for the default.</summary>
     public long LocalConnectTimeoutMs { get; private set; }
 
-    /// <summary>0 for the default.</summary>
-    public long LocalRequestTimeoutMs { get; private set; }
+    /// <summary>Null for the default, 0 for no limit.</summary>
+    public long? LocalRequestTimeoutMs { get; private set; }
+
+    /// <summary>Null for the default, 0 for no limit.</summary>
+    public long? LocalIdleTimeoutMs { get; private set; }
+
+    /// <summary>Where metrics are served; empty for nowhere.</summary>
+    public string PrometheusAddress { get; private set; } = "";
 
     /// <summary>Reads the settings. What is unknown or has a wrong type is ignored.</summary>
     public static ProxyConfig Of(SortedList<string, object?> config) => s_fields.Read(config, "", new DocumentReader(DocumentSource.State))!;

@@ -56,6 +56,9 @@ public sealed record ProxyPlan
     /// <summary>What happens to requests from the mesh before intentions are checked (dataplane 12.2). Optional.</summary>
     public MeshHttp? Http { get; init; }
 
+    /// <summary>Where the proxy serves its metrics, as <c>ip:port</c>. Optional.</summary>
+    public string PrometheusAddress { get; init; } = "";
+
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 }
@@ -113,6 +116,9 @@ public sealed record PlanEntrance
     /// <summary>Port of the original destination; 0 for any.</summary>
     public int DestinationPort { get; init; }
 
+    /// <summary>Where clients may come from: IP addresses, or networks such as <c>127.0.0.0/8</c>.</summary>
+    public IReadOnlyList<string> Sources { get; init; } = [];
+
     /// <summary>TLS that the proxy terminates. Null: bytes as they come.</summary>
     public PlanServerTls? Tls { get; init; }
 
@@ -132,8 +138,8 @@ public sealed record PlanEntrance
     public IReadOnlyList<PlanHost>? Hosts { get; init; }
 
     /// <summary>Returns an entrance that leads to one cluster.</summary>
-    internal static PlanEntrance To(string cluster, string protocol, long requestTimeoutNs = 0, bool rewritesHost = false) => DiscoveryChain.HasRequests(protocol)
-        ? new() { Protocol = protocol, Hosts = [PlanHost.All(new PlanRoute([new PlanShare(cluster, 1)]) { RequestTimeoutNs = requestTimeoutNs, RewritesHost = rewritesHost })] }
+    internal static PlanEntrance To(string cluster, string protocol, long requestTimeoutNs = 0, bool rewritesHost = false, long idleTimeoutNs = 0) => DiscoveryChain.HasRequests(protocol)
+        ? new() { Protocol = protocol, Hosts = [PlanHost.All(new PlanRoute([new PlanShare(cluster, 1)]) { RequestTimeoutNs = requestTimeoutNs, IdleTimeoutNs = idleTimeoutNs, RewritesHost = rewritesHost })] }
         : new() { Protocol = protocol, Cluster = cluster };
 }
 
@@ -179,8 +185,11 @@ public sealed record PlanRoute(IReadOnlyList<PlanShare> Shares)
     /// <summary>Retries, time-outs and changes of path and headers. Optional.</summary>
     public RouteDestination? Settings { get; init; }
 
-    /// <summary>Time for the whole request in nanoseconds, if <see cref="Settings"/> has none; 0 for the default.</summary>
+    /// <summary>Time for the whole request in nanoseconds, if <see cref="Settings"/> has none; 0 for the default, negative for no limit.</summary>
     public long RequestTimeoutNs { get; init; }
+
+    /// <summary>The same for the time without a byte in either direction.</summary>
+    public long IdleTimeoutNs { get; init; }
 
     /// <summary>True if the host of requests is replaced by the host name of the instance, if it has one.</summary>
     public bool RewritesHost { get; init; }

@@ -56,7 +56,7 @@ public static class ProxyPlanner
                 return null;
         }
 
-        return builder.Build(proxy with { Proxy = central.Proxy }, service, identity);
+        return builder.Build(proxy with { Proxy = central.Proxy }, service, identity) with { PrometheusAddress = ProxyConfig.Of(central.Config).PrometheusAddress };
     }
 }
 

@@ -44,7 +44,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
     {
         builder.Add(LocalCluster(LocalApp, _proxy.LocalServicePort));
         int port = _config.BindPort > 0 ? (int)_config.BindPort : registration.Port;
-        PlanEntrance fromMesh = PlanEntrance.To(LocalApp, Protocol, _config.LocalRequestTimeoutMs * NanosecondsPerMillisecond) with
+        PlanEntrance fromMesh = PlanEntrance.To(LocalApp, Protocol, TimeoutNs(_config.LocalRequestTimeoutMs), idleTimeoutNs: TimeoutNs(_config.LocalIdleTimeoutMs)) with
         {
             Tls = builder.TlsFromMesh(service),
             Access = builder.AccessTo(service),
@@ -59,6 +59,9 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
             Entrances = isPermissive ? [new PlanEntrance { DestinationPort = _proxy.LocalServicePort, Cluster = LocalApp }, fromMesh] : [fromMesh],
         });
     }
+
+    /// <summary>In the settings 0 means no limit, in a plan it means the default.</summary>
+    private static long TimeoutNs(long? givenMs) => givenMs == 0 ? -1 : (givenMs ?? 0) * NanosecondsPerMillisecond;
 
     private PlanCluster LocalCluster(string name, int port) => new(name)
     {

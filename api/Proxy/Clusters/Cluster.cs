@@ -1,0 +1,191 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Security;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Proxy.Clusters;
+
+/// <summary>The live side of a <see cref="PlanCluster"/>. It outlasts plans, so that a change keeps connections, counts and ejections. Thread-safe.</summary>
+internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvider time, ILogger log)
+{
+    private readonly Lock _gate = new();
+    private readonly LogPace _pace = new(time);
+    private volatile Instance[] _instances = [];
+    private volatile Cluster[] _members = [];
+    private volatile Balancer _balancer = new([], null);
+    private PassiveHealth? _health;
+    private TimeSpan _reviewedAt = time.GetElapsedTime(0);
+    private string _lastError = "";
+    private DateTimeOffset? _lastErrorAt;
+
+    public PlanCluster Plan { get; private set; } = first;
+
+    public ClientTls? Tls { get; private set; }
+
+    public TimeProvider Time => time;
+
+    public ClusterStats Stats => stats;
+
+    /// <summary>True for the service behind a sidecar (dataplane 4). It is never ejected, and only its listener limits it.</summary>
+    public bool IsLocal { get; } = first.Name == "local_app" || first.Name.StartsWith("exposed_cluster_", StringComparison.Ordinal);
+
+    /// <summary>TCP sessions, and HTTP/1.1 connections in use.</summary>
+    public Quota Connections { get; } = new();
+
+    public Quota Requests { get; } = new();
+
+    public Quota Retries { get; } = new(ProxyLimits.MaxConcurrentRetries);
+
+    /// <summary>How many unused HTTP/1.1 connections each instance may keep.</summary>
+    public long MaxIdle { get; private set; }
+
+    public ClusterStatus Status
+    {
+        get
+        {
+            DateTimeOffset start = time.GetUtcNow() - Now;
+            lock (_gate)
+                return new(Plan.Name, [.. _instances.Select(each => new InstanceStatus(each.Address, each.Endpoint.IsHealthy, start + each.Errors.EjectedUntil, each.Active))], _lastError, _lastErrorAt);
+        }
+    }
+
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    /// <summary>Takes a new plan. The <paramref name="members"/> have theirs already, and have no members themselves.</summary>
+    public void Update(PlanCluster plan, ClientTls? tls, Cluster[] members)
+    {
+        lock (_gate)
+        {
+            Instance[] before = _instances;
+            Dictionary<string, Instance> kept = TrustsSameServers(Plan.Tls, plan.Tls) ? before.ToDictionary(static instance => instance.Address) : [];
+            var next = new Dictionary<string, Instance>();
+            foreach (PlanEndpoint endpoint in plan.Endpoints)
+            {
+                string address = Instance.AddressOf(endpoint);
+                // Of two registrations with one address, a healthy one counts.
+                if (!next.TryGetValue(address, out Instance? twin) || !twin.Endpoint.IsHealthy)
+                    (next[address] = kept.GetValueOrDefault(address) ?? new Instance(this, endpoint)).Endpoint = endpoint;
+            }
+
+            (Plan, Tls, _instances) = (plan, tls, [.. next.Values]);
+            _health = new PassiveHealth(plan.PassiveHealthCheck, _instances, OnHealthChanged);
+            SetLimits();
+            _members = members;
+            Rebalance();
+            foreach (Instance gone in before.Except(_instances))
+                gone.Remove();
+        }
+    }
+
+    /// <summary>Returns an instance of this cluster, or of its first member that has one (dataplane 12.5). Null if none is usable.</summary>
+    /// <param name="hash">Of the request. Optional.</param>
+    /// <param name="original">Where a redirected client wanted to go. Optional.</param>
+    public Instance? Pick(ulong? hash, IPEndPoint? original)
+    {
+        if (Plan.IsOriginalDestination && original is not null)
+        {
+            var once = new Instance(this, new PlanEndpoint(original.Address.ToString(), original.Port, IsHealthy: true, Weight: 1));
+            once.Remove();
+            return once;
+        }
+
+        if (TryPick(hash) is { } instance)
+            return instance;
+        // An update may be half done, so a refusal needs a second look under its lock.
+        lock (_gate)
+        {
+            if (TryPick(hash) is { } updated)
+                return updated;
+        }
+
+        NoteError("no healthy upstream");
+        return null;
+    }
+
+    /// <summary>Counts the outcome of a connect or a request for passive health.</summary>
+    public void Report(Instance instance, bool isSuccess)
+    {
+        if (IsLocal)
+            return;
+        lock (_gate)
+        {
+            if (isSuccess)
+                PassiveHealth.Succeeded(instance.Errors);
+            else
+                _health!.Failed(instance, Now);
+        }
+    }
+
+    /// <summary>Counts a failure without a response, and keeps its reason for <see cref="Status"/>.</summary>
+    public void Report(Instance instance, string error)
+    {
+        NoteError($"{instance.Address}: {error}");
+        Report(instance, isSuccess: false);
+    }
+
+    public void NoteOverflow()
+    {
+        stats.Overflows.Add(1);
+        NoteError("overflow: a limit of connections or requests is reached");
+    }
+
+    public void Tick()
+    {
+        foreach (Instance instance in _instances)
+            instance.Http1.Sweep();
+        lock (_gate)
+        {
+            if (Now - _reviewedAt >= _health!.Interval)
+                _health.Review(_reviewedAt = Now);
+        }
+    }
+
+    /// <summary>The plan no longer has this cluster. Requests that were routed to it are still served.</summary>
+    public void Remove() => Array.ForEach(_instances, static instance => instance.Remove());
+
+    /// <summary>False if connections that were verified under the first settings might be refused under the second.</summary>
+    private static bool TrustsSameServers(PlanClientTls? before, PlanClientTls? after) => before is null || after is null ? before == after
+        : before with { Identities = after.Identities, Versions = after.Versions } == after && before.Identities.All(after.Identities.Contains);
+
+    private Instance? TryPick(ulong? hash)
+    {
+        foreach (Cluster member in _members)
+        {
+            if (member._balancer.Pick(hash) is { } instance)
+                return instance;
+        }
+
+        return _balancer.Pick(hash);
+    }
+
+    private void SetLimits()
+    {
+        long otherwise = IsLocal ? long.MaxValue : ProxyLimits.Concurrency;
+        long connections = Plan.Limits?.MaxConnections ?? otherwise;
+        // With requests, each instance gets at least one connection (dataplane 12.7).
+        Connections.Resize(Plan.Protocol is "http" or "http2" or "grpc" ? Math.Max(connections, _instances.Length) : connections, Plan.Limits?.MaxPendingRequests ?? otherwise);
+        Requests.Resize(Plan.Limits?.MaxConcurrentRequests ?? otherwise);
+        MaxIdle = Math.Clamp(connections / Math.Max(1, _instances.Length), 1, ProxyLimits.Concurrency);
+    }
+
+    private void Rebalance() => _balancer = new Balancer(Array.FindAll(_instances, static each => each.Endpoint.IsHealthy && each.Errors.EjectedUntil is null), Plan.LoadBalancer);
+
+    private void OnHealthChanged(Instance instance, TimeSpan ejectedFor)
+    {
+        Rebalance();
+        if (ejectedFor == TimeSpan.Zero)
+            return;
+        stats.Ejections.Add(1);
+        ProxyLog.Ejected(log, GoQuote.Quote(Plan.Name), GoQuote.Quote(instance.Address), (long)ejectedFor.TotalSeconds);
+    }
+
+    private void NoteError(string error)
+    {
+        lock (_gate)
+            (_lastError, _lastErrorAt) = (error, time.GetUtcNow());
+        if (_pace.IsDue())
+            ProxyLog.UpstreamFailed(log, GoQuote.Quote(Plan.Name), GoQuote.Quote(error));
+    }
+}

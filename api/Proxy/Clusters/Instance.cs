@@ -1,0 +1,99 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Praetor.Api.Proxy.Http1;
+using Praetor.Api.Proxy.Http2;
+using Praetor.Api.Proxy.Links;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Proxy.Clusters;
+
+/// <summary>An endpoint of a cluster, with its connections and its record of errors. It lives as long as plans name it. Thread-safe.</summary>
+internal sealed class Instance
+{
+    private int _active;
+    private volatile bool _isRemoved;
+
+    public Instance(Cluster cluster, PlanEndpoint endpoint)
+    {
+        (Cluster, Endpoint, Address) = (cluster, endpoint, AddressOf(endpoint));
+        HostName = endpoint.Port == 0 || IPAddress.TryParse(endpoint.Address, out _) ? null : endpoint.Address;
+        Hash = Balancer.Hash(Address);
+        Http1 = new Http1Pool(this);
+        Http2 = new Http2Pool(this);
+    }
+
+    public Cluster Cluster { get; }
+
+    /// <summary>Health and weight change with the plan.</summary>
+    public PlanEndpoint Endpoint { get; set; }
+
+    public string Address { get; }
+
+    /// <summary>Null for an IP address or a Unix socket.</summary>
+    public string? HostName { get; }
+
+    public ulong Hash { get; }
+
+    public ErrorRecord Errors { get; } = new();
+
+    public Http1Pool Http1 { get; }
+
+    public Http2Pool Http2 { get; }
+
+    /// <summary>Running requests and TCP sessions.</summary>
+    public int Active => Volatile.Read(ref _active);
+
+    public static string AddressOf(PlanEndpoint endpoint) =>
+        endpoint.Port == 0 ? endpoint.Address : endpoint.Address.Contains(':', StringComparison.Ordinal) ? $"[{endpoint.Address}]:{endpoint.Port}" : $"{endpoint.Address}:{endpoint.Port}";
+
+    /// <summary>Begins a request or session. <see cref="Leave"/> ends it.</summary>
+    public void Enter() => Interlocked.Increment(ref _active);
+
+    public void Leave()
+    {
+        if (Interlocked.Decrement(ref _active) > 0 || !_isRemoved)
+            return;
+        Http1.Clear();
+        Http2.Clear();
+    }
+
+    /// <summary>Closes the pooled connections once the running requests are done.</summary>
+    public void Remove()
+    {
+        Enter();
+        _isRemoved = true;
+        Leave();
+    }
+
+    /// <summary>Opens a connection, with the cluster's TLS.</summary>
+    /// <exception cref="UpstreamException">That failed or took too long.</exception>
+    public async Task<Link> ConnectAsync(bool isHttp2, CancellationToken cancellation)
+    {
+        using var late = new Watchdog(Cluster.Time, ProxyLimits.Of(Cluster.Plan.ConnectTimeoutNs, ProxyLimits.Connect));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        IDisposable? opened = null;
+        try
+        {
+            EndPoint target = Endpoint.Port == 0 ? new UnixDomainSocketEndPoint(Address) : HostName is null ? IPEndPoint.Parse(Address) : new DnsEndPoint(HostName, Endpoint.Port);
+            Socket socket = HostName is null ? new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified) : new(SocketType.Stream, ProtocolType.Tcp);
+            opened = socket;
+            await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
+            if (Endpoint.Port > 0)
+                socket.NoDelay = true;
+            var link = new Link(socket);
+            opened = link;
+            if (Cluster.Tls is { } tls)
+                await tls.ConnectAsync(link, isHttp2, either.Token).ConfigureAwait(false);
+            Cluster.Stats.Connections.Add(1);
+            return link;
+        }
+        catch (Exception error) when (Link.IsBreak(error) || error is ArgumentException or FormatException)
+        {
+            opened?.Dispose();
+            cancellation.ThrowIfCancellationRequested();
+            Cluster.Stats.ConnectFailures.Add(1);
+            throw late.Reason == Expiry.None ? new UpstreamException(Failure.Connect, error.Message, error is AuthenticationException) : new UpstreamException(Failure.ConnectTimeout, "connection timeout");
+        }
+    }
+}

@@ -1,0 +1,23 @@
+namespace Praetor.Api.Proxy.Clusters;
+
+/// <summary>Why an upstream gave no response.</summary>
+internal enum Failure
+{
+    Connect,
+    ConnectTimeout,
+    Reset,
+    RefusedStream,
+    Protocol,
+}
+
+/// <summary>An instance could not be reached, or gave no response.</summary>
+internal sealed class UpstreamException(Failure failure, string message, bool isTls = false) : IOException(message)
+{
+    public Failure Failure => failure;
+
+    /// <summary>True if the instance has seen nothing of the request.</summary>
+    public bool IsOfConnect => failure is Failure.Connect or Failure.ConnectTimeout;
+
+    /// <summary>What went wrong in the TLS handshake; null if the failure was elsewhere.</summary>
+    public string? TlsReason => isTls ? Message : null;
+}

@@ -1,0 +1,100 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Requests;
+
+namespace Praetor.Api.Proxy.Http1;
+
+/// <summary>An HTTP/1.1 connection to an instance, and the request that currently uses it.</summary>
+internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDisposable
+{
+    private const int MaxInterimResponses = 8;
+
+    private readonly HeadParser _parser = new();
+    private readonly Http1Body _body = new(link);
+    private readonly MessageWriter _writer = new(link);
+    private readonly CancellationTokenSource _abandoned = new();
+    private Task<bool>? _sending;
+    private bool _isReusable;
+
+    public ResponseHead Response { get; } = new();
+
+    public IBody? Body { get; private set; }
+
+    public Link Link => link;
+
+    /// <summary>When it was last put into the pool; null for a new connection.</summary>
+    public long? IdleSince { get; set; }
+
+    public bool MayBeStale => IdleSince is not null && link.Unread.IsEmpty;
+
+    /// <summary>False if the instance has closed the idle connection, or has sent bytes that the next client would take for its response.</summary>
+    public bool IsQuiet => !link.Socket.Poll(0, SelectMode.SelectRead);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask SendAsync(RequestHead request, IBody? body, CancellationToken cancellation)
+    {
+        _isReusable = false;
+        try
+        {
+            // The response may begin before the body is sent.
+            _sending = TryWriteAsync(request, body);
+            int interim = 0;
+            do
+            {
+                while (!_parser.TryRead(link, Response))
+                {
+                    if (!await link.FillAsync(cancellation).ConfigureAwait(false))
+                        throw new IOException("the connection was closed before a response");
+                }
+            }
+            while (Response.Status is < 200 and not 101 && ++interim <= MaxInterimResponses);
+            if (Response.Status >= 200)
+                Response.Upgrade = null;
+            else if (Response.Status != 101 || request.Upgrade?.Equals(Response.Upgrade, StringComparison.OrdinalIgnoreCase) != true)
+                throw new BadMessageException($"unexpected status {Response.Status}");
+        }
+        catch (Exception error) when (Link.IsBreak(error) && !cancellation.IsCancellationRequested)
+        {
+            throw new UpstreamException(error is BadMessageException ? Failure.Protocol : Failure.Reset, error.GetBaseException().Message);
+        }
+
+        Body = Response.HasBodyFor(request) ? _body.Begin(Response) : null;
+        _isReusable = !Response.Closes && request.Upgrade is null;
+    }
+
+    public async ValueTask EndAsync()
+    {
+        if (_isReusable && _sending is { IsCompletedSuccessfully: true, Result: true } && _body.IsComplete && link.Unread.IsEmpty)
+        {
+            pool.Return(this);
+            return;
+        }
+
+        await _abandoned.CancelAsync().ConfigureAwait(false);
+        await (_sending ?? Task.CompletedTask).ConfigureAwait(false);
+        Dispose();
+    }
+
+    public void Dispose()
+    {
+        link.Dispose();
+        _abandoned.Dispose();
+    }
+
+    /// <summary>A failure needs no report. The request's body reports its own, and the reader of the response meets that of the connection.</summary>
+    private async Task<bool> TryWriteAsync(RequestHead request, IBody? body)
+    {
+        try
+        {
+            await _writer.WriteAsync(request, body, _abandoned.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception error) when (Link.IsBreak(error))
+        {
+            return false;
+        }
+    }
+}

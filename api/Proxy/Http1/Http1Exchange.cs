@@ -1,0 +1,59 @@
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Listeners;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Requests;
+
+namespace Praetor.Api.Proxy.Http1;
+
+/// <summary>Serves the requests of a client's HTTP/1.1 connection, one after the other.</summary>
+internal sealed class Http1Exchange(Connection connection) : Exchange(connection, new RequestHead(), connection.Watchdog)
+{
+    private static readonly byte[] s_continue = "HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray();
+
+    private readonly Link _link = connection.Link;
+    private readonly HeadParser _parser = new();
+    private readonly Http1Body _body = new(connection.Link);
+    private readonly MessageWriter _writer = new(connection.Link);
+    private bool _closes;
+
+    public async Task RunAsync()
+    {
+        while (!_closes)
+        {
+            Watchdog.Watch(ProxyLimits.IdleConnection, isResting: true);
+            if (_link.Unread.IsEmpty && !await _link.FillAsync(Watchdog.Token).ConfigureAwait(false))
+                return;
+            Watchdog.Watch(ProxyLimits.Head);
+            Answer? refusal = null;
+            try
+            {
+                while (!_parser.TryRead(_link, Request))
+                {
+                    if (!await _link.FillAsync(Watchdog.Token).ConfigureAwait(false))
+                        return;
+                }
+            }
+            catch (Exception error) when (error is BadMessageException or OperationCanceledException)
+            {
+                refusal = error is BadMessageException bad ? Answer.Malformed(bad.Status) : Answer.RequestIncomplete;
+                Request.Clear();
+                (Request.Method, Request.Target, Request.Closes) = ("", "", true);
+            }
+
+            await ServeAsync(_body.Begin(Request), refusal).ConfigureAwait(false);
+        }
+
+        // A tunnel has ended both directions already.
+        if (Record.Status != 101)
+            await Connection.LingerAsync().ConfigureAwait(false);
+    }
+
+    public override ValueTask ContinueAsync() => _link.WriteAsync(s_continue, Watchdog.Token);
+
+    protected override ValueTask WriteAsync(ResponseHead response, IBody? body)
+    {
+        // The rest of an unread body, and what follows a refused upgrade, must never be taken for a request.
+        _closes = Request.Closes || !_body.IsComplete || Request.Upgrade is not null || Request.Method == "CONNECT" || Connection.IsDraining;
+        return _writer.WriteAsync(response, body, _closes && response.Upgrade is null, Watchdog.Token);
+    }
+}

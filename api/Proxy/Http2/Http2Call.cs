@@ -1,0 +1,134 @@
+using System.Net;
+using System.Net.Http.Headers;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Requests;
+
+namespace Praetor.Api.Proxy.Http2;
+
+/// <summary>One request to an instance over HTTP/2.</summary>
+internal sealed class Http2Call(HttpMessageInvoker client) : IUpstreamCall
+{
+    private const int RefusedStreamCode = 7;
+
+    private static readonly UriCreationOptions s_asWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    private Upload? _upload;
+    private HttpResponseMessage? _received;
+
+    public ResponseHead Response { get; } = new();
+
+    public IBody? Body { get; private set; }
+
+    public Link? Link => null;
+
+    public bool MayBeStale => false;
+
+    public async ValueTask SendAsync(RequestHead request, IBody? body, CancellationToken cancellation)
+    {
+        try
+        {
+            _received = await client.SendAsync(MessageOf(request, body), cancellation).ConfigureAwait(false);
+            Response.Status = (int)_received.StatusCode;
+            Copy(_received.Headers, Response);
+            Copy(_received.Content.Headers, Response);
+            Response.Upgrade = null;
+            if (!Response.HasBodyFor(request))
+                return;
+            // A gRPC status among the headers ends the call, and must stay one frame.
+            if (request.IsGrpc && Response.Headers.Find("grpc-status") is not null)
+                Response.ContentLength = 0;
+            else
+                Body = new StreamBody(await _received.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), Response.ContentLength, () => Copy(_received.TrailingHeaders, new ResponseHead()));
+        }
+        catch (Exception error) when (error is HttpRequestException || Link.IsBreak(error))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw error.GetBaseException() switch
+            {
+                UpstreamException known => new UpstreamException(known.Failure, known.Message, known.TlsReason is not null),
+                HttpProtocolException { ErrorCode: RefusedStreamCode } refused => new UpstreamException(Failure.RefusedStream, refused.Message),
+                var other => new UpstreamException(other is BadMessageException ? Failure.Protocol : Failure.Reset, other.Message),
+            };
+        }
+    }
+
+    public async ValueTask EndAsync()
+    {
+        _received?.Dispose();
+        if (_upload is not null)
+            await _upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private HttpRequestMessage MessageOf(RequestHead request, IBody? body)
+    {
+        // The pool knows where to connect, and the host header becomes the authority.
+        var message = new HttpRequestMessage(HttpMethod.Parse(request.Method), new Uri($"http://upstream{HttpSyntax.AsAscii(request.Target)}", s_asWritten))
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = _upload = body is null ? null : new Upload(body, request.ContentLength),
+        };
+        message.Headers.TryAddWithoutValidation("host", request.Host);
+        foreach (Header header in request.Headers.All)
+        {
+            if (!message.Headers.TryAddWithoutValidation(header.Name, header.Value))
+                (message.Content ??= new ByteArrayContent([])).Headers.TryAddWithoutValidation(header.Name, header.Value);
+        }
+
+        return message;
+    }
+
+    private static HeaderList Copy(HttpHeaders from, ResponseHead to)
+    {
+        foreach ((string name, HeaderStringValues values) in from.NonValidated)
+        {
+            foreach (string value in values)
+                to.Receive(new Header(name, value));
+        }
+
+        return to.Headers;
+    }
+
+    /// <summary>Sends the request's body while the response is read.</summary>
+    private sealed class Upload(IBody body, long? announced) : HttpContent
+    {
+        private readonly Lock _gate = new();
+        private readonly CancellationTokenSource _stopped = new();
+        private Task? _copying;
+
+        /// <summary>Completes when the body is no longer read.</summary>
+        public Task StopAsync()
+        {
+            _stopped.Cancel();
+            lock (_gate)
+                return _copying ?? Task.CompletedTask;
+        }
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            lock (_gate)
+                return _copying = CopyAsync(_copying, stream, cancellationToken);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = announced ?? 0;
+            return announced is not null;
+        }
+
+        private async Task CopyAsync(Task? earlier, Stream stream, CancellationToken cancellation)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token, cancellation);
+            // The client sends a request again if the instance has refused its stream, as one that drains does.
+            await (earlier ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            either.Token.ThrowIfCancellationRequested();
+            if (earlier is not null && (body as RequestBody)?.TryRewind() != true)
+                throw new UpstreamException(Failure.RefusedStream, "the stream was refused, and its body is too large to send again");
+            await StreamBody.CopyAsync(body, stream, either.Token).ConfigureAwait(false);
+        }
+    }
+}

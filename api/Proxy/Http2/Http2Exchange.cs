@@ -1,0 +1,76 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Listeners;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Requests;
+
+namespace Praetor.Api.Proxy.Http2;
+
+/// <summary>Serves one stream of a client's HTTP/2 connection.</summary>
+internal sealed class Http2Exchange(Connection connection, IFeatureCollection features, Watchdog watchdog) : Exchange(connection, new RequestHead { IsHttp2 = true }, watchdog)
+{
+    public static async Task RunAsync(IFeatureCollection features)
+    {
+        Connection connection = features.GetRequiredFeature<Connection>();
+        IHttpRequestLifetimeFeature lifetime = features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        using var watchdog = new Watchdog(connection.Services.Time, ProxyLimits.Head);
+        using CancellationTokenRegistration gone = lifetime.RequestAborted.UnsafeRegister(static state => ((Watchdog)state!).Expire(Expiry.Gone), watchdog);
+        try
+        {
+            await new Http2Exchange(connection, features, watchdog).ServeAsync().ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            connection.Services.NoteEnd(error);
+            lifetime.Abort();
+        }
+    }
+
+    /// <summary>Kestrel sends it when the body is first read.</summary>
+    public override ValueTask ContinueAsync() => default;
+
+    protected override async ValueTask WriteAsync(ResponseHead response, IBody? body)
+    {
+        IHttpResponseFeature sent = features.GetRequiredFeature<IHttpResponseFeature>();
+        sent.StatusCode = response.Status;
+        sent.Headers.ContentLength = response.Status == 204 ? null : response.ContentLength;
+        Copy(response.Headers, sent.Headers);
+        if (body is null)
+            return;
+        await StreamBody.CopyAsync(body, features.GetRequiredFeature<IHttpResponseBodyFeature>().Stream, Watchdog.Token).ConfigureAwait(false);
+        if (body.Trailers is { All.Length: > 0 } trailers)
+            Copy(trailers, features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers);
+    }
+
+    private static void Copy(HeaderList from, IHeaderDictionary to)
+    {
+        foreach (Header header in from.All)
+            to[header.Name] = StringValues.Concat(to[header.Name], header.Value);
+    }
+
+    private ValueTask ServeAsync()
+    {
+        IHttpRequestFeature received = features.GetRequiredFeature<IHttpRequestFeature>();
+        (Request.Method, Request.Target) = (received.Method, received.RawTarget);
+        try
+        {
+            foreach ((string name, StringValues values) in received.Headers)
+            {
+                foreach (string? value in values)
+                    Request.Receive(new Header(name, value?.Trim(' ', '\t') ?? ""));
+            }
+
+            Request.Complete();
+        }
+        catch (BadMessageException)
+        {
+            return ServeAsync(null, Answer.Malformed(400));
+        }
+
+        bool hasBody = features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody;
+        bool isAmbiguous = Request.IsChunked || Request.Upgrade is not null || (!hasBody && Request.ContentLength > 0);
+        return ServeAsync(hasBody ? new StreamBody(received.Body, Request.ContentLength) : null, isAmbiguous ? Answer.Malformed(400) : null);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace Praetor.Api.Proxy.Links;
+
+/// <summary>Finds the server name in the first message of a TLS client, without using up its bytes (RFC 8446, 4.1.2).</summary>
+internal static class ClientHello
+{
+    private const byte Handshake = 22;
+    private const int RecordHeaderBytes = 5;
+    private const int MessageHeaderBytes = 4;
+    private const int VersionAndRandomBytes = 34;
+    private const int MaxBytes = 16 * 1024;
+
+    /// <summary>Returns the name in lower case; empty if there is none, or if this is not TLS.</summary>
+    public static async ValueTask<string> ServerNameAsync(Link link, CancellationToken cancellation)
+    {
+        while (await link.FillAsync(cancellation).ConfigureAwait(false))
+        {
+            if (ServerName(link.Unread.Span) is { } name)
+                return name;
+        }
+
+        return "";
+    }
+
+    /// <summary>The same for the bytes so far; null if more are needed.</summary>
+    internal static string? ServerName(ReadOnlySpan<byte> records)
+    {
+        string? incomplete = records.Length < MaxBytes ? null : "";
+        records = records[..Math.Min(records.Length, MaxBytes)];
+        // The message may be spread over several records.
+        Span<byte> message = stackalloc byte[records.Length];
+        int length = 0;
+        while (length < MessageHeaderBytes || length < MessageHeaderBytes + (BinaryPrimitives.ReadInt32BigEndian(message) & 0xFFFFFF))
+        {
+            if (records is [not Handshake, ..])
+                return "";
+            if (records.Length < RecordHeaderBytes || records.Length < RecordHeaderBytes + BinaryPrimitives.ReadUInt16BigEndian(records[3..]))
+                return incomplete;
+            ReadOnlySpan<byte> part = Take(ref records, skipped: 3, lengthBytes: 2);
+            part.CopyTo(message[length..]);
+            length += part.Length;
+        }
+
+        return Find(message[..length]);
+    }
+
+    private static string Find(ReadOnlySpan<byte> hello)
+    {
+        // Session id, cipher suites and compression methods come before the extensions.
+        Take(ref hello, MessageHeaderBytes + VersionAndRandomBytes, lengthBytes: 1);
+        Take(ref hello, 0, lengthBytes: 2);
+        Take(ref hello, 0, lengthBytes: 1);
+        ReadOnlySpan<byte> extensions = Take(ref hello, 0, lengthBytes: 2);
+        while (extensions is not ([] or [0, 0, ..]))
+            Take(ref extensions, skipped: 2, lengthBytes: 2);
+        ReadOnlySpan<byte> names = Take(ref extensions, skipped: 2, lengthBytes: 2);
+        ReadOnlySpan<byte> name = Take(ref names, skipped: 3, lengthBytes: 2);
+        return name.ContainsAnyExceptInRange((byte)'!', (byte)'~') ? "" : Encoding.ASCII.GetString(name).ToLowerInvariant();
+    }
+
+    /// <summary>Takes a field that begins with its length. If it does not fit, both the field and the rest are empty.</summary>
+    private static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> bytes, int skipped, int lengthBytes)
+    {
+        int start = skipped + lengthBytes;
+        int end = start + (bytes.Length < start ? 0 : lengthBytes == 1 ? bytes[skipped] : BinaryPrimitives.ReadUInt16BigEndian(bytes[skipped..]));
+        if (end > bytes.Length)
+            return bytes = default;
+        ReadOnlySpan<byte> field = bytes[start..end];
+        bytes = bytes[end..];
+        return field;
+    }
+}

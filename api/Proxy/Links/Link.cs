@@ -1,0 +1,86 @@
+using System.Buffers;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
+
+namespace Praetor.Api.Proxy.Links;
+
+/// <summary>A connection, with or without TLS, and the bytes that were read from it but not yet used. One reader and one writer at a time.</summary>
+internal sealed class Link(Socket socket) : IDisposable
+{
+    private Stream _stream = new NetworkStream(socket, ownsSocket: true);
+    private byte[]? _buffer;
+    private int _start;
+    private int _end;
+
+    public Socket Socket => socket;
+
+    /// <summary>The unused bytes. They stay valid until the next <see cref="FillAsync"/> or <see cref="ReleaseIfEmpty"/>.</summary>
+    public ReadOnlyMemory<byte> Unread => _buffer.AsMemory(_start, _end - _start);
+
+    /// <summary>True for the errors that a peer or a time-out can cause.</summary>
+    public static bool IsBreak(Exception error) => error is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException;
+
+    public void Consume(int count) => _start += count;
+
+    /// <summary>Adds bytes to <see cref="Unread"/>. Returns false if the peer sends no more. Cancellation loses no bytes.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> FillAsync(CancellationToken cancellation)
+    {
+        ReleaseIfEmpty();
+        if (_buffer is null)
+        {
+            // A read of no bytes waits without a buffer, here and within TLS.
+            _ = await _stream.ReadAsync(Memory<byte>.Empty, cancellation).ConfigureAwait(false);
+            _buffer = ArrayPool<byte>.Shared.Rent(ProxyLimits.BufferBytes);
+        }
+        else if (_start > 0)
+        {
+            Unread.CopyTo(_buffer);
+            (_start, _end) = (0, _end - _start);
+        }
+
+        int count = await _stream.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
+        _end += count;
+        ReleaseIfEmpty();
+        return count > 0;
+    }
+
+    /// <summary>Gives the buffer back if all its bytes are used.</summary>
+    public void ReleaseIfEmpty()
+    {
+        if (_start < _end || _buffer is null)
+            return;
+        ArrayPool<byte>.Shared.Return(_buffer);
+        (_buffer, _start, _end) = (null, 0, 0);
+    }
+
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) => _stream.WriteAsync(bytes, cancellation);
+
+    /// <summary>Tells the peer that no more bytes follow. Reading goes on.</summary>
+    public async Task EndWritingAsync(CancellationToken cancellation)
+    {
+        if (_stream is SslStream secured)
+            await secured.ShutdownAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        socket.Shutdown(SocketShutdown.Send);
+    }
+
+    /// <summary>Puts TLS on top. The caller does the handshake.</summary>
+    public SslStream Secure() => (SslStream)(_stream = new SslStream(AsStream()));
+
+    /// <summary>Hands the connection to another reader, the unused bytes included.</summary>
+    public Stream AsStream()
+    {
+        Stream stream = Unread.IsEmpty ? _stream : new ReplayStream(Unread.ToArray(), _stream);
+        Consume(Unread.Length);
+        ReleaseIfEmpty();
+        return stream;
+    }
+
+    /// <summary>Resets the connection, so that the peer cannot take what it received for complete. Any thread may call this.</summary>
+    public void Abort() => socket.Close(0);
+
+    /// <summary>Closes the connection. A buffer is left to the collector, because a write to another link may still use it.</summary>
+    public void Dispose() => _stream.Dispose();
+}

@@ -1,0 +1,52 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Praetor.Api.Proxy.Links;
+
+/// <summary>What only the kernel knows about a connection.</summary>
+internal static class SocketFacts
+{
+    // Linux: SO_ORIGINAL_DST, TCP_INFO, and the state with which the latter begins.
+    private const int OriginalDestinationOption = 80;
+    private const int TcpInfoOption = 11;
+    private const byte Established = 1;
+
+    /// <summary>Returns an IP end point, IPv4 ones of a dual socket in their own form. Null for a Unix socket.</summary>
+    public static IPEndPoint? Plain(EndPoint? endPoint) => endPoint is IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped ? new(mapped.Address.MapToIPv4(), mapped.Port) : endPoint as IPEndPoint;
+
+    /// <summary>Returns the address that the client has dialed (dataplane 12.12). Null if the connection was not redirected.</summary>
+    public static IPEndPoint? OriginalDestination(Socket socket)
+    {
+        if (!OperatingSystem.IsLinux() || Plain(socket.LocalEndPoint) is not { } local)
+            return null;
+        bool isV4 = local.AddressFamily == AddressFamily.InterNetwork;
+        // sockaddr_in: family 2, port 2, address 4. sockaddr_in6: family 2, port 2, flow 4, address 16, scope 4.
+        Span<byte> found = stackalloc byte[28];
+        try
+        {
+            socket.GetRawSocketOption((int)(isV4 ? SocketOptionLevel.IP : SocketOptionLevel.IPv6), OriginalDestinationOption, found);
+        }
+        catch (SocketException)
+        {
+            return null;
+        }
+
+        var original = new IPEndPoint(new IPAddress(isV4 ? found[4..8] : found[8..24]), BinaryPrimitives.ReadUInt16BigEndian(found[2..]));
+        return original.Equals(local) ? null : original;
+    }
+
+    /// <summary>True if the peer has closed its side. Reads nothing. Known for TCP on Linux only.</summary>
+    public static bool IsClosedByPeer(Socket socket)
+    {
+        Span<byte> state = stackalloc byte[1];
+        try
+        {
+            return OperatingSystem.IsLinux() && socket.ProtocolType == ProtocolType.Tcp && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfoOption, state) == 1 && state[0] != Established;
+        }
+        catch (Exception error) when (Link.IsBreak(error))
+        {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,42 @@
+namespace Praetor.Api.Proxy.Links;
+
+/// <summary>Copies bytes both ways between two links. Each direction ends by itself; a break ends both.</summary>
+internal static class Tunnel
+{
+    /// <summary>Runs until both directions have ended. The two callbacks get the counts of bytes from and to the client.</summary>
+    public static Task RunAsync(Link client, Link upstream, Watchdog watchdog, Action<int> received, Action<int> sent) =>
+        Task.WhenAll(CopyAsync(client, upstream, watchdog, received), CopyAsync(upstream, client, watchdog, sent));
+
+    private static async Task CopyAsync(Link from, Link to, Watchdog watchdog, Action<int> count)
+    {
+        const int BuffersPerTurn = 32;
+        CancellationToken cancellation = watchdog.Token;
+        bool isWriting = false;
+        try
+        {
+            for (int buffers = 1; !from.Unread.IsEmpty || await from.FillAsync(cancellation).ConfigureAwait(false); buffers++)
+            {
+                watchdog.Touch();
+                count(from.Unread.Length);
+                isWriting = true;
+                await to.WriteAsync(from.Unread, cancellation).ConfigureAwait(false);
+                isWriting = false;
+                from.Consume(from.Unread.Length);
+                // A fast transfer never has to wait, and would keep its thread from all other connections.
+                if (buffers % BuffersPerTurn == 0)
+                    await Task.Yield();
+            }
+
+            isWriting = true;
+            await to.EndWritingAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception error) when (Link.IsBreak(error))
+        {
+            // A peer that takes no more bytes may have sent last ones. The other direction delivers them, and then meets the end itself.
+            if (isWriting && !cancellation.IsCancellationRequested)
+                return;
+            from.Abort();
+            to.Abort();
+        }
+    }
+}

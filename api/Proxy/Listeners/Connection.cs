@@ -1,0 +1,172 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Praetor.Api.Proxy.Http1;
+using Praetor.Api.Proxy.Http2;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Security;
+using Praetor.Core.Codec;
+
+namespace Praetor.Api.Proxy.Listeners;
+
+/// <summary>An accepted connection: it finds its entrance, does the handshake, and hands over to TCP, HTTP/1.1 or HTTP/2.</summary>
+internal sealed class Connection : IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Listener _listener;
+    private volatile Entrance? _entrance;
+    private Action? _onDrain;
+
+    public Connection(Socket socket, Listener listener)
+    {
+        _listener = listener;
+        // First, because the runtime takes a socket for disconnected once the question for its original destination has failed.
+        Link = new Link(socket);
+        Source = SocketFacts.Plain(socket.RemoteEndPoint);
+        OriginalDestination = listener.Rules.Plan.IsTransparent ? SocketFacts.OriginalDestination(socket) : null;
+        Destination = OriginalDestination ?? SocketFacts.Plain(socket.LocalEndPoint);
+        if (Source is not null)
+            socket.NoDelay = true;
+        Watchdog = new Watchdog(Services.Time, ProxyLimits.Handshake);
+    }
+
+    public ProxyServices Services => _listener.Services;
+
+    public Link Link { get; }
+
+    public Watchdog Watchdog { get; }
+
+    /// <summary>Null on a Unix socket, as is <see cref="Destination"/>.</summary>
+    public IPEndPoint? Source { get; }
+
+    /// <summary>What the client has dialed.</summary>
+    public IPEndPoint? Destination { get; }
+
+    /// <summary>The same, but null unless the connection was redirected: passing any other one on would be a loop.</summary>
+    public IPEndPoint? OriginalDestination { get; }
+
+    public string? ServerName { get; private set; }
+
+    /// <summary>Null unless the entrance requires a certificate.</summary>
+    public Caller? Caller { get; private set; }
+
+    /// <summary>That of the newest plan, so that each request meets the current intentions and routes (dataplane 11.4).</summary>
+    public Entrance? Entrance => _entrance;
+
+    public bool IsDraining { get; private set; }
+
+    /// <summary>Returns the task that serves the connection, so that the state of the handshake need not live as long.</summary>
+    public async Task<Task> OpenAsync()
+    {
+        if (_listener.Rules.NeedsServerName(this))
+            ServerName = await ClientHello.ServerNameAsync(Link, Watchdog.Token).ConfigureAwait(false);
+        Entrance? entrance;
+        lock (_gate)
+            entrance = _entrance = _listener.Rules.Find(this);
+        if (entrance is null)
+        {
+            if (_listener.Rules.Log is { Settings.DisableListenerLogs: false } log)
+                log.Write(new CallRecord(this, null) { Flags = "NR" });
+            return Task.CompletedTask;
+        }
+
+        if (entrance.Tls is { } tls && !await TrySecureAsync(tls).ConfigureAwait(false))
+            return Task.CompletedTask;
+        entrance.Stats.Connections.Add(1);
+        if (entrance.Routes is null)
+            return TcpSession.RunAsync(this);
+        // The first bytes tell the version, with and without TLS.
+        Watchdog.Watch(ProxyLimits.IdleRequest, isResting: true);
+        while (Link.Unread.Length < Http2Server.Preface.Length && Http2Server.Preface.StartsWith(Link.Unread.Span))
+        {
+            if (!await Link.FillAsync(Watchdog.Token).ConfigureAwait(false))
+                return Task.CompletedTask;
+        }
+
+        Watchdog.Watch(ProxyLimits.Never);
+        return Link.Unread.Span.StartsWith(Http2Server.Preface) ? Services.Http2.ServeAsync(this) : new Http1Exchange(this).RunAsync();
+    }
+
+    /// <summary>Moves to the listener's new rules. If they would not have accepted the connection as it is, it drains under the old ones.</summary>
+    public void Follow()
+    {
+        lock (_gate)
+        {
+            if (_entrance is not { } old)
+                return;
+            if (_listener.Rules.Find(this) is { } next && next.Plan.Tls?.RequiresClient == old.Plan.Tls?.RequiresClient && (next.Routes is null) == (old.Routes is null))
+            {
+                _entrance = next;
+                return;
+            }
+        }
+
+        Drain();
+    }
+
+    /// <summary>Lets HTTP end after its running requests. TCP sessions go on.</summary>
+    public void Drain()
+    {
+        Action? notify;
+        lock (_gate)
+            (IsDraining, notify) = (true, _onDrain);
+        Watchdog.Drain();
+        notify?.Invoke();
+    }
+
+    public void OnDrain(Action notify)
+    {
+        lock (_gate)
+            _onDrain = notify;
+        if (IsDraining)
+            notify();
+    }
+
+    public void Abort()
+    {
+        Watchdog.Expire(Expiry.Gone);
+        Link.Abort();
+    }
+
+    /// <summary>Ends sending, and reads until the client closes too. See <see cref="ProxyLimits.Linger"/>.</summary>
+    public async Task LingerAsync()
+    {
+        Watchdog.Watch(ProxyLimits.Linger);
+        await Link.EndWritingAsync(Watchdog.Token).ConfigureAwait(false);
+        do
+            Link.Consume(Link.Unread.Length);
+        while (await Link.FillAsync(Watchdog.Token).ConfigureAwait(false));
+    }
+
+    public void NoteDenied()
+    {
+        Entrance!.Stats.Denied.Add(1);
+        if (_listener.Denials.IsDue())
+            ProxyLog.Denied(Services.Log, _listener.QuotedName, GoQuote.Quote($"{Caller?.Id}"));
+    }
+
+    public void Dispose()
+    {
+        Watchdog.Dispose();
+        Link.Dispose();
+    }
+
+    private async Task<bool> TrySecureAsync(ServerTls tls)
+    {
+        // A health check connects and leaves. That is no failed handshake.
+        if (Link.Unread.IsEmpty && await Link.Socket.ReceiveAsync(new byte[1], SocketFlags.Peek, Watchdog.Token).ConfigureAwait(false) == 0)
+            return false;
+        try
+        {
+            (Caller, string name) = await tls.AcceptAsync(Link, Watchdog.Token).ConfigureAwait(false);
+            ServerName ??= name;
+            return true;
+        }
+        catch (AuthenticationException error)
+        {
+            ProxyLog.HandshakeFailed(Services.Log, _listener.QuotedName, $"{Source}", GoQuote.Quote(error.Message));
+            return false;
+        }
+    }
+}

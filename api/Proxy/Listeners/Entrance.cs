@@ -1,0 +1,76 @@
+using System.Net;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Requests;
+using Praetor.Api.Proxy.Routing;
+using Praetor.Api.Proxy.Security;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Proxy.Listeners;
+
+/// <summary>A <see cref="PlanEntrance"/>, ready for use. Immutable.</summary>
+internal sealed class Entrance
+{
+    private readonly HashSet<IPAddress> _addresses;
+    private readonly IPNetwork?[] _sources;
+    private readonly Cluster? _cluster;
+    private readonly IReadOnlyDictionary<string, Cluster>? _byServerName;
+
+    public Entrance(PlanEntrance plan, PlanListener listener, PlanParts parts)
+    {
+        Plan = plan;
+        _addresses = [.. plan.Addresses.Select(static text => IPAddress.TryParse(text, out IPAddress? address) ? address : IPAddress.None)];
+        _sources = Array.ConvertAll([.. plan.Sources], NetworkOf);
+        _cluster = parts.Cluster(plan.Cluster);
+        _byServerName = plan.IsByServerName ? parts.ByServerName : null;
+        MeshTrust trust = parts.TrustOf(plan.Tls);
+        Tls = plan.Tls is { } tls ? new ServerTls(tls, plan.Protocol, parts.Credential(tls.Certificate), trust) : null;
+        Access = plan.Access is { } access ? new AccessRules(access, trust, parts) : null;
+        Routes = plan.Hosts is { } hosts ? new HostRoutes(hosts, parts) : null;
+        Hygiene = plan.Access is null ? null : new RequestHygiene(parts.Plan.Http?.Incoming?.RequestNormalization);
+        // A sidecar behind a mesh gateway knows a peer's service by this header alone.
+        NamesCaller = parts.Plan.Kind == ServiceKinds.MeshGateway || (plan.Protocol != "grpc" && parts.Plan.Http?.SanitizeXForwardedClientCert != true);
+        Stats = parts.StatsOf(listener, plan);
+        Log = parts.Log;
+    }
+
+    public PlanEntrance Plan { get; }
+
+    public ServerTls? Tls { get; }
+
+    /// <summary>Null if everyone may call.</summary>
+    public AccessRules? Access { get; }
+
+    /// <summary>Null for TCP.</summary>
+    public HostRoutes? Routes { get; }
+
+    public RequestHygiene? Hygiene { get; }
+
+    /// <summary>True if requests get a <see cref="Caller.Header"/>.</summary>
+    public bool NamesCaller { get; }
+
+    public EntranceStats Stats { get; }
+
+    public AccessLog? Log { get; init; }
+
+    /// <summary>Answers all requests in place of the routes. Optional.</summary>
+    public Func<RequestHead, Answer>? Page { get; init; }
+
+    /// <summary>True if it presents a certificate to clients from outside, whatever name they ask for.</summary>
+    public bool IsPublicTls => Plan is { Tls.RequiresClient: false, ServerNames.Count: 0 };
+
+    /// <summary>Tests the conditions that are known without a byte from the client.</summary>
+    public bool FitsAddresses(Connection connection) => (Plan.DestinationPort == 0 || Plan.DestinationPort == connection.Destination?.Port)
+        && (_addresses.Count == 0 || (connection.Destination is { } destination && _addresses.Contains(destination.Address)))
+        && (_sources.Length == 0 || (connection.Source is { } source && IsAllowedSource(source.Address)));
+
+    /// <summary>Returns where a TCP session goes; null if the plan has no such cluster.</summary>
+    public Cluster? ClusterFor(string? serverName) => _byServerName is null ? _cluster : _byServerName.GetValueOrDefault(serverName ?? "");
+
+    private bool IsAllowedSource(IPAddress address) => Array.Exists(_sources, network => network?.Contains(address) == true);
+
+    private static IPNetwork? NetworkOf(string text) => IPNetwork.TryParse(text, out IPNetwork network) ? network
+        : IPAddress.TryParse(text, out IPAddress? address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8) : null;
+}

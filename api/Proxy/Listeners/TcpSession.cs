@@ -1,0 +1,81 @@
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Requests;
+
+namespace Praetor.Api.Proxy.Listeners;
+
+/// <summary>Forwards a connection without requests (dataplane 11.1). Whatever fails, the client sees a connection that closes without data.</summary>
+internal static class TcpSession
+{
+    public static async Task RunAsync(Connection connection)
+    {
+        var record = new CallRecord(connection, null);
+        Instance? instance = Admit(connection, record);
+        try
+        {
+            if (instance is null)
+                return;
+            connection.Watchdog.Watch(ProxyLimits.IdleConnection);
+            using Link upstream = await instance.ConnectAsync(isHttp2: false, connection.Watchdog.Token).ConfigureAwait(false);
+            instance.Cluster.Report(instance, isSuccess: true);
+            record.UpstreamSource = upstream.Socket.LocalEndPoint;
+            await Tunnel.RunAsync(connection.Link, upstream, connection.Watchdog, Received, Sent).ConfigureAwait(false);
+        }
+        catch (UpstreamException error)
+        {
+            instance!.Cluster.Report(instance, error.Message);
+            (record.Flags, record.TlsFailure) = ("UF", error.TlsReason);
+        }
+        finally
+        {
+            instance?.Cluster.Connections.Return();
+            instance?.Leave();
+            connection.Entrance!.Log?.Write(record);
+        }
+
+        void Received(int count)
+        {
+            record.BytesReceived += count;
+            connection.Entrance!.Stats.BytesReceived.Add(count);
+        }
+
+        void Sent(int count)
+        {
+            record.BytesSent += count;
+            connection.Entrance!.Stats.BytesSent.Add(count);
+        }
+    }
+
+    /// <summary>Returns the instance, entered and with a place among its cluster's connections. Null if the session is refused.</summary>
+    private static Instance? Admit(Connection connection, CallRecord record)
+    {
+        Entrance entrance = connection.Entrance!;
+        if (entrance.Access?.Allows(connection.Caller) == false)
+        {
+            connection.NoteDenied();
+            record.Details = Answer.Denied.Details;
+            return null;
+        }
+
+        Cluster? cluster = entrance.ClusterFor(connection.ServerName);
+        record.Cluster = cluster?.Plan.Name;
+        if (cluster?.Pick(null, connection.OriginalDestination) is not { } instance)
+        {
+            entrance.Stats.NoRoute.Add(1);
+            record.Flags = (cluster is null ? Answer.NoRoute : Answer.NoInstance).Flags;
+            return null;
+        }
+
+        if (!instance.Cluster.Connections.TryTake())
+        {
+            instance.Cluster.NoteOverflow();
+            record.Flags = Answer.Overflow.Flags;
+            return null;
+        }
+
+        instance.Enter();
+        record.Upstream = instance.Address;
+        return instance;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Listeners;
+using Praetor.Api.Proxy.Observing;
+
+namespace Praetor.Api.Proxy;
+
+/// <summary>The built-in data plane for one sidecar or gateway: it does what its latest <see cref="ProxySetup"/> says. Thread-safe.</summary>
+internal sealed class MeshProxy : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly ProxyServices _services;
+    private readonly Meter _meter;
+    private readonly PlanParts _parts;
+    private readonly Kept<Listener> _listeners;
+    private readonly List<Listener> _closed = [];
+    private readonly ITimer _timer;
+    private bool _isStopping;
+
+    public MeshProxy(TimeProvider time, ILoggerFactory loggers, Meter meter)
+    {
+        _services = new ProxyServices(time, loggers.CreateLogger("proxy"));
+        _meter = meter;
+        _parts = new PlanParts(_services);
+        _listeners = new Kept<Listener>(listener =>
+        {
+            listener.Close();
+            _closed.Add(listener);
+        });
+        _timer = time.CreateTimer(static self => ((MeshProxy)self!).Tick(), this, ProxyLimits.Tick, ProxyLimits.Tick);
+    }
+
+    public ProxyStatus Status
+    {
+        get
+        {
+            lock (_gate)
+                return new([.. _listeners.All.Select(static listener => listener.Status)], [.. _parts.Clusters.Select(static cluster => cluster.Status)], [.. _parts.Certificates]);
+        }
+    }
+
+    /// <summary>
+    /// Puts a setup into force for the next connection and the next request (dataplane 11.4). A listener that cannot be opened does not fail the rest: see <see cref="Status"/>.
+    /// Port 0 stands for any free port. After a drain, setups are ignored.
+    /// </summary>
+    public Task ApplyAsync(ProxySetup setup)
+    {
+        lock (_gate)
+        {
+            if (_isStopping)
+                return Task.CompletedTask;
+            var places = new HashSet<string>();
+            // A second listener for one place gets a socket of its own, and so reports that the address is in use.
+            foreach (ListenerRules rules in _parts.Compile(setup))
+                _listeners.Get(places.Add(rules.Place) ? rules.Place : rules.Plan.Name, () => new Listener(rules, _services)).Update(rules);
+            // Old listeners close first, because a new one may need their port.
+            _listeners.Complete();
+            _parts.Complete();
+            foreach (Listener listener in _listeners.All)
+                listener.Open();
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Stops listening, lets running requests and TCP sessions finish within <paramref name="limit"/>, and then resets what is left.</summary>
+    public async Task DrainAsync(TimeSpan limit)
+    {
+        Listener[] listeners;
+        lock (_gate)
+        {
+            _isStopping = true;
+            _listeners.Complete();
+            listeners = [.. _closed];
+        }
+
+        Task ended = Task.WhenAll(listeners.Select(static listener => listener.Ended));
+        await ended.WaitAsync(limit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Array.ForEach(listeners, static listener => listener.Abort());
+        await ended.ConfigureAwait(false);
+    }
+
+    /// <summary>Stops at once.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await DrainAsync(TimeSpan.Zero).ConfigureAwait(false);
+        await _timer.DisposeAsync().ConfigureAwait(false);
+        await _services.Http2.StopAsync().ConfigureAwait(false);
+        lock (_gate)
+            _parts.Complete();
+    }
+
+    private void Tick()
+    {
+        lock (_gate)
+        {
+            foreach (Listener listener in _listeners.All)
+                listener.Open();
+            foreach (Cluster cluster in _parts.Clusters)
+                cluster.Tick();
+            foreach (StatGroup group in _parts.Stats)
+                group.Publish(_meter);
+            _closed.RemoveAll(static listener => listener.Ended.IsCompleted);
+            foreach (Listener listener in _closed)
+            {
+                if (!_isStopping && _services.Time.GetElapsedTime(listener.ClosedAt) >= ProxyLimits.RemovedListener)
+                    listener.Abort();
+            }
+        }
+    }
+}

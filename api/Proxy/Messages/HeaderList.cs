@@ -1,0 +1,55 @@
+namespace Praetor.Api.Proxy.Messages;
+
+/// <summary>A header. Each character stands for one byte.</summary>
+internal readonly record struct Header(string Name, string Value)
+{
+    public bool Is(ReadOnlySpan<char> name) => name.Length == Name.Length && name.Equals(Name, StringComparison.OrdinalIgnoreCase);
+}
+
+/// <summary>Headers in their order and spelling. Names are compared without case.</summary>
+internal sealed class HeaderList
+{
+    private Header[] _items = [];
+    private int _count;
+
+    public ReadOnlySpan<Header> All => _items.AsSpan(0, _count);
+
+    public void Clear() => _count = 0;
+
+    public void Add(string name, string value)
+    {
+        if (_count == _items.Length)
+            Array.Resize(ref _items, Math.Max(8, _count * 2));
+        _items[_count++] = new Header(name, value);
+    }
+
+    public void Set(string name, string value)
+    {
+        Remove(name);
+        Add(name, value);
+    }
+
+    /// <summary>Returns the values of a name, joined; null if there is none.</summary>
+    public string? Find(string name, string separator = ",")
+    {
+        string? found = null;
+        foreach (Header header in All)
+        {
+            if (header.Is(name))
+                found = found is null ? header.Value : found + separator + header.Value;
+        }
+
+        return found;
+    }
+
+    public void Remove(ReadOnlySpan<char> name)
+    {
+        for (int at = _count - 1; at >= 0; at--)
+        {
+            if (_items[at].Is(name))
+                RemoveAt(at);
+        }
+    }
+
+    public void RemoveAt(int at) => Array.Copy(_items, at + 1, _items, at, --_count - at);
+}

@@ -1,0 +1,152 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Listeners;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Security;
+using Praetor.Core.Codec;
+using Praetor.Core.Filtering;
+using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Proxy;
+
+/// <summary>Turns setups into rules, and owns the parts that outlast a plan. A part that cannot be made is logged, and what needs it refuses calls. Not thread-safe.</summary>
+internal sealed class PlanParts(ProxyServices services)
+{
+    private readonly Kept<Cluster> _clusters = new(static cluster => cluster.Remove());
+    private readonly Kept<AccessLog?> _logs = new(static log => log?.Dispose());
+    private readonly Kept<Credential?> _credentials = new();
+    private readonly Kept<X509Certificate2Collection?> _roots = new();
+    private readonly Kept<TokenVerifier> _verifiers = new();
+    private readonly Kept<Regex?> _patterns = new();
+    private readonly Kept<EntranceStats> _entranceStats = new();
+    private readonly LogPace _logFailures = new(services.Time);
+    private Dictionary<string, Cluster> _clustersByName = [];
+    private Dictionary<string, Credential?> _credentialsByName = [];
+    private Dictionary<string, Cluster> _byServerName = [];
+    private ProxySetup? _setup;
+    private TrustBundle? _local;
+    private volatile StatGroup[] _stats = [];
+
+    public ProxyPlan Plan => _setup!.Plan;
+
+    public AccessLog? Log { get; private set; }
+
+    public IReadOnlyCollection<Cluster> Clusters => _clusters.All;
+
+    /// <summary>Any thread may read this.</summary>
+    public IReadOnlyList<StatGroup> Stats => _stats;
+
+    public IEnumerable<CertificateStatus> Certificates =>
+        _credentialsByName.Keys.Order(StringComparer.Ordinal).Where(name => Credential(name) is not null).Select(name => new CertificateStatus(name, Credential(name)!.ExpiresAt));
+
+    /// <summary>The clusters that a client may choose by server name. Those with TLS are left out: they would lend it the proxy's identity.</summary>
+    public IReadOnlyDictionary<string, Cluster> ByServerName => _byServerName;
+
+    /// <summary>Updates the clusters, and returns the rules of the listeners. Call <see cref="Complete"/> once they are in force.</summary>
+    public List<ListenerRules> Compile(ProxySetup setup)
+    {
+        _setup = setup;
+        _local = BundleOf("", Plan.TrustDomain, setup.Roots);
+        _credentialsByName = setup.Certificates.Keys.ToDictionary(static name => name, name => CredentialOf(name, setup.Certificates[name]));
+        Log = Plan.AccessLogs is { } logs ? _logs.Get(logs.ToString(), () => Try("access logs", () => new AccessLog(logs, NoteLogFailure))) : null;
+        (_clustersByName, _byServerName) = ([], new(StringComparer.OrdinalIgnoreCase));
+        foreach (PlanCluster cluster in Plan.Clusters.OrderBy(static cluster => cluster.Members.Count))
+            Add(cluster);
+        List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener => new ListenerRules(listener, [.. listener.Entrances.Select(entrance => new Entrance(entrance, listener, this))], Log))];
+        if (Plan.PrometheusAddress.Length > 0 && Try("envoy_prometheus_bind_addr", MetricsListener) is { } metrics)
+            listeners.Add(metrics);
+        return listeners;
+    }
+
+    /// <summary>Removes the parts that the last <see cref="Compile"/> has not used; without one, all.</summary>
+    public void Complete()
+    {
+        _clusters.Complete();
+        _logs.Complete();
+        _credentials.Complete();
+        _roots.Complete();
+        _verifiers.Complete();
+        _patterns.Complete();
+        _entranceStats.Complete();
+        _stats = [.. _entranceStats.All, .. Clusters.Select(static cluster => cluster.Stats)];
+    }
+
+    public Cluster? Cluster(string name) => _clustersByName.GetValueOrDefault(name);
+
+    public Credential? Credential(string name) => _credentialsByName.GetValueOrDefault(name);
+
+    public MeshTrust TrustOf(PlanServerTls? tls) => new([_local!, .. BundlesOf(tls?.Peers ?? [])]);
+
+    public Regex? Pattern(string expression) => _patterns.Get(expression, () =>
+        Try(expression, () => GoRegex.TryCompile(expression, out Regex? regex, out string? error) ? regex : throw new FormatException(error)));
+
+    public TokenVerifier? Verifier(string name) => Plan.TokenProviders.FirstOrDefault(provider => provider.Name == name) is { } found
+        ? _verifiers.Get(CompactJson.Of(json => PlanJson.Write(json, found)), () => new TokenVerifier(found, services.Time, services.Log))
+        : null;
+
+    public EntranceStats StatsOf(PlanListener listener, PlanEntrance entrance)
+    {
+        string[] labels = StatLabels.Of(Plan, listener, entrance);
+        return _entranceStats.Get(string.Join('\0', labels), () => new EntranceStats(entrance.Hosts is null ? "tcp" : "http", labels));
+    }
+
+    private void Add(PlanCluster plan)
+    {
+        Cluster cluster = _clusters.Get(plan.Name, () => new Cluster(plan, new ClusterStats(StatLabels.Of(Plan, plan.Name)), services.Time, services.Log));
+        Cluster[] members = [.. plan.Members.Select(Cluster).OfType<Cluster>()];
+        cluster.Update(plan, plan.Tls is { } tls ? new ClientTls(tls, Credential(tls.Certificate), TrustOf(tls)) : null, members);
+        _clustersByName[plan.Name] = cluster;
+        if (members.Append(cluster).All(static each => each.Tls is null))
+            _byServerName[plan.Name] = cluster;
+    }
+
+    private MeshTrust TrustOf(PlanClientTls tls) => new(tls.Peer.Length > 0 ? [.. BundlesOf([tls.Peer])] : [_local!]);
+
+    /// <summary>A peer states its trust domain itself. One that two peers claim identifies neither.</summary>
+    private IEnumerable<TrustBundle> BundlesOf(IReadOnlyList<string> names)
+    {
+        PlanPeer[] peers = [.. Plan.Peers.Where(peer => names.Contains(peer.Name))];
+        return peers.Where(peer => peers.Count(other => string.Equals(other.TrustDomain, peer.TrustDomain, StringComparison.OrdinalIgnoreCase)) == 1)
+            .Select(peer => BundleOf(peer.Name, peer.TrustDomain, peer.Roots));
+    }
+
+    private Credential? CredentialOf(string name, ProxyCertificate source) => _credentials.Get(source.ChainPem, () => Try(name, () => new Credential(source)));
+
+    private TrustBundle BundleOf(string peer, string trustDomain, IReadOnlyList<string> pems) => new(peer, trustDomain, [.. pems.SelectMany(pem => _roots.Get(pem, () => Try($"roots of {trustDomain}", () =>
+    {
+        var roots = new X509Certificate2Collection();
+        roots.ImportFromPem(pem);
+        return roots;
+    })) ?? [])]);
+
+    private ListenerRules MetricsListener()
+    {
+        var place = IPEndPoint.Parse(Plan.PrometheusAddress);
+        var entrance = new PlanEntrance { Protocol = "http", Hosts = [] };
+        var listener = new PlanListener("envoy_prometheus_metrics_listener", place.Address.ToString(), place.Port) { IsInbound = true, Entrances = [entrance] };
+        return new ListenerRules(listener, [new Entrance(entrance, listener, this) { Log = null, Page = request => MetricsPage.AnswerTo(request, Stats) }], null);
+    }
+
+    private void NoteLogFailure(IOException error)
+    {
+        if (_logFailures.IsDue())
+            ProxyLog.Unusable(services.Log, GoQuote.Quote("access logs"), GoQuote.Quote(error.Message));
+    }
+
+    private T? Try<T>(string part, Func<T> make) where T : class
+    {
+        try
+        {
+            return make();
+        }
+        catch (Exception error) when (error is FormatException or JsonException || Security.Credential.IsUnreadable(error))
+        {
+            ProxyLog.Unusable(services.Log, GoQuote.Quote(part), GoQuote.Quote(error.Message));
+            return null;
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using Microsoft.Extensions.Logging;
+
+namespace Praetor.Api.Proxy;
+
+/// <summary>Log events of the data plane. Event ids 12300 to 12399. Callers quote the names.</summary>
+internal static partial class ProxyLog
+{
+    [LoggerMessage(12300, LogLevel.Information, "listening: listener={Listener} address={Address}")]
+    public static partial void Listening(ILogger logger, string listener, string address);
+
+    [LoggerMessage(12301, LogLevel.Error, "cannot listen, trying again every second: listener={Listener} error={Error}")]
+    public static partial void CannotListen(ILogger logger, string listener, string error);
+
+    [LoggerMessage(12302, LogLevel.Error, "a part of the plan cannot be used: part={Part} error={Error}")]
+    public static partial void Unusable(ILogger logger, string part, string error);
+
+    [LoggerMessage(12303, LogLevel.Warning, "upstream failed: cluster={Cluster} error={Error}")]
+    public static partial void UpstreamFailed(ILogger logger, string cluster, string error);
+
+    [LoggerMessage(12304, LogLevel.Warning, "instance ejected after errors: cluster={Cluster} instance={Instance} seconds={Seconds}")]
+    public static partial void Ejected(ILogger logger, string cluster, string instance, long seconds);
+
+    [LoggerMessage(12305, LogLevel.Warning, "intentions deny a call: listener={Listener} caller={Caller}")]
+    public static partial void Denied(ILogger logger, string listener, string caller);
+
+    [LoggerMessage(12306, LogLevel.Debug, "TLS handshake failed: listener={Listener} from={From} error={Error}")]
+    public static partial void HandshakeFailed(ILogger logger, string listener, string from, string error);
+
+    [LoggerMessage(12307, LogLevel.Error, "a connection ended with an unexpected error")]
+    public static partial void Fault(ILogger logger, Exception error);
+}
+
+/// <summary>Lets one log line through every ten seconds, for events that each request can cause. Thread-safe.</summary>
+internal sealed class LogPace(TimeProvider time)
+{
+    private const int PauseSeconds = 10;
+
+    private long _next = long.MinValue;
+
+    public bool IsDue()
+    {
+        long next = Volatile.Read(ref _next);
+        long now = time.GetTimestamp();
+        return now >= next && Interlocked.CompareExchange(ref _next, now + (PauseSeconds * time.TimestampFrequency), next) == next;
+    }
+}

@@ -1,0 +1,24 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Proxy.Http2;
+using Praetor.Api.Proxy.Links;
+
+namespace Praetor.Api.Proxy;
+
+/// <summary>What all connections of a proxy share.</summary>
+internal sealed class ProxyServices(TimeProvider time, ILogger log)
+{
+    private readonly LogPace _faults = new(time);
+
+    public TimeProvider Time => time;
+
+    public ILogger Log => log;
+
+    public Http2Server Http2 { get; } = new();
+
+    /// <summary>Takes the error that has ended a connection or a stream. A fault is logged, and harms no other connection.</summary>
+    public void NoteEnd(Exception error)
+    {
+        if (!Link.IsBreak(error) && _faults.IsDue())
+            ProxyLog.Fault(log, error);
+    }
+}

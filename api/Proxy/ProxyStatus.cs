@@ -1,0 +1,20 @@
+namespace Praetor.Api.Proxy;
+
+/// <summary>The live state of a proxy at one moment.</summary>
+internal sealed record ProxyStatus(IReadOnlyList<ListenerStatus> Listeners, IReadOnlyList<ClusterStatus> Clusters, IReadOnlyList<CertificateStatus> Certificates);
+
+/// <summary>A listener of the plan.</summary>
+/// <param name="Name">As in the plan.</param>
+/// <param name="Address">Where it listens, or is meant to: <c>ip:port</c> or a socket's path.</param>
+/// <param name="Connections">How many are open.</param>
+/// <param name="Error">Why it is not open; empty if it is. The proxy tries again every second.</param>
+internal sealed record ListenerStatus(string Name, string Address, int Connections, string Error);
+
+/// <summary>A cluster of the plan. <paramref name="LastError"/> is empty if nothing has failed yet.</summary>
+internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, DateTimeOffset? LastErrorAt);
+
+/// <summary>An instance of a cluster. <paramref name="Active"/> counts its running requests and TCP sessions.</summary>
+internal sealed record InstanceStatus(string Address, bool Healthy, DateTimeOffset? EjectedUntil, int Active);
+
+/// <summary>A certificate that the proxy presents, by its name in the plan.</summary>
+internal sealed record CertificateStatus(string Name, DateTimeOffset ExpiresAt);

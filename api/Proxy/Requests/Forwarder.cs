@@ -1,0 +1,223 @@
+using System.Runtime.CompilerServices;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Routing;
+
+namespace Praetor.Api.Proxy.Requests;
+
+/// <summary>Takes an admitted request along its route to an instance, with retries and time-outs, and passes the response on (dataplane 12.4). One request at a time.</summary>
+internal sealed class Forwarder(Exchange exchange)
+{
+    /// <summary>Kept of a body even without retries, for a stale connection or a refused stream.</summary>
+    private const int SmallBodyBytes = 16 * 1024;
+
+    private RequestBody? _body;
+
+    // What the current try holds.
+    private Instance? _instance;
+    private IUpstreamCall? _call;
+    private bool _hasConnection;
+    private bool _hasRequest;
+    private Quota? _retries;
+
+    private RequestHead Request => exchange.Request;
+
+    private Watchdog Watchdog => exchange.Watchdog;
+
+    private CallRecord Record => exchange.Record;
+
+    private TimeProvider Time => exchange.Connection.Services.Time;
+
+    /// <summary>Returns null after it has passed a response on, otherwise the answer that the client is to get.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<Answer?> ForwardAsync(IBody? body)
+    {
+        if (exchange.Entrance.Routes!.Find(Request) is not { } route)
+            return Answer.NoRoute;
+        if (route.Draw() is not { Cluster: { } cluster } share)
+            return Answer.NoCluster;
+        Record.Cluster = cluster.Plan.Name;
+        route.Rewrite(Request, Record);
+        share.RequestRules.Apply(Request, Record);
+        ulong? hash = RequestHash.Of(route.HashPolicies, Request, exchange.Connection.Source, out string? cookie);
+        try
+        {
+            await BeginAsync(route, body).ConfigureAwait(false);
+            for (int retries = 0; ; retries++)
+            {
+                if (cluster.Pick(hash, exchange.Connection.OriginalDestination) is not { } instance)
+                    return Answer.NoInstance;
+                if (route.RewritesHost && instance.HostName is { } host && HttpSyntax.IsHost(host))
+                    Request.Host = host;
+                if (!await EnterAsync(instance).ConfigureAwait(false))
+                    return Answer.Overflow;
+                UpstreamException? failure = await TryAsync(instance).ConfigureAwait(false);
+                if (!route.Retries.Wants(retries, failure, _call?.Response) || _body?.CanRewind == false || !TakeRetry(instance.Cluster))
+                    return failure is null ? await RespondAsync(_call!, share, cookie).ConfigureAwait(false) : Answer.Of(failure, retries > 0);
+                await LeaveAsync().ConfigureAwait(false);
+                // The body went on arriving until the try had ended.
+                if (_body?.TryRewind() == false)
+                    return Answer.Of(failure ?? new UpstreamException(Failure.Reset, ""), retries > 0);
+                await Task.Delay(RetryPolicy.PauseAfter(retries), Time, Watchdog.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception error) when (Link.IsBreak(error) && Record.Status == 0 && Watchdog.Reason != Expiry.Gone)
+        {
+            return AnswerAfterBreak(error);
+        }
+        finally
+        {
+            await LeaveAsync().ConfigureAwait(false);
+            ReturnRetry();
+            _body?.Release();
+        }
+    }
+
+    /// <summary>Starts the time-outs, and asks for the body if the client waits for that.</summary>
+    private ValueTask BeginAsync(Route route, IBody? body)
+    {
+        Watchdog.Watch(route.IdleTimeout, Request.IsHttp2 ? null : exchange.Connection.Link.Socket);
+        _body = body is null ? null : new RequestBody(body, exchange, route.Timeout, route.Retries.IsOn ? ProxyLimits.MaxKeptBodyBytes : SmallBodyBytes);
+        if (body is null && Request.Upgrade is null)
+            Watchdog.Limit(route.Timeout);
+        if (!"100-continue".Equals(Request.Headers.Find("expect"), StringComparison.OrdinalIgnoreCase))
+            return default;
+        Request.Headers.Remove("expect");
+        return exchange.ContinueAsync();
+    }
+
+    /// <summary>A WebSocket always gets a connection of its own. The local service gets HTTP/2 only if the request came that way, or is gRPC (dataplane 12.1).</summary>
+    private bool UsesHttp2(Cluster cluster) => Request.Upgrade is null && (cluster.IsLocal ? exchange.Entrance.Plan.Protocol : cluster.Plan.Protocol) switch
+    {
+        "grpc" => true,
+        "http2" => !cluster.IsLocal || Request.IsHttp2,
+        _ => false,
+    };
+
+    /// <summary>Takes the places that a try needs (dataplane 12.7). Returns false at a limit.</summary>
+    private async ValueTask<bool> EnterAsync(Instance instance)
+    {
+        Cluster cluster = instance.Cluster;
+        (_instance = instance).Enter();
+        Record.Upstream = instance.Address;
+        bool isShared = UsesHttp2(cluster);
+        _hasConnection = !isShared && await cluster.Connections.TakeAsync(Watchdog.Token).ConfigureAwait(false);
+        _hasRequest = (isShared || _hasConnection) && cluster.Requests.TryTake();
+        if (!_hasRequest)
+            cluster.NoteOverflow();
+        return _hasRequest;
+    }
+
+    /// <summary>Sends the request once. Returns null if <see cref="_call"/> has a response.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<UpstreamException?> TryAsync(Instance instance)
+    {
+        long began = Time.GetTimestamp();
+        UpstreamException? failure = null;
+        try
+        {
+            _call = _hasConnection ? instance.Http1.Take() ?? await instance.Http1.OpenAsync(Watchdog.Token).ConfigureAwait(false) : instance.Http2.NewCall();
+            try
+            {
+                await _call.SendAsync(Request, _body, Watchdog.Token).ConfigureAwait(false);
+            }
+            catch (UpstreamException error) when (error.Failure == Failure.Reset && _call.MayBeStale && Request.Method is "GET" or "HEAD" or "OPTIONS")
+            {
+                // The instance may have seen the request after all, so only safe methods are sent again.
+                await EndCallAsync().ConfigureAwait(false);
+                if (_body?.TryRewind() == false)
+                    throw;
+                _call = await instance.Http1.OpenAsync(Watchdog.Token).ConfigureAwait(false);
+                await _call.SendAsync(Request, _body, Watchdog.Token).ConfigureAwait(false);
+            }
+
+            instance.Cluster.Report(instance, _call.Response.Status < 500);
+        }
+        catch (UpstreamException error)
+        {
+            instance.Cluster.Report(instance, (failure = error).Message);
+        }
+
+        ReturnRetry();
+        (Record.UpstreamTime, Record.TlsFailure) = (Time.GetElapsedTime(began), failure?.TlsReason);
+        instance.Cluster.Stats.Requests.Add(failure is null ? _call!.Response.Status : 503, Record.UpstreamTime.Value);
+        return failure;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<Answer?> RespondAsync(IUpstreamCall call, Share share, string? cookie)
+    {
+        (ResponseHead response, IBody? body) = (call.Response, call.Body);
+        Watchdog.Touch();
+        Record.Details = "via_upstream";
+        if (exchange.Entrance.Log is not null)
+            Record.UpstreamSource = call.Link?.Socket.LocalEndPoint;
+        share.ResponseRules.Apply(response, Record);
+        if (cookie is not null)
+            response.Headers.Add("set-cookie", cookie);
+        if (exchange.Entrance.Plan.Protocol == "grpc" && Request is { IsHttp2: false, Method: "POST", IsGrpc: true } && response.Status == 200
+            && (body = await GrpcBridge.CollectAsync(response, body, Watchdog).ConfigureAwait(false)) is null)
+        {
+            return Answer.TooLarge;
+        }
+
+        if (response.Upgrade is not null)
+            Watchdog.ForgetClient();
+        await exchange.RespondAsync(response, body).ConfigureAwait(false);
+        if (response.Upgrade is not null)
+            await Tunnel.RunAsync(exchange.Connection.Link, call.Link!, Watchdog, count => Record.BytesReceived += count, count => Record.BytesSent += count).ConfigureAwait(false);
+        return null;
+    }
+
+    private Answer AnswerAfterBreak(Exception error)
+    {
+        if (Watchdog.Reason == Expiry.Deadline && _hasRequest)
+        {
+            _instance!.Cluster.Stats.Timeouts.Add(1);
+            _instance.Cluster.Stats.Requests.Add(Answer.Late.Status, Record.Elapsed);
+            _instance.Cluster.Report(_instance, Answer.Late.Text);
+        }
+
+        return Watchdog.Reason switch
+        {
+            Expiry.Deadline => Answer.Late,
+            Expiry.Idle => _body?.IsComplete == false ? Answer.RequestIncomplete : Answer.Idle,
+            Expiry.BadRequest => Answer.Malformed(400),
+            _ => Answer.Of(new UpstreamException(Failure.Reset, error.Message), isRetried: false),
+        };
+    }
+
+    private bool TakeRetry(Cluster cluster)
+    {
+        if (!cluster.Retries.TryTake())
+            return false;
+        _retries = cluster.Retries;
+        cluster.Stats.Retries.Add(1);
+        return true;
+    }
+
+    private void ReturnRetry()
+    {
+        _retries?.Return();
+        _retries = null;
+    }
+
+    private ValueTask EndCallAsync()
+    {
+        (IUpstreamCall? call, _call) = (_call, null);
+        return call?.EndAsync() ?? default;
+    }
+
+    private async ValueTask LeaveAsync()
+    {
+        await EndCallAsync().ConfigureAwait(false);
+        if (_hasRequest)
+            _instance!.Cluster.Requests.Return();
+        if (_hasConnection)
+            _instance!.Cluster.Connections.Return();
+        _instance?.Leave();
+        (_instance, _hasRequest, _hasConnection) = (null, false, false);
+    }
+}

@@ -1,0 +1,28 @@
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
+using Praetor.Api.Proxy.Messages;
+
+namespace Praetor.Api.Proxy.Requests;
+
+/// <summary>One try of a request at an instance, in either version of HTTP.</summary>
+internal interface IUpstreamCall
+{
+    /// <summary>Valid from the return of <see cref="SendAsync"/> until <see cref="EndAsync"/>, as is <see cref="Body"/>.</summary>
+    ResponseHead Response { get; }
+
+    /// <summary>Null if the response has none.</summary>
+    IBody? Body { get; }
+
+    /// <summary>The connection; null if other calls share it.</summary>
+    Link? Link { get; }
+
+    /// <summary>After a reset: true if the instance may have closed the pooled connection just before the request arrived.</summary>
+    bool MayBeStale { get; }
+
+    /// <summary>Begins to send, and returns with the head of the response.</summary>
+    /// <exception cref="UpstreamException">There is no response.</exception>
+    ValueTask SendAsync(RequestHead request, IBody? body, CancellationToken cancellation);
+
+    /// <summary>Ends the call in any state. Afterwards it no longer reads the request's body.</summary>
+    ValueTask EndAsync();
+}

@@ -1,0 +1,74 @@
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Messages;
+using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Proxy.Routing;
+
+/// <summary>A part of a route's requests. <paramref name="Cluster"/> is null if the plan lacks it.</summary>
+internal sealed record Share(Cluster? Cluster, int Weight, HeaderRules RequestRules, HeaderRules ResponseRules);
+
+/// <summary>A route, ready for use (dataplane 12.4, 12.5). Immutable.</summary>
+internal sealed class Route
+{
+    private readonly Share[] _shares;
+    private readonly int _totalWeight;
+    private readonly string _newPrefix;
+    private readonly int? _prefixLength;
+
+    public Route(PlanRoute plan, PlanHost host, PlanParts parts)
+    {
+        RouteDestination? settings = plan.Settings;
+        _shares = [.. plan.Shares.Select(share => new Share(
+            parts.Cluster(share.Cluster),
+            share.Weight,
+            new HeaderRules(share.RequestHeaders, settings?.RequestHeaders, host.RequestHeaders),
+            new HeaderRules(share.ResponseHeaders, settings?.ResponseHeaders, host.ResponseHeaders)))];
+        _totalWeight = _shares.Sum(static share => share.Weight);
+        _newPrefix = HttpSyntax.AsAscii(HttpSyntax.BytesOf(settings?.PrefixRewrite ?? ""), " #");
+        // Without a condition on the path, the prefix is the first slash.
+        _prefixLength = plan.Match is { PathExact.Length: > 0 } or { PathRegex.Length: > 0 } ? null : Math.Max(1, HttpSyntax.BytesOf(plan.Match?.PathPrefix ?? "").Length);
+        Match = RequestMatch.Of(plan.Match, parts.Pattern);
+        Timeout = ProxyLimits.Of(settings?.RequestTimeoutNs ?? 0, ProxyLimits.Of(plan.RequestTimeoutNs, ProxyLimits.Request));
+        IdleTimeout = ProxyLimits.Of(settings?.IdleTimeoutNs ?? 0, ProxyLimits.Of(plan.IdleTimeoutNs, ProxyLimits.IdleRequest));
+        Retries = new RetryPolicy(settings);
+        RewritesHost = plan.RewritesHost;
+        HashPolicies = [.. (plan.HashBalancer ?? _shares.FirstOrDefault()?.Cluster?.Plan.LoadBalancer)?.HashPolicies ?? []];
+    }
+
+    public RequestMatch Match { get; }
+
+    /// <summary>From the end of the request to the end of the response.</summary>
+    public TimeSpan Timeout { get; }
+
+    public TimeSpan IdleTimeout { get; }
+
+    public RetryPolicy Retries { get; }
+
+    public bool RewritesHost { get; }
+
+    public HashPolicy[] HashPolicies { get; }
+
+    /// <summary>Draws the share of a request; null if the route has none.</summary>
+    public Share? Draw()
+    {
+        int drawn = Random.Shared.Next(_totalWeight);
+        foreach (Share share in _shares)
+        {
+            if ((drawn -= share.Weight) < 0)
+                return share;
+        }
+
+        return null;
+    }
+
+    /// <summary>Replaces the part of the path that matched, if the route says so.</summary>
+    public void Rewrite(RequestHead request, CallRecord record)
+    {
+        if (_newPrefix.Length == 0)
+            return;
+        request.Headers.Set(CallRecord.OriginalPathHeader, record.OriginalPath = request.Target);
+        request.Target = string.Concat(_newPrefix.StartsWith('/') ? "" : "/", _newPrefix, request.Target.AsSpan(_prefixLength ?? request.Path.Length));
+    }
+}

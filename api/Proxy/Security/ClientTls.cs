@@ -1,0 +1,65 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Praetor.Api.Proxy.Links;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Proxy.Security;
+
+/// <summary>Opens the TLS of a cluster: into the mesh (dataplane 11.2), or with files to a server outside (dataplane 7.4).</summary>
+internal sealed class ClientTls(PlanClientTls plan, Credential? credential, MeshTrust trust)
+{
+    private static readonly List<SslApplicationProtocol> s_http2 = [SslApplicationProtocol.Http2];
+
+    private readonly CipherSuitesPolicy? _suites = TlsVersions.SuitesOf(plan.Versions);
+    private volatile Files? _files;
+
+    /// <summary>Does the handshake.</summary>
+    /// <exception cref="AuthenticationException">It failed, or the server is not the expected one.</exception>
+    public async Task ConnectAsync(Link link, bool isHttp2, CancellationToken cancellation)
+    {
+        string? fault = null;
+        bool isVerified = false;
+        try
+        {
+            Files? files = plan.RootsFile.Length > 0 ? _files ??= ReadFiles() : null;
+            if (credential is null && plan.Certificate.Length > 0)
+                throw new AuthenticationException($"the certificate {plan.Certificate} is missing");
+            var options = new SslClientAuthenticationOptions
+            {
+                TargetHost = plan.ServerName,
+                ClientCertificateContext = (files?.Credential ?? credential)?.Context,
+                EnabledSslProtocols = TlsVersions.Of(plan.Versions),
+                CipherSuitesPolicy = _suites,
+                ApplicationProtocols = isHttp2 ? s_http2 : null,
+                CertificateChainPolicy = files is null ? trust.NewPolicy() : MeshTrust.PolicyOf(files.Roots),
+                RemoteCertificateValidationCallback = (_, _, chain, errors) => isVerified = (fault = files is null ? FaultInMesh(chain, errors) : FaultOutside(chain, errors)) is null,
+            };
+            await link.Secure().AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            // The operator may have replaced the files.
+            _files = null;
+            throw new AuthenticationException(fault ?? error.GetBaseException().Message);
+        }
+
+        if (!isVerified)
+            throw new AuthenticationException("the server was not verified");
+    }
+
+    private string? FaultInMesh(X509Chain? chain, SslPolicyErrors errors) => trust.Verify(chain, errors, out string? fault) is not { } id ? fault
+        : plan.Identities.Contains(id.ToString()) ? null : $"the certificate is that of {id}, not of {string.Join(" or ", plan.Identities)}";
+
+    private string? FaultOutside(X509Chain? chain, SslPolicyErrors errors) =>
+        MeshTrust.FaultOf(chain, errors) ?? (plan.ServerName.Length > 0 && errors != SslPolicyErrors.None ? $"the certificate is not valid for {plan.ServerName}" : null);
+
+    private Files ReadFiles()
+    {
+        var roots = new X509Certificate2Collection();
+        roots.ImportFromPemFile(plan.RootsFile);
+        return new(roots, plan.CertificateFile.Length > 0 ? new Credential(new(File.ReadAllText(plan.CertificateFile), File.ReadAllText(plan.KeyFile))) : null);
+    }
+
+    private sealed record Files(X509Certificate2Collection Roots, Credential? Credential);
+}

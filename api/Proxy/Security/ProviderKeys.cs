@@ -1,0 +1,48 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.AuthMethods;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Entries;
+
+namespace Praetor.Api.Proxy.Security;
+
+/// <summary>Gets the keys of a JWT provider: from its entry, a file or a URL.</summary>
+internal static class ProviderKeys
+{
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromMinutes(5);
+
+    public static KeyCache Of(JwtProvider provider, TimeProvider time, ILogger log) =>
+        new(time, () => ReadAsync(provider, time, log), ProxyLimits.Of(provider.JsonWebKeySet?.Remote?.CacheDurationNs ?? 0, s_maxAge));
+
+    private static async Task<VerificationKeys> ReadAsync(JwtProvider provider, TimeProvider time, ILogger log)
+    {
+        try
+        {
+            if (provider.JsonWebKeySet?.Remote is { } remote)
+                return VerificationKeys.FromKeySet(await FetchAsync(remote, time).ConfigureAwait(false));
+            LocalJwtKeySet? local = provider.JsonWebKeySet?.Local;
+            using var document = JsonDocument.Parse(local is { Filename.Length: > 0 } ? File.ReadAllBytes(local.Filename) : Convert.FromBase64String(local?.Jwks ?? ""));
+            return VerificationKeys.FromKeySet(document.RootElement);
+        }
+        catch (Exception error) when (error is LoginRefusedException or JsonException or FormatException or OperationCanceledException || Credential.IsUnreadable(error))
+        {
+            ProxyLog.Unusable(log, GoQuote.Quote($"jwt-provider/{provider.Name}"), GoQuote.Quote(error.Message));
+            throw new LoginRefusedException(error.Message);
+        }
+    }
+
+    private static async Task<JsonElement> FetchAsync(RemoteJwtKeySet remote, TimeProvider time)
+    {
+        string? roots = remote.JwksCluster?.TlsCertificates?.TrustedCa switch
+        {
+            null => null,
+            { Filename.Length: > 0 } given => File.ReadAllText(given.Filename),
+            { EnvironmentVariable.Length: > 0 } given => Environment.GetEnvironmentVariable(given.EnvironmentVariable) ?? "",
+            var given => given.InlineString + Encoding.UTF8.GetString(Convert.FromBase64String(given.InlineBytes)),
+        };
+        using var late = new CancellationTokenSource(remote.RequestTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remote.RequestTimeoutMs) : ProxyLimits.Connect, time);
+        using var http = new LoginHttp(time, roots is null ? null : LoginHttp.Authorities(roots) ?? throw new LoginRefusedException("TrustedCA has no certificate"), late.Token);
+        return await http.GetJsonAsync(LoginHttp.Url("URI", remote.Uri)).ConfigureAwait(false);
+    }
+}
