@@ -25,7 +25,7 @@ public static class CliApp
         }
 
         if (MissingCommands.Find(words) is { } missing)
-            return io.Fail($"{missing}: not in this version of Praetor (see README, What is supported)");
+            return io.Fail(MissingCommands.Refusal(missing));
         var dispatch = CommandDispatch.Decide(words, tree);
         switch (dispatch.Kind)
         {

@@ -5,8 +5,13 @@ internal static class MissingCommands
 {
     private static readonly string[] s_paths =
     [
-        "connect envoy", "connect proxy", "connect redirect-traffic", "resource", "troubleshoot proxy", "troubleshoot upstreams",
+        "connect envoy", "connect redirect-traffic", "resource", "troubleshoot proxy", "troubleshoot upstreams",
     ];
+
+    /// <summary>The line that a missing command prints.</summary>
+    public static string Refusal(string path) => path == "connect envoy"
+        ? "connect envoy: this version of Praetor cannot configure Envoy (no xDS); \"connect proxy\" takes -sidecar-for, -proxy-id and -gateway, and carries the traffic itself"
+        : $"{path}: not in this version of Praetor (see README, What is supported)";
 
     /// <summary>The missing command that the words call; null if they call none.</summary>
     public static string? Find(IReadOnlyList<string> words)

@@ -9,7 +9,7 @@ public sealed class ApiQuery
     private bool _hasParameters;
 
     /// <summary>Starts with an absolute path. Its segments must be escaped already, see <see cref="EscapePath"/>.</summary>
-    public ApiQuery(string path) => _target = new StringBuilder(path);
+    public ApiQuery(string path) => (_target, _hasParameters) = (new StringBuilder(path), path.Contains('?', StringComparison.Ordinal));
 
     /// <summary>Adds <c>name=value</c>.</summary>
     public ApiQuery With(string name, string value)

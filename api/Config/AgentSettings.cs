@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
+using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Config;
 
@@ -40,7 +41,19 @@ public sealed class CheckSettings(ConfigReader keys)
 /// <summary>Mesh and peering (config 5.10).</summary>
 public sealed class MeshSettings(ConfigReader keys)
 {
+    /// <summary>Default of <see cref="DrainTime"/>.</summary>
+    public static readonly TimeSpan DefaultDrainTime = TimeSpan.FromSeconds(10);
+
     public bool ConnectEnabled { get; } = keys.Flag("connect.enabled", true) || keys.Flag("auto_encrypt.allow_tls") || keys.Flag("auto_config.enabled") || keys.Flag("auto_config.authorization.enabled");
+    /// <summary>Who runs the sidecars and gateways that are registered here: built-in or external.</summary>
+    public string Proxy { get; } = keys.Text("connect.proxy", "external");
+    public bool RunsProxies => ConnectEnabled && Proxy == "built-in";
+    /// <summary>Directories with the files and sockets that proxies inside the agent may use.</summary>
+    public IReadOnlyList<string> ProxyPaths { get; } = keys.List("connect.proxy_paths");
+    /// <summary>How long the connections of a proxy that ends may go on; zero if the agent runs none.</summary>
+    public TimeSpan DrainTime { get => RunsProxies ? field : TimeSpan.Zero; } = keys.Duration("connect.drain_time", DefaultDrainTime);
+    /// <summary>Proxies renew their certificates within this time after a change of the root.</summary>
+    public TimeSpan RootChangeSpread { get; } = keys.Duration("connect.test_ca_leaf_root_change_spread", RenewalTimes.Window);
     /// <summary>Empty means consul.</summary>
     public string CaProvider { get; } = keys.Text("connect.ca_provider");
     /// <summary>config_entries.bootstrap.</summary>

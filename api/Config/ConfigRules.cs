@@ -266,6 +266,12 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         if (config.Mesh.CaProvider is not ("" or "consul" or "vault" or "aws-pca"))
             yield return $"{config.Mesh.CaProvider} is not a valid CA provider";
+        if (config.Mesh.Proxy is not ("built-in" or "external"))
+            yield return "connect.proxy must be \"built-in\" or \"external\"";
+        if (!config.Mesh.ProxyPaths.All(Path.IsPathFullyQualified))
+            yield return "connect.proxy_paths must be absolute paths";
+        if (config.Mesh.DrainTime.TotalHours is < 0 or > 24)
+            yield return "connect.drain_time must be between 0s and 24h";
         if (config is { Server: true, Enrollment.AutoEncrypt: true })
             yield return "auto_encrypt.tls can only be used on a client.";
         if (config is { Server: false, Enrollment.AllowsAutoEncrypt: true })

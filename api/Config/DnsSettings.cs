@@ -7,6 +7,8 @@ public sealed class DnsSettings(ConfigReader keys)
 {
     public string Domain { get; } = keys.Text("domain", "consul.");
     public string AltDomain { get; } = keys.Text("alt_domain");
+    /// <summary>Those of the two domains that are set, without outer dots.</summary>
+    public IReadOnlyList<string> Domains => [.. new[] { Domain, AltDomain }.Select(static domain => domain.Trim('.')).Where(static domain => domain.Length > 0)];
     public bool AllowStale { get; } = keys.Flag("dns_config.allow_stale", true);
     public TimeSpan MaxStale { get; } = keys.Duration("dns_config.max_stale", TimeSpan.FromHours(87600));
     public TimeSpan NodeTtl { get; } = keys.Duration("dns_config.node_ttl");

@@ -3,6 +3,7 @@ using Praetor.Api.Dns;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
 using Praetor.Runtime.Events;
@@ -52,6 +53,7 @@ public sealed class AgentHost : IAsyncDisposable
             }
 
             var autoReload = new AutoReload(context);
+            AgentProxies? proxies = await AgentProxies.OpenAsync(context).ConfigureAwait(false);
             AgentCertificates certificates = AgentCertificates.Load(config);
             ClientEnrollment? enrollment = await ClientEnrollment.StartAsync(context, certificates, cancellation).ConfigureAwait(false);
             config = context.Config;
@@ -71,6 +73,7 @@ public sealed class AgentHost : IAsyncDisposable
             var reload = new ConfigReload(context, certificates, services, watches);
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
             http = await HttpApi.StartAsync(context, certificates, datacenter, agent, events, cancellation).ConfigureAwait(false);
+            proxies?.Start(services.Agent, datacenter.AskAsync);
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 
             await context.Keep(watches).StartAsync().ConfigureAwait(false);

@@ -3,10 +3,12 @@ using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
+using Praetor.Api.Http.Agent.Connect;
 using Praetor.Api.Http.Description;
 using Praetor.Api.Http.Event;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
+using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
 using Praetor.Runtime.Events;
 
@@ -31,6 +33,8 @@ internal sealed class HttpApi
         AgentConfig config = context.Config;
         var routes = new RouteTable();
         AgentRoom.Map(routes, agent);
+        if (config.Mesh.ConnectEnabled)
+            routes.Map("GET", NodeFacts.Path, new NodeFactsEndpoint(agent.Agent, config.Dns.Domains).AnswerAsync, RouteRules.Agent);
         MapUi(routes, context);
         new EventEndpoints(events, datacenter.Pools.Lan.Loop.FireEvent, Guid.NewGuid).Map(routes);
         ApiServices services = datacenter.ServeState(routes, StateEndpoints.Of(context, datacenter.Pools), OptionsOf(config));

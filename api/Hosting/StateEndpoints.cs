@@ -45,7 +45,7 @@ internal static class StateEndpoints
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
         new SnapshotEndpoints(() => NewSpool(config.DataDirectory)).Map(routes);
         WatchEndpoints.Map(routes);
-        UiEndpoints.Map(routes, config.DefaultIntention, [.. new[] { config.Dns.Domain, config.Dns.AltDomain }.Select(static domain => domain.Trim('.')).Where(static domain => domain.Length > 0)]);
+        UiEndpoints.Map(routes, config.DefaultIntention, config.Dns.Domains);
         new SessionEndpoints(config.SessionTtlMin, Guid.NewGuid).Map(routes);
         new OperatorEndpoints(() => pools.LanMembers).Map(routes);
         AutopilotEndpoints.Map(routes);
@@ -56,6 +56,7 @@ internal static class StateEndpoints
             AuthorityEndpoints.Map(routes);
             DiscoveryChainEndpoints.Map(routes);
             new IntentionEndpoints(config.DefaultIntention, Guid.NewGuid).Map(routes);
+            new LiveProxyEndpoints().Map(routes);
             new PlanEndpoints(config.DefaultIntention).Map(routes);
         }
 

@@ -12,7 +12,7 @@ internal static class UnsupportedSettings
     [
         ("mesh gateways", ["primary_gateways", "connect.enable_mesh_gateway_wan_federation"]),
         ("configuration of Envoy", ["xds"]),
-        ("gRPC API", ["ports.grpc", "addresses.grpc"]),
+        ("gRPC API and no xDS for Envoy (its proxy is built in: connect.proxy)", ["ports.grpc", "addresses.grpc"]),
     ];
 
     /// <summary>Settings that -dev enables by itself. The operator did not choose them, so a warning would be confusing.</summary>

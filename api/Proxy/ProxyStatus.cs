@@ -11,7 +11,14 @@ internal sealed record ProxyStatus(IReadOnlyList<ListenerStatus> Listeners, IRea
 internal sealed record ListenerStatus(string Name, string Address, int Connections, string Error);
 
 /// <summary>A cluster of the plan. <paramref name="LastError"/> is empty if nothing has failed yet.</summary>
-internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, DateTimeOffset? LastErrorAt);
+internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, DateTimeOffset? LastErrorAt)
+{
+    /// <summary>All tries so far: requests, or connections if the protocol has none.</summary>
+    public long Calls { get; init; }
+
+    /// <summary>Those of them that got no answer, or a status from 500 on.</summary>
+    public long Failures { get; init; }
+}
 
 /// <summary>An instance of a cluster. <paramref name="Active"/> counts its running requests and TCP sessions.</summary>
 internal sealed record InstanceStatus(string Address, bool Healthy, DateTimeOffset? EjectedUntil, int Active);

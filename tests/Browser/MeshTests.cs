@@ -25,6 +25,25 @@ public sealed class MeshTests(Chromium chromium, MeshTests.Mesh agent) : IClassF
         Assert.Contains("\"Name\": \"*\"", entry, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_page_of_a_service_shows_what_its_proxy_reports()
+    {
+        string address = new Uri(agent.Ui).Host;
+        await agent.PutAsync("agent/service/register", $$"""
+            { "Name": "shop", "Address": "{{address}}", "Port": 1, "Connect": { "SidecarService": { "Proxy": { "Upstreams": [{ "DestinationName": "db", "LocalBindPort": 8500 }] } } } }
+            """);
+        await chromium.WalkAsync(agent.Ui, async person =>
+        {
+            await person.OpenAsync("dc1/services/shop/proxies");
+            await person.SeeAsync("Certificate leaf/shop expires in");
+            await person.SeeAsync("port 8500 belongs to the agent");
+            await person.SeeAsync("db.default.dc1");
+            Assert.Empty(await person.FindingsAsync());
+            await person.ClickAsync("Topology");
+            await person.SeeAsync("CR 0.");
+        });
+    }
+
     /// <summary>An agent where nobody may call db, but api with some paths.</summary>
     public sealed class Mesh : DevAgent
     {

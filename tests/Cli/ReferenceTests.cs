@@ -82,6 +82,7 @@ public sealed class ReferenceTests
         { "connect ca set-config", "C S", "config-file force-without-cross-signing" },
         { "connect explain", "C S", "format method path" },
         { "connect expose", "C S", "host ingress-gateway port protocol service" },
+        { "connect proxy", "C S", "address bind-address deregister-after-critical drain-time expose-servers gateway listen log-json log-level pprof-addr proxy-id register register-id service service-addr sidecar-for upstream wan-address" },
         { "debug", "C", "archive capture duration interval output since" },
         { "event", "C S", "name node service tag" },
         { "exec", "C S", "node prefix service shell tag verbose wait wait-repl" },

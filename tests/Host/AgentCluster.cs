@@ -69,6 +69,13 @@ internal sealed class AgentCluster : IAsyncDisposable
         return Agents[0] = await HostedAgent.StartAsync(_time, old.Name, old.Address, isServer: true, [QuickGossip, Own(old.Name, old.Address, isServer: true, expect: 1), settings], files);
     }
 
+    /// <summary>Stops an agent that has no settings of its own, if it still runs, and starts it again with its data.</summary>
+    public async Task<HostedAgent> RestartAsync(HostedAgent old)
+    {
+        await old.DisposeAsync();
+        return Agents[Agents.IndexOf(old)] = await HostedAgent.StartAsync(_time, old.Name, old.Address, old.IsServer, [QuickGossip, _settings, Own(old.Name, old.Address, old.IsServer, 0)]);
+    }
+
     /// <summary>Waits until every agent sees all of them alive and a write passes through it.</summary>
     public async Task WaitUntilWholeAsync()
     {

@@ -82,7 +82,7 @@ internal sealed class AgentProcess
     /// <summary>Waits for parts that were told to stop. One that waits for a full or broken disk must not keep the process: its supervisor is to start it again.</summary>
     private async Task<bool> EndsInTimeAsync(Task parts)
     {
-        if (await Task.WhenAny(parts, Task.Delay(ShutdownRules.StopLimit, CancellationToken.None)).ConfigureAwait(false) == parts)
+        if (await Task.WhenAny(parts, Task.Delay(ShutdownRules.StopLimit + _start.Config.Mesh.DrainTime, CancellationToken.None)).ConfigureAwait(false) == parts)
             return true;
         ProcessLog.StopTimedOut(_log);
         return false;
@@ -195,7 +195,7 @@ internal sealed class AgentProcess
     private async Task<int> LeaveAsync(AgentHost host)
     {
         ProcessLog.Leaving(_log);
-        using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit);
+        using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit + _start.Config.Mesh.DrainTime);
         var leaving = host.LeaveAsync(limit.Token);
         var second = _signals.Arrived.WaitToReadAsync(limit.Token).AsTask();
         await Task.WhenAny(leaving, second).ConfigureAwait(false);

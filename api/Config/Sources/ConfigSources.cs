@@ -89,6 +89,7 @@ internal static class ConfigSources
         dev.Set("log_level", ConfigValue.Of("DEBUG"));
         foreach (var key in new[] { "server", "enable_debug", "disable_keyring_file", "disable_anonymous_signature", "ui_config.enabled", "connect.enabled", "peering.enabled" })
             dev.SetPath(key, ConfigValue.Of(true));
+        dev.SetPath("connect.proxy", ConfigValue.Of("built-in"));
         dev.SetPath("ports.grpc", ConfigValue.Of(8502L));
         dev.SetPath("performance.raft_multiplier", ConfigValue.Of(1L));
         foreach (var pool in new[] { "gossip_lan", "gossip_wan" })

@@ -24,7 +24,22 @@ public sealed class PlanEndpoints(IntentionDecision otherwise)
         if (request.Tail.Length == 0)
             return request.RespondErrorAsync(400, "Missing proxy ID");
         string node = request.Query.Get("node");
-        return new ProxyPlanQuery(new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed), request.Caller.Authorizer).AnswerAsync(request);
+        var plan = new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed);
+        if (request.Query.Get("service") is { Length: > 0 } service)
+        {
+            request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
+            try
+            {
+                string[] upstreams = request.Query.Get("upstreams").Split(',', StringSplitOptions.RemoveEmptyEntries);
+                plan = plan with { Unregistered = UnregisteredProxy.Parse(plan.Id, service, request.Query.Get("listen"), request.Query.Get("service-addr"), upstreams) with { Node = plan.Node } };
+            }
+            catch (FormatException wrong)
+            {
+                return request.RespondErrorAsync(400, wrong.Message);
+            }
+        }
+
+        return new ProxyPlanQuery(plan, request.Caller.Authorizer).AnswerAsync(request);
     }
 
     /// <summary>Reads <c>peer:east/web</c>, or the name of a local service, for which the caller needs the right.</summary>

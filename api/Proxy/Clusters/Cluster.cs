@@ -47,7 +47,13 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         {
             DateTimeOffset start = time.GetUtcNow() - Now;
             lock (_gate)
-                return new(Plan.Name, [.. _instances.Select(each => new InstanceStatus(each.Address, each.Endpoint.IsHealthy, start + each.Errors.EjectedUntil, each.Active))], _lastError, _lastErrorAt);
+            {
+                return new(Plan.Name, [.. _instances.Select(each => new InstanceStatus(each.Address, each.Endpoint.IsHealthy, start + each.Errors.EjectedUntil, each.Active))], _lastError, _lastErrorAt)
+                {
+                    Calls = stats.Requests.IsEmpty ? stats.Connections.Value + stats.ConnectFailures.Value : stats.Requests.Completed,
+                    Failures = stats.Requests.IsEmpty ? stats.ConnectFailures.Value : stats.Requests.Failed,
+                };
+            }
         }
     }
 

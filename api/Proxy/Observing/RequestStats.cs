@@ -16,6 +16,10 @@ internal sealed class RequestStats(StatGroup group, string prefix)
 
     public string HistogramName { get; } = $"{prefix}_time";
 
+    public long Completed => _completed.Value;
+
+    public long Failed => _byClass[^1].Value;
+
     public bool IsEmpty => _completed.Value == 0;
 
     /// <summary>The status is 0 for a request without a response.</summary>

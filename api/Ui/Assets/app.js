@@ -20,7 +20,7 @@ route('overview/server-status', 'operator');
 route('services', 'services');
 route('services/:name/instances/:node/:id', 'instance');
 route('services/:name/instances/:node/:id/:tab', 'instance');
-for (const tab of ['instances', 'intentions', 'topology', 'services', 'upstreams', 'routing', 'tags', 'checks', 'dns', 'changes']) route(`services/:name/${tab}`, 'service', { tab });
+for (const tab of ['instances', 'intentions', 'topology', 'services', 'upstreams', 'routing', 'proxies', 'tags', 'checks', 'dns', 'changes']) route(`services/:name/${tab}`, 'service', { tab });
 route('services/:name/intentions/*id', 'service', { tab: 'intentions' });
 route('services/:name', 'service');
 route('services/:name/:node/:id', 'instance');

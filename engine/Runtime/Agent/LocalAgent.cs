@@ -61,6 +61,13 @@ public sealed class LocalAgent : IAsyncDisposable
         _reaper = new CriticalReaper(this, parts.Time, parts.Logger, parts.Meter);
     }
 
+    /// <summary>Raised after a service or check has changed. Handlers must not block.</summary>
+    public event Action? Changed
+    {
+        add => _state.SyncNeeded += value;
+        remove => _state.SyncNeeded -= value;
+    }
+
     /// <summary>The node, and how it treats its services and checks.</summary>
     public AgentOptions Options { get; }
 
@@ -184,6 +191,17 @@ public sealed class LocalAgent : IAsyncDisposable
         if (Snapshot.Checks.GetValueOrDefault(checkId) is { InSync: false })
             await _antiEntropy.SyncChangesAsync(cancellation).ConfigureAwait(false);
         return null;
+    }
+
+    /// <summary>Keeps the results of the checks of some services and of the node for a restart within a minute. Otherwise they are critical until they first run.</summary>
+    public void KeepResults(IReadOnlySet<string> serviceIds)
+    {
+        long expiresUnixMs = _parts.Time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds();
+        foreach (LocalCheck check in Snapshot.Checks.Values)
+        {
+            if (check is { Spec.Interval.Ticks: > 0, Record: var last } && (last.ServiceId.Length == 0 || serviceIds.Contains(last.ServiceId)))
+                _parts.Store.Put(AgentFileKind.CheckState, last.CheckId, AgentFiles.Encode(new StoredCheckState(last.CheckId, last.Status, last.Output, expiresUnixMs)));
+        }
     }
 
     /// <summary>Stops the checks and the syncs. Registrations stay on disk.</summary>

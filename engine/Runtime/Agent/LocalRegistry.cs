@@ -16,7 +16,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
     /// <summary>True once a proxy exposed the checks of its service. Most agents have none, and need not look for such checks after each change.</summary>
     private bool _exposesChecks;
 
-    /// <summary>The last results of TTL checks before the restart; only while the agent starts.</summary>
+    /// <summary>The last results of TTL checks, and of checks in the mesh, before the restart; only while the agent starts.</summary>
     private Dictionary<string, StoredCheckState> _savedStates = [];
 
     /// <summary>Registers what files define, and then what the disk kept. Files win over the disk.</summary>
@@ -214,7 +214,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
         if (isNew && spec.DeregisterCriticalServiceAfter > TimeSpan.Zero && spec.DeregisterCriticalServiceAfter < CriticalReaper.Minimum)
             AgentLog.ShortReapTime(parts.Logger, spec.CheckId, "1m0s");
         await running.StartAsync(spec).ConfigureAwait(false);
-        if (spec.Ttl > TimeSpan.Zero && _savedStates.Remove(spec.CheckId, out StoredCheckState? saved))
+        if (CheckRules.KindThatRuns(spec) != CheckKind.Alias && _savedStates.Remove(spec.CheckId, out StoredCheckState? saved))
             state.Report(spec.CheckId, saved.Status, saved.Output);
     }
 

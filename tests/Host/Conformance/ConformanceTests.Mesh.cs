@@ -34,6 +34,9 @@ public sealed partial class ConformanceTests
         GET /v1/discovery-chain/conf-web||200|{"Chain":{"ServiceName":"conf-web"
         POST /v1/discovery-chain/conf-web|{}|200|{"Chain":{"ServiceName":"conf-web"
         GET /v1/internal/mesh/explain?source=a&destination=b||200|{
+        GET /v1/internal/mesh/live/none||200|[]
+        GET /v1/internal/mesh/node/none||200|{"Address":
+        PUT /v1/internal/mesh/report/none|{}|404|
         GET /v1/internal/mesh/plan/none||404|
         # the web UI
         GET /v1/internal/ui/changes||200|{"changes":[

@@ -134,6 +134,8 @@ internal sealed class DebugCommand : ClientCommand
                 await File.WriteAllBytesAsync(Path.Combine(directory, file), answer.Body, CancellationToken.None).ConfigureAwait(false);
         }
 
+        if (targets.Contains("agent"))
+            await DebugProxies.CaptureAsync(client, directory, cancellation).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(duration, io.Time);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         var streams = new List<Task>();

@@ -27,6 +27,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
     public override string Description => """
         Tells whether a service reaches another one now: by which config entries, which
         intention, which route and which instances. If it does not, tells what stands in the way.
+        Then shows what the proxies at both ends report: errors, ejected instances, certificates.
         The exit code is 0 if it does and 2 if it does not.
 
             $ consul connect explain web api
@@ -51,16 +52,19 @@ internal sealed class ConnectExplainCommand : ClientCommand
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)
             return call.Io.Fail($"Error explaining the call: {error}");
+        var proxies = new List<JsonElement>();
+        foreach (string service in call.Arguments.Distinct(StringComparer.OrdinalIgnoreCase))
+            proxies.AddRange(await LiveProxyText.ReadAsync(client, service, cancellation).ConfigureAwait(false));
         if (format == "json")
-            call.Io.Out.WriteLine(IndentedJson.Format(json.RootElement.GetRawText(), "    "));
+            call.Io.Out.WriteLine(IndentedJson.Format($"{json.RootElement.GetRawText()[..^1]},\"Proxies\":[{string.Join(',', proxies.Select(static proxy => proxy.GetRawText()))}]}}", "    "));
         else
-            call.Io.Out.Write(TextOf(json.RootElement));
+            call.Io.Out.Write(TextOf(json.RootElement, proxies));
         return Arrives(json.RootElement) ? ExitCode.Success : ExitCode.Special;
     }
 
     private static bool Arrives(JsonElement item) => item.Field("Arrives").ValueKind == JsonValueKind.True;
 
-    private static string TextOf(JsonElement call)
+    private static string TextOf(JsonElement call, List<JsonElement> proxies)
     {
         var page = new AclPage(withMeta: false) { LabelWidth = 10 };
         page.Line($"{call.Text("Source")} {(Arrives(call) ? "reaches" : "does not reach")} {call.Text("Destination")}");
@@ -79,6 +83,10 @@ internal sealed class ConnectExplainCommand : ClientCommand
             });
         }
 
+        // Routes and redirects may lead to other services than the called one. The ids of targets name them.
+        string targets = string.Concat(call.Field("Parts").Elements().Select(static part => $".{part.Text("Target")}").Append($".{call.Text("Destination")}.default."));
+        foreach (JsonElement proxy in proxies)
+            LiveProxyText.Add(page, proxy, service => targets.Contains($".{service}.default.", StringComparison.OrdinalIgnoreCase));
         return page.ToString();
     }
 }

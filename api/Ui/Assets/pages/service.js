@@ -10,8 +10,9 @@ import { ago, at, empty, lasts, output, pairs, Reading, shown, tabs, tags, toNod
 import { link } from '../core/router.js';
 import { dns } from './dns.js';
 import { changeLine } from './overview.js';
+import { proxyCards, reportedTraffic, reportsOf } from './proxies.js';
 
-const parts = [['instances', 'Instances'], ['checks', 'Checks'], ...facts.connectEnabled ? [['topology', 'Topology'], ['intentions', 'Intentions'], ['routing', 'Routing']] : [], ['dns', 'DNS'], ['tags', 'Tags and meta'], ['changes', 'Changes']];
+const parts = [['instances', 'Instances'], ['checks', 'Checks'], ...facts.connectEnabled ? [['topology', 'Topology'], ['intentions', 'Intentions'], ['routing', 'Routing'], ['proxies', 'Proxies']] : [], ['dns', 'DNS'], ['tags', 'Tags and meta'], ['changes', 'Changes']];
 const topicOf = ({ values }) => `service:${values.name}`;
 
 /** What is read once for a part of the page; forgotten when another page opens. */
@@ -19,6 +20,15 @@ let readings = new Map();
 const reading = (place, key, read) => {
   if (!readings.has(key)) readings.set(key, new Reading(read, place.redraw));
   return readings.get(key);
+};
+
+/** The same for what proxies report, which is read again while its part is open. */
+const repeated = (place, key, read) => {
+  if (!readings.has(key)) {
+    const path = location.pathname, timer = setInterval(() => location.pathname === path && !document.hidden && readings.get(key)?.start(), 5000);
+    place.signal.addEventListener('abort', () => clearInterval(timer));
+  }
+  return reading(place, key, read);
 };
 
 const statusOf = row => row.maintenance ? 'maintenance' : row.checks.length ? worst(row.checks.map(each => each.status)) : 'unknown';
@@ -63,15 +73,16 @@ const edge = (name, each, direction, stats) => html`<li>${status(each.ChecksCrit
   ${each.Intention?.Allowed ? html`<span class="ok">allowed</span>` : html`<span class="bad">denied</span> <a class="button" href=${`${link('intentions', 'create')}?${new URLSearchParams(direction === 'up' ? { source: name, destination: each.Name } : { source: each.Name, destination: name })}`}>Allow</a>`}
   <span class="dim">${each.Source ?? ''}</span> ${numbers(stats)}</li>`;
 
-/** The traffic of the last minutes; without a provider, how to get it. */
-const traffic = (place, protocol) => facts.metricsProvider
+/** The traffic of the last minutes; without a provider, that of the last seconds from the built-in proxies. */
+const traffic = (place, { Protocol: protocol, Downstreams: callers }) => facts.metricsProvider
   ? reading(place, 'traffic', () => ofService(place.values.name, protocol)).view('metrics', ({ own, series, problems }) => {
     const [label, title] = Object.entries(series?.labels ?? {})[0] ?? [];
     return html`<p>${numbers(own)}</p>${problems.map(text => html`<p class="warn">${text}</p>`)}${label && series.data.length ? html`<p class="dim">${title}</p>${line(series.data.map(point => point[label] ?? null), { width: 800, label: title })}` : ''}`;
   })
-  : html`<p class="dim">Numbers about traffic need a metrics store: ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "http://prometheus:9090" } }</p>`;
+  : html`${repeated(place, 'traffic', () => reportedTraffic(place.values.name, (callers ?? []).map(each => each.Name), place.signal)).view('traffic', ({ own }) => html`<p>${numbers(own)}</p>`)}
+    <p class="dim">Built-in proxies report their last seconds. History and latencies need a metrics store: ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "http://prometheus:9090" } }</p>`;
 
-const topology = place => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found.Protocol)}</section><div class="pair">
+const topology = place => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found)}</section><div class="pair">
   <section class="card"><h2>Calls it</h2><ul class="list">${(found.Downstreams ?? []).map(each => edge(place.values.name, each, 'down', readings.get('traffic')?.value?.callers[each.Name]))}</ul>${found.Downstreams?.length ? '' : html`<p class="dim">Nobody that the mesh knows of.</p>`}</section>
   <section class="card"><h2>Is called by it</h2><ul class="list">${(found.Upstreams ?? []).map(each => edge(place.values.name, each, 'up', readings.get('traffic')?.value?.called[each.Name]))}</ul>${found.Upstreams?.length ? '' : html`<p class="dim">Nothing that the mesh knows of.</p>`}</section></div>`);
 
@@ -91,6 +102,8 @@ const routing = place => reading(place, 'routing', () => get(`discovery-chain/${
   return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''}</p><ul class="list">${step(chain.StartNode)}</ul>`;
 });
 
+const proxies = place => repeated(place, 'proxies', () => reportsOf(place.values.name, place.signal)).view('proxies', proxyCards);
+
 const statuses = place => reading(place, 'statuses', () => get(`health/checks/${encodeURIComponent(place.values.name)}?history`, { signal: place.signal })).view('status changes', found => found.length
   ? html`<ul class="list">${found.slice(-200).toReversed().map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} ${toNode(each.Node)} ${each.Name} <span class="why">${each.Output.split('\n')[0]}</span></li>`)}</ul>` : html`<p class="dim">No check has changed its status.</p>`);
 
@@ -103,7 +116,7 @@ const changes = place => html`<section class="card"><h2>Status of its checks</h2
 const linked = place => reading(place, 'linked', () => get(`catalog/gateway-services/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('linked services', found => found?.length
   ? html`<ul class="list">${found.map(each => html`<li>${toService(each.Service.Name)}</li>`)}</ul>` : html`<p class="empty">Only gateways have linked services, and none is linked to this one.</p>`);
 
-const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, changes, tags: (_, rows) => html`<section class="card"><h2>Tags</h2><p>${tags([...new Set(rows.flatMap(row => row.tags ?? []))], 100)}</p></section><section class="card"><h2>Meta</h2>${pairs(rows[0]?.meta)}</section>` };
+const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, proxies, changes, tags: (_, rows) => html`<section class="card"><h2>Tags</h2><p>${tags([...new Set(rows.flatMap(row => row.tags ?? []))], 100)}</p></section><section class="card"><h2>Meta</h2>${pairs(rows[0]?.meta)}</section>` };
 
 /** Deregisters where it counts: else the agent registers it again. */
 async function deregister(row, node) {

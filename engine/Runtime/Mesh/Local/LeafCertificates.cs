@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Watches;
 
@@ -30,6 +31,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     private readonly LogPace _pace = new(1);
     private readonly WatchedAnswers _answers;
     private readonly LeafRequests _requests;
+    private readonly string _datacenter;
     private readonly RenewalTimes _times;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -45,7 +47,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     public LeafCertificates(DatacenterCall ask, WatchedAnswers answers, string datacenter, TimeProvider time, Random random, ILogger log)
     {
         (_answers, _time, _log) = (answers, time, log);
-        _requests = new LeafRequests(ask, datacenter);
+        (_requests, _datacenter) = (new LeafRequests(ask), datacenter);
         _times = new RenewalTimes(random);
     }
 
@@ -246,7 +248,8 @@ public sealed class LeafCertificates : IAsyncDisposable
         string token;
         lock (_gate)
             token = leaf.Token;
-        return await _requests.SignAsync(leaf.Service, roots.Read(TrustedRoots.Read).TrustDomain, token, leaf.Certificate?.Index ?? 0, _stopping.Token).ConfigureAwait(false);
+        var identity = SpiffeId.OfService(roots.Read(TrustedRoots.Read).TrustDomain, _datacenter, leaf.Service);
+        return await _requests.SignAsync(identity, [], token, leaf.Certificate?.Index ?? 0, _stopping.Token).ConfigureAwait(false);
     }
 
     /// <summary>Sets the timer to the next renewal, or to the end of the idle time if that is earlier.</summary>

@@ -15,8 +15,7 @@ public readonly record struct LeafResult(LeafCertificate? Certificate, Datacente
 
 /// <summary>Makes keys, and has the datacenter sign certificates for them (mesh 1.5). Thread-safe.</summary>
 /// <param name="ask">Asks the datacenter.</param>
-/// <param name="datacenter">Name of the datacenter.</param>
-internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
+public sealed class LeafRequests(DatacenterCall ask)
 {
     /// <summary>The endpoint that signs.</summary>
     public const string Target = "/v1/internal/connect/sign";
@@ -24,17 +23,17 @@ internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
     private static readonly X500DistinguishedName s_noName = new([0x30, 0x00]);
 
     /// <summary>Makes a new key and gets a certificate for it. Failures are results.</summary>
-    /// <param name="service">Name of the service.</param>
-    /// <param name="trustDomain">Trust domain.</param>
+    /// <param name="identity">A service or a mesh gateway.</param>
+    /// <param name="hosts">DNS names that a gateway serves.</param>
     /// <param name="token">A token with the right to the service.</param>
     /// <param name="previousIndex">Index of the certificate that it replaces; 0 for none.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    public async Task<LeafResult> SignAsync(string service, string trustDomain, string token, long previousIndex, CancellationToken cancellation)
+    public async Task<LeafResult> SignAsync(SpiffeId identity, IReadOnlyList<string> hosts, string token, long previousIndex, CancellationToken cancellation)
     {
         try
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var request = new DatacenterRequest("PUT", Target) { Token = token, Body = Encoding.ASCII.GetBytes(RequestOf(key, SpiffeId.OfService(trustDomain, datacenter, service))) };
+            var request = new DatacenterRequest("PUT", Target) { Token = token, Body = Encoding.ASCII.GetBytes(RequestOf(key, identity, hosts)) };
             DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
             return answer.Status == 200 ? new LeafResult(Read(answer.Body, key, previousIndex), null) : new LeafResult(null, answer);
         }
@@ -46,10 +45,10 @@ internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
         }
     }
 
-    private static string RequestOf(ECDsa key, SpiffeId identity)
+    private static string RequestOf(ECDsa key, SpiffeId identity, IReadOnlyList<string> hosts)
     {
         var request = new CertificateRequest(s_noName, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString()));
+        request.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString(), hosts));
         return request.CreateSigningRequestPem();
     }
 
@@ -73,7 +72,7 @@ internal sealed class LeafRequests(DatacenterCall ask, string datacenter)
         };
     }
 
-    private static string Text(JsonDocument json, string name) => json.RootElement.GetProperty(name).GetString() ?? "";
+    private static string Text(JsonDocument json, string name) => json.RootElement.TryGetProperty(name, out JsonElement text) ? text.GetString() ?? "" : "";
 
     private static DateTimeOffset Time(JsonDocument json, string name) =>
         GoTime.TryParse(Text(json, name), out DateTimeOffset time) ? time : throw new InvalidDataException($"{name} is not a time");

@@ -2,7 +2,7 @@ namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>When certificates are renewed (mesh 1.5). The random parts spread the requests of all agents. Not thread-safe.</summary>
 /// <param name="random">Source of the random parts.</param>
-internal sealed class RenewalTimes(Random random)
+public sealed class RenewalTimes(Random random)
 {
     /// <summary>After a change of the root, all certificates are renewed within this time. Later attempts are spread over windows of the same length.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(30);

@@ -1,0 +1,92 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Client;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Json;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Cli.Commands.Connect.Proxy;
+
+/// <summary>The registration that <c>connect proxy -register</c> keeps up while it runs, with a TTL check (mesh 7.1).</summary>
+/// <param name="service">The sidecar or gateway.</param>
+/// <param name="deregisterAfter">The agent removes it when its check has been critical for this duration; empty for never.</param>
+internal sealed class OwnRegistration(ServiceRecord service, string deregisterAfter)
+{
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns null or the error.</summary>
+    public async Task<string?> RegisterAsync(ConsulClient client, CancellationToken cancellation) =>
+        (await client.PutAsync(new ApiQuery("/v1/agent/service/register"), CompactJson.BytesOf(Write), cancellation).ConfigureAwait(false)).Error;
+
+    /// <summary>Passes the check while the proxy serves, registers again with an agent that has forgotten it, and deregisters at the end.</summary>
+    public async Task KeepAsync(ConsulClient client, Func<bool> isServing, TimeProvider time, ILogger log, CancellationToken stopping)
+    {
+        string id = Uri.EscapeDataString(service.Id);
+        await BeatAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var limit = new CancellationTokenSource(s_heartbeat, time);
+        await DeregisterAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task BeatAsync()
+        {
+            while (true)
+            {
+                bool serves = isServing();
+                ApiAnswer answer = await client.PutAsync(new ApiQuery($"/v1/agent/check/{(serves ? "pass" : "fail")}/{id}-ttl"), null, stopping).ConfigureAwait(false);
+                if (answer.IsNotFound)
+                    Log(await RegisterAsync(client, stopping).ConfigureAwait(false));
+                await Task.Delay(serves && answer.Error is null ? s_heartbeat : s_heartbeat / 20, time, stopping).ConfigureAwait(false);
+            }
+        }
+
+        async Task DeregisterAsync() => Log((await client.PutAsync(new ApiQuery($"/v1/agent/service/deregister/{id}"), null, limit.Token).ConfigureAwait(false)).Error);
+
+        void Log(string? error)
+        {
+            if (error is not null)
+                FeedLog.NotRegistered(log, service.Id, error);
+        }
+    }
+
+    /// <summary>Writes addresses by their names, as an object.</summary>
+    public static void WriteAddresses(GoJsonWriter json, IReadOnlyDictionary<string, ServiceAddress> addresses)
+    {
+        json.BeginObject();
+        foreach ((string name, ServiceAddress address) in addresses)
+        {
+            json.Name(name);
+            json.BeginObject();
+            json.Member("address"u8, address.Address);
+            json.Member("port"u8, address.Port);
+            json.EndObject();
+        }
+
+        json.EndObject();
+    }
+
+    private void Write(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.Member("Kind"u8, service.Kind);
+        json.Member("ID"u8, service.Id);
+        json.Member("Name"u8, service.Name);
+        json.Member("Address"u8, service.Address);
+        json.Member("Port"u8, service.Port);
+        json.Name("TaggedAddresses"u8);
+        WriteAddresses(json, service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
+        json.Name("Meta"u8);
+        json.StringMap(new Dictionary<string, string>(service.Meta ?? new Dictionary<string, string>()) { [ProxySource.MetaKey] = ProxySource.External });
+        json.Name("Proxy"u8);
+        json.BeginObject();
+        json.MemberIfNotEmpty("DestinationServiceName"u8, service.MeshDestination ?? "");
+        json.Name("Config"u8);
+        json.Raw(System.Text.Encoding.UTF8.GetBytes(service.Proxy?.ConfigJson ?? "null"));
+        json.EndObject();
+        json.Name("Check"u8);
+        json.BeginObject();
+        json.Member("CheckID"u8, $"{service.Id}-ttl");
+        json.Member("Name"u8, "proxy heartbeat");
+        json.Member("TTL"u8, "30s");
+        json.MemberIfNotEmpty("DeregisterCriticalServiceAfter"u8, deregisterAfter);
+        json.EndObject();
+        json.EndObject();
+    }
+}

@@ -1,0 +1,137 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
+using Praetor.Api.Config;
+using Praetor.Api.Http.Mesh;
+using Praetor.Api.Logging;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Cli.Commands.Connect.Proxy;
+
+/// <summary>connect proxy: a sidecar or gateway in a process of its own (mesh 7.1).</summary>
+internal sealed class ProxyCommand : ClientCommand
+{
+    private const int LabelWidth = 22;
+
+    private readonly StringFlag _proxyId = new("proxy-id", "Id of a proxy that is registered with the agent. Also CONNECT_PROXY_ID.");
+    private readonly StringFlag _sidecarFor = new("sidecar-for", "Id of a service whose only sidecar this is. Also CONNECT_SIDECAR_FOR.");
+    private readonly StringFlag _service = new("service", "Name of the service that the proxy stands for, which need not be registered. With -gateway: name of the gateway.");
+    private readonly StringFlag _serviceAddress = new("service-addr", "With -listen: host:port of the service.");
+    private readonly StringFlag _listen = new("listen", "With -service: ip:port on which calls from the mesh arrive.");
+    private readonly ListFlag _upstreams = new("upstream", "With -service: name:[ip:]port of a service to call, or name.query:[ip:]port for a prepared query. May be given several times.");
+    private readonly BoolFlag _register = new("register", "Registers the proxy with the agent while it runs. Needs -service and -listen, or -gateway.");
+    private readonly StringFlag _registerId = new("register-id", "With -register: suffix of the id, for several proxies of one service.");
+    private readonly StringFlag _logLevel = new("log-level", "Lowest level of the log.", unset: "INFO");
+    private readonly BoolFlag _logJson = new("log-json", "Writes the log as JSON.");
+    private readonly DurationFlag _drainTime = new("drain-time", "How long open connections may go on after a signal.", MeshSettings.DefaultDrainTime);
+    private readonly GatewayFlags _gateway = new();
+
+    /// <summary>Declares the flags.</summary>
+    public ProxyCommand() : base(ClientFlagGroups.Client | ClientFlagGroups.Server)
+    {
+        foreach (CliFlag flag in _gateway.All.Concat([_proxyId, _sidecarFor, _service, _serviceAddress, _listen, _upstreams, _register, _registerId, _logLevel, _logJson, _drainTime]))
+            Declare(flag);
+        Declare(new StringFlag("pprof-addr", "Accepted for compatibility; there are no Go profiles."));
+    }
+
+    /// <inheritdoc/>
+    public override string Usage => "connect proxy [options]";
+
+    /// <inheritdoc/>
+    public override string Description => """
+        Runs a sidecar or a gateway of the mesh until it gets a signal. While the agent is
+        away, it goes on with what it knew last. The token needs service:write for the service.
+
+            $ consul connect proxy -sidecar-for=web
+            $ consul connect proxy -service=web -upstream=db:9191
+            $ consul connect proxy -gateway=ingress -register
+        """;
+
+    /// <inheritdoc/>
+    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    {
+        if (call.Arguments.Count > 0)
+            return call.Io.Fail("Should have no non-flag arguments.");
+        if (!LogLevels.TryParse(_logLevel.Get(call.Flags), out LogLevel level))
+            return call.Io.Fail(LogLevels.Refusal(_logLevel.Get(call.Flags)));
+        using ConsulClient? client = Connect(call);
+        if (client is null)
+            return ExitCode.Failure;
+        ProxyChoice choice;
+        try
+        {
+            choice = await ChooseAsync(call, client, cancellation).ConfigureAwait(false);
+        }
+        catch (FormatException wrong)
+        {
+            return call.Io.Fail($"Error preparing configuration: {wrong.Message}");
+        }
+
+        string? error = choice.Registration is { } registration ? await registration.RegisterAsync(client, cancellation).ConfigureAwait(false)
+            : _register.Get(call.Flags) ? "-register may only be specified with -service and -listen" : null;
+        if (error is not null)
+            return call.Io.Fail($"Failed initializing registration: {error}");
+        call.Io.Out.WriteLine("==> Consul Connect proxy starting...");
+        foreach (string line in choice.Banner)
+            call.Io.Out.WriteLine(new string(' ', LabelWidth - line.IndexOf(':', StringComparison.Ordinal)) + line);
+        call.Io.Out.WriteLine("\n==> Log data will now stream in as it occurs:\n");
+        await ServeAsync(call, client, choice, level, cancellation).ConfigureAwait(false);
+        call.Io.Out.WriteLine("==> Consul Connect proxy shutdown");
+        return ExitCode.Success;
+    }
+
+    private async Task<ProxyChoice> ChooseAsync(CliCall call, ConsulClient client, CancellationToken cancellation)
+    {
+        string id = Texts.FirstOf(_proxyId.Get(call.Flags), call.Io.Environment("CONNECT_PROXY_ID")), service = _service.Get(call.Flags);
+        if (await _gateway.ChooseAsync(call, client, id, service, _register.Get(call.Flags), cancellation).ConfigureAwait(false) is { } gateway)
+            return gateway;
+        if (id.Length > 0)
+            return ProxyChoice.Registered(id);
+        if (Texts.FirstOf(_sidecarFor.Get(call.Flags), call.Io.Environment("CONNECT_SIDECAR_FOR")) is not { Length: > 0 } owner)
+            return service.Length > 0 ? FromFlags(call, service) : throw new FormatException("-service or -proxy-id must be specified so that proxy can configure itself.");
+        id = await ProxyChoice.FindAsync(client, each => owner.Equals(each.Field("Proxy").Text("DestinationServiceID"), StringComparison.OrdinalIgnoreCase),
+            $"No sidecar proxy registered for {owner}", $"More than one sidecar proxy registered for {owner}", cancellation).ConfigureAwait(false);
+        return ProxyChoice.Registered(id, $"Sidecar for ID: {owner}");
+    }
+
+    private ProxyChoice FromFlags(CliCall call, string service)
+    {
+        (string listen, string app, string[] upstreams) = (_listen.Get(call.Flags), _serviceAddress.Get(call.Flags), _upstreams.Get(call.Flags));
+        string id = _registerId.Get(call.Flags) is { Length: > 0 } suffix ? $"{service}-proxy-{suffix}" : $"{service}-proxy";
+        ServiceRecord proxy = UnregisteredProxy.Parse(id, service, listen, app, upstreams);
+        IEnumerable<string> calls = proxy.Proxy!.Upstreams!.Select(static upstream => $"Upstream: {upstream.DestinationName} => {upstream.LocalBindAddress}:{upstream.LocalBindPort}");
+        return new ProxyChoice(id, ["Configuration mode: Flags", $"Service: {service}", .. calls, $"Public listener: {(listen.Length > 0 ? $"{listen} => {app}" : "Disabled")}"])
+        {
+            PlanQuery = new ApiQuery("").With("service", service).WithOptional("listen", listen).WithOptional("service-addr", app).WithOptional("upstreams", string.Join(',', upstreams)).ToString(),
+            // Callers cannot dial "all addresses": they use that of the node.
+            Registration = _register.Get(call.Flags) && listen.Length > 0 ? new OwnRegistration(proxy.Address is "0.0.0.0" or "::" ? proxy with { Address = "" } : proxy, "") : null,
+        };
+    }
+
+    private async Task ServeAsync(CliCall call, ConsulClient client, ProxyChoice choice, LogLevel level, CancellationToken cancellation)
+    {
+        using var log = new AgentLog([call.Io.StandardOutput], level, _logJson.Get(call.Flags), call.Io.Time);
+        using var meter = new Meter("Praetor");
+        log.Start();
+        var proxy = new FedProxy(ProxyFence.None, call.Io.Time, log, meter);
+        // Only the first signal is caught: a second one ends the process without waiting for connections.
+        using (var interrupts = new Interrupts(cancellation))
+        {
+            await proxy.FollowAsync(new ProxySource(choice.Id, (request, cancelled) => AskAsync(client, request, cancelled)) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
+            await (choice.Registration?.KeepAsync(client, () => proxy.IsServing, call.Io.Time, log.CreateLogger("proxy"), interrupts.Token) ?? Task.Delay(Timeout.Infinite, interrupts.Token))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await (choice.Registration is null ? proxy.EndAsync(_drainTime.Get(call.Flags)) : proxy.RetireAsync(_drainTime.Get(call.Flags))).ConfigureAwait(false);
+    }
+
+    private static async ValueTask<DatacenterAnswer> AskAsync(ConsulClient client, DatacenterRequest request, CancellationToken cancellation)
+    {
+        ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), new ApiQuery(request.Target), request.Body.IsEmpty ? default(ReadOnlyMemory<byte>?) : request.Body, cancellation).ConfigureAwait(false);
+        return answer.TransportError is { } error ? DatacenterAnswer.Failed(error) : new DatacenterAnswer(answer.Status, answer.Index, answer.Body);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Threading.Channels;
+using Praetor.Api.Config;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Json;
+using Praetor.Runtime;
+using Praetor.Runtime.Agent;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Hosting.Proxies;
+
+/// <summary>Runs the sidecars and gateways that are registered with this agent, inside the agent (mesh 14).</summary>
+internal sealed class AgentProxies : IAsyncDisposable
+{
+    private readonly AgentContext _context;
+    private readonly KeptSetups _kept;
+    private readonly ProxyFence _fence;
+    private readonly Dictionary<string, FedProxy> _proxies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _tokens = new(StringComparer.Ordinal);
+    private readonly List<Task> _ending = [];
+    private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private Task _running = Task.CompletedTask;
+    private LocalAgent? _agent;
+
+    private AgentProxies(AgentContext context)
+    {
+        _context = context;
+        _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
+        PortSettings ports = context.Config.Ports;
+        int[] own = [ports.Dns, ports.Http, ports.Https, ports.GrpcTls, ports.Server, ports.SerfLan, ports.SerfWan];
+        _fence = new ProxyFence(context.Config.Mesh.ProxyPaths, port => Array.IndexOf(own, port) >= 0);
+    }
+
+    /// <summary>Opens the proxies of the last run. That needs neither a server nor any other part of the agent. Null if the agent runs no proxies.</summary>
+    public static async Task<AgentProxies?> OpenAsync(AgentContext context)
+    {
+        if (!context.Config.Mesh.RunsProxies)
+            return null;
+        AgentProxies proxies = context.Keep(new AgentProxies(context));
+        await proxies._kept.LoadAsync(setup => proxies.ProxyOf(setup.Plan.Id).UseAsync(setup)).ConfigureAwait(false);
+        return proxies;
+    }
+
+    /// <summary>Starts to follow the registrations.</summary>
+    public void Start(LocalAgent agent, DatacenterCall ask)
+    {
+        // Kept a second time, to drain before the parts that have started since then stop.
+        _context.Keep(this);
+        _agent = agent;
+        agent.Changed += Wake;
+        _context.Tokens.Changed += Wake;
+        _running = BackgroundLoop.Run("proxies", async () =>
+        {
+            while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false) && _changes.Reader.TryRead(out _))
+                await MatchAsync(agent, ask).ConfigureAwait(false);
+        }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
+        Wake();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!_changes.Writer.TryComplete())
+            return;
+        await _running.ConfigureAwait(false);
+        // Before the ports close and the checks notice it. Critical checks after a restart would keep callers away from open ports.
+        if (_proxies.Count > 0)
+            _agent?.KeepResults(_agent.Snapshot.Services.Values.Where(RunsHere).SelectMany(static proxy => new[] { proxy.Record.Id, proxy.Record.Proxy?.DestinationServiceId ?? "" }).ToHashSet());
+        await Task.WhenAll(_ending.Concat(_proxies.Values.Select(proxy => proxy.EndAsync(_context.Config.Mesh.DrainTime)))).ConfigureAwait(false);
+    }
+
+    private void Wake() => _changes.Writer.TryWrite("");
+
+    private static bool RunsHere(LocalService? service) => service is { Record.Kind.Length: > 0 } && service.Record.Meta?.GetValueOrDefault(ProxySource.MetaKey) != ProxySource.External;
+
+    private async Task MatchAsync(LocalAgent agent, DatacenterCall ask)
+    {
+        LocalSnapshot local = agent.Snapshot;
+        _ending.RemoveAll(static ending => ending.IsCompleted);
+        foreach ((string id, FedProxy proxy) in _proxies)
+        {
+            if (RunsHere(local.Services.GetValueOrDefault(id)))
+                continue;
+            _proxies.Remove(id);
+            _tokens.Remove(id);
+            await proxy.StopFollowingAsync().ConfigureAwait(false);
+            _kept.Set(id, null);
+            _ending.Add(proxy.RetireAsync(_context.Config.Mesh.DrainTime));
+        }
+
+        foreach (LocalService service in local.Services.Values.Where(RunsHere))
+        {
+            (string id, string token) = (service.Record.Id, _context.Tokens.OfRegistration(service.Token, service.Source));
+            if (_tokens.GetValueOrDefault(id) == token)
+                continue;
+            _tokens[id] = token;
+            ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => request.Target.StartsWith(NodeFacts.Path, StringComparison.Ordinal)
+                ? new(new DatacenterAnswer(200, 0, CompactJson.BytesOf(json => NodeFacts.Write(json, agent, _context.Config.Dns.Domains, id))))
+                : ask(request with { Token = token }, cancellation);
+            await ProxyOf(id).FollowAsync(new ProxySource(id, AskAsync) { RootChangeSpread = _context.Config.Mesh.RootChangeSpread }).ConfigureAwait(false);
+        }
+    }
+
+    private FedProxy ProxyOf(string id) => _proxies.GetValueOrDefault(id)
+        ?? (_proxies[id] = new FedProxy(_fence, _context.Time, _context.Loggers, _context.Meter) { Keep = setup => _kept.Set(id, setup) });
+}

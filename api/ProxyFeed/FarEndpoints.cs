@@ -1,0 +1,70 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>Fills in the endpoints that the servers of this datacenter cannot plan: results of prepared queries, and instances in other datacenters (dataplane 5.6, 6.2).</summary>
+internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
+{
+    private static readonly TimeSpan s_queryInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns a cluster with its endpoints. While they are unknown, it has those of the plan in use, which may come from before a restart.</summary>
+    public PlanCluster Complete(PlanCluster cluster, ProxyPlan plan, ProxyPlan? inUse)
+    {
+        if ((cluster.Query.Length > 0 ? OfQuery(cluster, plan) : cluster.Remote is { } remote ? OfRemote(cluster, remote) : cluster) is { } complete)
+            return complete;
+        return inUse?.Clusters.FirstOrDefault(old => old.Name == cluster.Name) is { } before ? With(cluster, new FoundInstances(before.Endpoints, before.Tls?.Identities ?? [])) : cluster;
+    }
+
+    private static PlanCluster With(PlanCluster cluster, FoundInstances found) =>
+        cluster with { Endpoints = found.Endpoints, Tls = cluster is { Query.Length: > 0, Tls: { } tls } ? tls with { Identities = found.Identities } : cluster.Tls };
+
+    private static FoundInstances? InstancesOf(Followed input) => input.IsRefused ? FoundInstances.None : (FoundInstances?)input.Value;
+
+    private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
+    {
+        (string trustDomain, string datacenter) = (plan.TrustDomain, plan.Datacenter);
+        string target = new ApiQuery($"/v1/query/{Uri.EscapeDataString(cluster.Query)}/execute").With("connect", "true").WithOptional("dc", cluster.Remote?.Datacenter).ToString();
+        Followed result = inputs.Get($"prepared query {cluster.Query}", target + trustDomain, follow.Polled(target, answer => FoundInstances.OfQuery(answer, trustDomain, datacenter), s_queryInterval));
+        return InstancesOf(result) is { } found ? With(cluster, found) : null;
+    }
+
+    private PlanCluster? OfRemote(PlanCluster cluster, PlanRemote remote)
+    {
+        // Terminating gateways lead to all subsets.
+        string filter = remote.Subset is { Filter.Length: > 0 } subset ? $"Service.Kind == \"{ServiceKinds.TerminatingGateway}\" or ({subset.Filter})" : "";
+        IReadOnlyList<PlanEndpoint>? instances = Health("connect", remote.Service, remote.Datacenter, filter, remote.Subset?.OnlyPassing == true);
+        IReadOnlyList<PlanEndpoint>? endpoints = remote.GatewayMode switch
+        {
+            "local" => cluster.Endpoints,
+            "remote" => GatewaysOf(remote.Datacenter),
+            _ => instances,
+        };
+        // Gateways are only as healthy as the service behind them, or no failover would pass them.
+        bool isDown = instances?.Any(static instance => instance.IsHealthy) == false;
+        return endpoints is null ? null : cluster with { Endpoints = isDown ? [.. endpoints.Select(static endpoint => endpoint with { IsHealthy = false })] : endpoints };
+    }
+
+    private PlanEndpoint[]? GatewaysOf(string datacenter)
+    {
+        string target = new ApiQuery("/v1/catalog/services").With("dc", datacenter).With("filter", $"ServiceKind == \"{ServiceKinds.MeshGateway}\"").ToString();
+        if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(target, ReadNames)).Value is not string[] names)
+            return null;
+        IReadOnlyList<PlanEndpoint>?[] found = [.. names.Select(name => Health("service", name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", onlyPassing: false))];
+        return found.Any(static each => each is null) ? null : [.. found.SelectMany(static each => each!)];
+    }
+
+    private IReadOnlyList<PlanEndpoint>? Health(string view, string service, string datacenter, string filter, bool onlyPassing)
+    {
+        string target = new ApiQuery($"/v1/health/{view}/{Uri.EscapeDataString(service)}").With("dc", datacenter).WithOptional("filter", filter).ToString();
+        return InstancesOf(inputs.Get($"instances of {service} in {datacenter}", $"{target} {onlyPassing}", follow.Blocking(target, answer => FoundInstances.OfHealth(answer, onlyPassing))))?.Endpoints;
+    }
+
+    private static string[] ReadNames(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        return [.. json.RootElement.Members().Select(static member => member.Name)];
+    }
+}

@@ -1,0 +1,118 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Runtime;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>A proxy that follows its setup. Whatever fails, it goes on with the last one. For one caller at a time.</summary>
+internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFactory loggers, Meter meter) : IAsyncDisposable
+{
+    /// <summary>A new proxy asks for its plan before the catalog has its registration. That is no reason for a warning.</summary>
+    private static readonly TimeSpan s_quietStart = TimeSpan.FromSeconds(1);
+
+    private readonly MeshProxy _proxy = new(time, loggers, meter);
+    private readonly ILogger _log = loggers.CreateLogger("proxy");
+    private CancellationTokenSource? _stopping;
+    private Task _following = Task.CompletedTask;
+    private volatile ProxySetup? _inUse;
+    private volatile string[] _problems = [];
+    private byte[] _encoded = [];
+
+    /// <summary>Receives each new setup as <see cref="SetupJson"/>. Optional.</summary>
+    public Action<byte[]>? Keep { get; init; }
+
+    /// <summary>The plan in use; null before the first.</summary>
+    public ProxyPlan? Plan => _inUse?.Plan;
+
+    /// <summary>What is missing in its setup, or not current.</summary>
+    public IReadOnlyList<string> Problems => _problems;
+
+    public ProxyStatus Status => _proxy.Status;
+
+    /// <summary>True if it has a setup, and all its listeners are open.</summary>
+    public bool IsServing => _inUse is not null && _proxy.Status.Listeners.All(static listener => listener.Error.Length == 0);
+
+    /// <summary>Uses a setup, unless it is the one in use. Before <see cref="FollowAsync"/>, it may be one from before a restart.</summary>
+    public async Task UseAsync(ProxySetup setup)
+    {
+        setup = setup with { Plan = fence.Confine(setup.Plan) };
+        byte[] encoded = SetupJson.Write(setup);
+        if (encoded.AsSpan().SequenceEqual(_encoded))
+            return;
+        await _proxy.ApplyAsync(setup).ConfigureAwait(false);
+        if (_inUse is null)
+            FeedLog.Ready(_log, setup.Plan.Id);
+        (_inUse, _encoded) = (setup, encoded);
+        Keep?.Invoke(encoded);
+    }
+
+    /// <summary>Starts to follow a source, in place of the one before. Connections stay.</summary>
+    public async Task FollowAsync(ProxySource source)
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        CancellationToken stopping = (_stopping = new CancellationTokenSource()).Token;
+        _following = BackgroundLoop.Run("proxy setup", () => RunAsync(source, stopping), time, _log, meter, stopping);
+        // The leader takes reports only from registered proxies.
+        if (source.PlanQuery.Length == 0)
+            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports", () => new LiveReports(this, source, new Followers(source.Ask, time), time).RunAsync(stopping), time, _log, meter, stopping));
+    }
+
+    /// <summary>Completes when no further setup will be used or kept.</summary>
+    public async Task StopFollowingAsync()
+    {
+        if (_stopping is null)
+            return;
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _following.ConfigureAwait(false);
+        _stopping.Dispose();
+        _stopping = null;
+    }
+
+    /// <summary>Closes the listeners, gives open connections time to end, and disposes the proxy.</summary>
+    public async Task EndAsync(TimeSpan drainTime)
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        await _proxy.DrainAsync(drainTime).ConfigureAwait(false);
+        await _proxy.DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The same after a deregistration. Callers learn of that a moment later, and must find the port open until then.</summary>
+    public async Task RetireAsync(TimeSpan drainTime)
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        await Task.Delay(TimeSpan.FromSeconds(1), time).ConfigureAwait(false);
+        await EndAsync(drainTime).ConfigureAwait(false);
+    }
+
+    public ValueTask DisposeAsync() => new(EndAsync(TimeSpan.Zero));
+
+    private async Task RunAsync(ProxySource source, CancellationToken stopping)
+    {
+        long begun = time.GetTimestamp();
+        var inputs = new FollowedInputs(time);
+        await using (inputs.ConfigureAwait(false))
+        {
+            var composer = new SetupComposer(source, inputs, new Followers(source.Ask, time), fence);
+            while (true)
+            {
+                inputs.BeginRound();
+                ProxySetup? setup = composer.Compose(_inUse);
+                if (setup is not null)
+                    await UseAsync(setup).ConfigureAwait(false);
+                await inputs.DropUnusedAsync().ConfigureAwait(false);
+                if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
+                    Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct(StringComparer.Ordinal)]);
+                await inputs.ChangeAsync(stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private void Note(string id, string[] problems)
+    {
+        foreach (string problem in problems.Except(_problems, StringComparer.Ordinal))
+            FeedLog.Problem(_log, id, problem);
+        _problems = problems;
+    }
+}

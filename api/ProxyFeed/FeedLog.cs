@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>Log events of proxies and their setups. Event ids 9300 to 9399.</summary>
+internal static partial class FeedLog
+{
+    [LoggerMessage(9300, LogLevel.Information, "Proxy loaded config and ready to serve: proxy={Proxy}")]
+    public static partial void Ready(ILogger log, string proxy);
+
+    [LoggerMessage(9301, LogLevel.Warning, "a part of the proxy's setup is missing or not current: proxy={Proxy} problem={Problem}")]
+    public static partial void Problem(ILogger log, string proxy, string problem);
+
+    [LoggerMessage(9302, LogLevel.Warning, "a proxy's setup cannot be kept across restarts: file={File} error={Error}")]
+    public static partial void NotKept(ILogger log, string file, string error);
+
+    [LoggerMessage(9303, LogLevel.Warning, "the proxy's registration could not be changed: proxy={Proxy} error={Error}")]
+    public static partial void NotRegistered(ILogger log, string proxy, string error);
+}

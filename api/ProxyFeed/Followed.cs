@@ -1,0 +1,15 @@
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>What is known about one input of a setup. Immutable.</summary>
+/// <param name="Value">The last good value; it outlives failures. Null if there never was one.</param>
+/// <param name="Failure">Why the last attempt failed; null if it did not.</param>
+internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
+{
+    /// <summary>No attempt has ended yet.</summary>
+    public static readonly Followed Pending = new(null, null);
+
+    /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
+    public bool IsRefused => Failure is { Status: 403 or 404 };
+}

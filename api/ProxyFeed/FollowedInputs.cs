@@ -1,0 +1,103 @@
+using System.Threading.Channels;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>Keeps one input current until it is cancelled. It reports failures as values.</summary>
+internal delegate Task Follower(Action<Followed> publish, CancellationToken stopping);
+
+/// <summary>The inputs of one proxy. An input is followed from the first round that asks for it to the first round that does not. For one caller at a time.</summary>
+internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
+{
+    /// <summary>A change waits this long for a new input. A datacenter that never answers must not hold back a new intention.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<string, Input> _inputs = new(StringComparer.Ordinal);
+    private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary>True if a new input may still get its first value in time.</summary>
+    public bool IsWaiting => _inputs.Values.Any(static input => input.State == Followed.Pending && !input.IsLate);
+
+    /// <summary>Why inputs are not current.</summary>
+    public IEnumerable<string> Failures => _inputs.Values.Select(static input => input.State.Failure is { } failure ? $"{input.Subject}: {failure.Text}" : null).OfType<string>();
+
+    /// <summary>Returns the state of an input, and starts to follow it if it is new.</summary>
+    /// <param name="subject">What it is, for operators.</param>
+    /// <param name="key">Equal for equal inputs.</param>
+    /// <param name="follow">Follows it.</param>
+    public Followed Get(string subject, string key, Follower follow)
+    {
+        if (!_inputs.TryGetValue(key, out Input? input))
+            _inputs[key] = input = new Input(subject, follow, () => _changes.Writer.TryWrite(key), time);
+        input.IsUsed = true;
+        return input.State;
+    }
+
+    /// <summary>Begins a round. Within it, no input changes.</summary>
+    public void BeginRound()
+    {
+        foreach (Input input in _inputs.Values)
+            (input.State, input.IsUsed) = (input.Latest, false);
+    }
+
+    /// <summary>Stops following the inputs that this round did not ask for.</summary>
+    public async Task DropUnusedAsync()
+    {
+        foreach ((string key, Input input) in _inputs)
+        {
+            if (!input.IsUsed && _inputs.Remove(key))
+                await input.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until another round may have another result.</summary>
+    public async Task ChangeAsync(CancellationToken cancellation) => await _changes.Reader.ReadAsync(cancellation).ConfigureAwait(false);
+
+    public async ValueTask DisposeAsync()
+    {
+        BeginRound();
+        await DropUnusedAsync().ConfigureAwait(false);
+    }
+
+    private sealed class Input : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource _stopping = new();
+        private readonly ITimer _patience;
+        private readonly Task _running;
+        private volatile Followed _latest = Followed.Pending;
+        private volatile bool _isLate;
+
+        public Input(string subject, Follower follow, Action changed, TimeProvider time)
+        {
+            Subject = subject;
+            _patience = time.CreateTimer(_ =>
+            {
+                _isLate = true;
+                changed();
+            }, null, s_patience, Timeout.InfiniteTimeSpan);
+            _running = Task.Run(() => follow(state =>
+            {
+                _latest = state;
+                changed();
+            }, _stopping.Token));
+        }
+
+        public string Subject { get; }
+
+        public Followed Latest => _latest;
+
+        public bool IsLate => _isLate;
+
+        /// <summary>The state at the start of the round.</summary>
+        public Followed State { get; set; } = Followed.Pending;
+
+        public bool IsUsed { get; set; }
+
+        public async ValueTask DisposeAsync()
+        {
+            _patience.Dispose();
+            await _stopping.CancelAsync().ConfigureAwait(false);
+            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _stopping.Dispose();
+        }
+    }
+}

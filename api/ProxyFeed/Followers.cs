@@ -1,0 +1,97 @@
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Identities;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh.Local;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>The ways to keep an input current: blocking queries, polling, renewal. Thread-safe.</summary>
+internal sealed class Followers(DatacenterCall ask, TimeProvider time)
+{
+    /// <summary>Changed rights of a token wake no query, and a silent loss of the connection ends none. Both are noticed after about this time.</summary>
+    private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Changes that follow each other faster are read together.</summary>
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Follows an answer with blocking queries.</summary>
+    public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) => Repeated((index, stopping) => index == 0
+        ? AskAsync(new DatacenterRequest("GET", target), stopping)
+        : AskAsync(new DatacenterRequest("GET", $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}index={index}&wait={s_wait.TotalSeconds}s") { Wait = s_wait }, stopping),
+        read, s_shortestPause);
+
+    /// <summary>Follows an answer that no query can wait for.</summary>
+    public Follower Polled(string target, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) =>
+        Repeated((_, stopping) => AskAsync(new DatacenterRequest("GET", target), stopping), read, interval);
+
+    /// <summary>Fetches bytes again and again, and publishes their value when they have changed.</summary>
+    /// <param name="fetch">Gets the index of the last good answer, or 0. It may throw.</param>
+    /// <param name="read">Makes the value. It may throw.</param>
+    /// <param name="interval">Pause after a good answer.</param>
+    public Follower Repeated(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) => async (publish, stopping) =>
+    {
+        (object? value, DatacenterAnswer? good, int failures) = (null, null, 0);
+        while (true)
+        {
+            DatacenterAnswer answer;
+            try
+            {
+                answer = await fetch(good?.Index ?? 0, stopping).ConfigureAwait(false);
+                if (answer.Status == 200 && (good is null || !good.Body.Span.SequenceEqual(answer.Body.Span)))
+                    publish(new Followed(value = read(answer.Body), null));
+            }
+            catch (Exception failure) when (!stopping.IsCancellationRequested)
+            {
+                answer = DatacenterAnswer.Failed(failure.Message);
+            }
+
+            (good, failures) = answer.Status == 200 ? (answer, 0) : (null, failures + 1);
+            if (good is null)
+                publish(new Followed(value, answer));
+            await Task.Delay(good is null ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
+        }
+    };
+
+    /// <summary>Has a certificate signed, and renews it in time (mesh 1.5). Proxies share no certificates, so the servers check the token of each.</summary>
+    /// <param name="identity">The identity.</param>
+    /// <param name="hosts">DNS names.</param>
+    /// <param name="signingKeyId">The key that is expected to sign.</param>
+    /// <param name="held">The certificate of another key, which serves until then. Optional.</param>
+    /// <param name="spread">A held certificate is replaced at a random moment within this time.</param>
+    public Follower Leaf(SpiffeId identity, IReadOnlyList<string> hosts, string signingKeyId, ProxyCertificate? held, TimeSpan spread) => async (publish, stopping) =>
+    {
+        var requests = new LeafRequests(AskAsync);
+        DateTimeOffset due = time.GetUtcNow();
+        if (held is not null)
+        {
+            publish(new Followed(held, null));
+            due += spread * Random.Shared.NextDouble();
+        }
+
+        for (int failures = 0; !stopping.IsCancellationRequested;)
+        {
+            // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
+            while (due - time.GetUtcNow() is { TotalMilliseconds: >= 1 } left)
+                await Task.Delay(left < s_wait ? left : s_wait, time, stopping).ConfigureAwait(false);
+            (LeafCertificate? leaf, DatacenterAnswer? refusal) = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
+            held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
+            publish(new Followed(held, refusal));
+            failures = leaf is null ? failures + 1 : 0;
+            due = time.GetUtcNow() + (leaf is null ? PauseAfter(failures) : RenewalTimes.Window);
+            // A server that lags may still have signed with the key before.
+            if (leaf?.SigningKeyId == signingKeyId && new RenewalTimes(Random.Shared).Regular(leaf) is var regular && regular > due)
+                due = regular;
+        }
+    };
+
+    /// <summary>From about 100 ms to about 3 s: a proxy with an old plan sends calls to the wrong places.</summary>
+    private static TimeSpan PauseAfter(int failures) => s_shortestPause * (1 << Math.Min(failures, 6)) * (0.5 + Random.Shared.NextDouble());
+
+    /// <summary>Sends one request, and gives up on an answer that is overdue.</summary>
+    public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)
+    {
+        using var limit = new CancellationTokenSource(request.Wait + (s_wait / 2), time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
+        return await ask(request, either.Token).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,94 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Identities;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh.Local;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>Finds the certificates that a plan names: leaves of the mesh, and those of config entries and files.</summary>
+internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow, ProxyFence fence, TimeSpan rootChangeSpread)
+{
+    private const int MaxFileBytes = 1024 * 1024;
+    private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(2);
+
+    private TrustedRoots? _roots;
+
+    /// <summary>Returns the certificates that could be had. While the servers do not answer, those in use stay.</summary>
+    /// <param name="plan">Names them.</param>
+    /// <param name="roots">Says which key signs.</param>
+    /// <param name="hosts">DNS names for the proxy's leaf.</param>
+    /// <param name="inUse">The setup in use. Optional.</param>
+    /// <param name="isPending">True if one is missing only because the first answer has not come yet.</param>
+    public SortedList<string, ProxyCertificate> Of(ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
+    {
+        bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
+        (_roots, isPending) = (roots, false);
+        var found = new SortedList<string, ProxyCertificate>(StringComparer.Ordinal);
+        foreach (string name in NamesOf(plan))
+        {
+            ProxyCertificate? held = inUse?.Certificates.GetValueOrDefault(name);
+            Followed input = name.Split('/', 2) switch
+            {
+                ["leaf", string service] => Leaf(name, SpiffeId.OfService(plan.TrustDomain, plan.Datacenter, service), hosts, roots, isRotation ? held : null),
+                [ServiceKinds.MeshGateway] => Leaf(name, SpiffeId.OfMeshGateway(plan.TrustDomain, plan.Datacenter), [], roots, isRotation ? held : null),
+                ["inline-certificate", _] => Entry(name),
+                ["file-system-certificate", _] => Files(name, Entry(name)),
+                _ => Refused(name, "the built-in proxy has no such source of certificates"),
+            };
+            if (((ProxyCertificate?)input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
+                found[name] = certificate;
+            else
+                isPending |= input == Followed.Pending;
+        }
+
+        return found;
+    }
+
+    private static IEnumerable<string> NamesOf(ProxyPlan plan) =>
+        plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
+            .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
+
+    private Followed Leaf(string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held) =>
+        inputs.Get(name, $"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", follow.Leaf(identity, hosts, roots.SigningKeyId, held, rootChangeSpread));
+
+    /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
+    private Followed Entry(string name) => inputs.Get(name, name, follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
+    {
+        using var json = JsonDocument.Parse(answer);
+        return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
+    }));
+
+    private Followed Files(string name, Followed entry) => entry.Value is not ProxyCertificate(string chain, string key) ? entry
+        : inputs.Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
+
+    private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
+        ? Forbidden(refusal)
+        : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{ReadFile(chain)}\0{ReadFile(key)}"));
+
+    /// <summary>Devices and pipes have no length, and reading them might never end.</summary>
+    private static string ReadFile(string path) => new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path).Length is > 0 and <= MaxFileBytes
+        ? File.ReadAllText(path)
+        : throw new IOException($"{path} is empty or too long");
+
+    /// <summary>Throws while only one of the two files has been replaced, so that the old pair stays in use.</summary>
+    private static ProxyCertificate ReadPair(ReadOnlyMemory<byte> files)
+    {
+        string[] pair = Encoding.UTF8.GetString(files.Span).Split('\0');
+        X509Certificate2.CreateFromPem(pair[0], pair[1]).Dispose();
+        return new ProxyCertificate(pair[0], pair[1]);
+    }
+
+    private Followed Refused(string name, string reason) => inputs.Get(name, name, (publish, _) =>
+    {
+        publish(new Followed(null, Forbidden(reason)));
+        return Task.CompletedTask;
+    });
+
+    private static DatacenterAnswer Forbidden(string reason) => new(403, 0, Encoding.UTF8.GetBytes(reason));
+}

@@ -1,0 +1,86 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>What only the agent of a proxy knows (mesh 14). Immutable.</summary>
+/// <param name="Address">The agent's advertised address, from which its checks may come.</param>
+/// <param name="Domains">The agent's DNS domains.</param>
+/// <param name="Checks">The checks that reach the service through the proxy.</param>
+internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, IReadOnlyList<ExposePath> Checks)
+{
+    /// <summary>The id of the proxy follows.</summary>
+    public const string Path = "/v1/internal/mesh/node/";
+
+    /// <summary>Writes the facts for one proxy.</summary>
+    public static void Write(GoJsonWriter json, LocalAgent agent, IReadOnlyList<string> domains, string id)
+    {
+        LocalSnapshot local = agent.Snapshot;
+        json.BeginObject();
+        json.Member("Address"u8, agent.Options.Address);
+        json.Name("Domains"u8);
+        json.StringListOrEmpty(domains);
+        json.Name("Checks"u8);
+        json.BeginArray();
+        foreach (LocalCheck check in local.Services.GetValueOrDefault(id)?.Record.Proxy is { } proxy ? local.ChecksOfService(proxy.DestinationServiceId) : [])
+        {
+            bool isHttp = check.Spec?.ProxyHttp.Length > 0;
+            if (check is not { Record.ExposedPort: > 0, Spec: { } spec } || !Uri.TryCreate(isHttp ? spec.Http : $"http://{spec.Grpc}", UriKind.Absolute, out Uri? url))
+                continue;
+            json.BeginObject();
+            json.Member("ListenerPort"u8, check.Record.ExposedPort);
+            json.Member("Path"u8, isHttp ? url.AbsolutePath : "/grpc.health.v1.Health/Check");
+            json.Member("LocalPathPort"u8, url.Port);
+            json.Member("Protocol"u8, isHttp ? "http" : "http2");
+            json.EndObject();
+        }
+
+        json.EndArray();
+        json.EndObject();
+    }
+
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    public static NodeFacts Read(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        JsonElement facts = json.RootElement;
+        return new NodeFacts(facts.Text(nameof(Address)), [.. facts.Field(nameof(Domains)).Elements().Select(static domain => domain.AsText())],
+            [.. facts.Field(nameof(Checks)).Elements().Select(static check =>
+                new ExposePath((int)check.Number("ListenerPort"), check.Text(nameof(ExposePath.Path)), (int)check.Number("LocalPathPort"), check.Text("Protocol"), ParsedFromCheck: true))]);
+    }
+
+    /// <summary>Returns a sidecar's plan with a listener for each check, which only this machine may call (dataplane 12.11).</summary>
+    public ProxyPlan Expose(ProxyPlan plan)
+    {
+        if (plan.Listeners.FirstOrDefault(static listener => listener.Id == "public_listener") is not { } inbound || plan.Clusters.FirstOrDefault(static cluster => cluster.Name == "local_app") is not { } app)
+            return plan;
+        string[] sources = ["127.0.0.0/8", "::1", Address];
+        foreach (ExposePath check in Checks)
+        {
+            var cluster = new PlanCluster($"exposed_cluster_check_{check.ListenerPort}")
+            {
+                Protocol = check.Protocol,
+                ConnectTimeoutNs = app.ConnectTimeoutNs,
+                Endpoints = [.. app.Endpoints.Select(endpoint => endpoint.Port > 0 ? endpoint with { Port = check.LocalPathPort } : endpoint)],
+            };
+            var open = PlanListener.Exposing(check, inbound.Address, cluster.Name);
+            plan = plan with { Clusters = [.. plan.Clusters, cluster], Listeners = [.. plan.Listeners, open with { Entrances = [open.Entrances[0] with { Sources = sources }] }] };
+        }
+
+        return plan;
+    }
+
+    /// <summary>Returns the DNS names in the certificate of an ingress gateway (mesh 9).</summary>
+    public IReadOnlyList<string> HostsOf(ProxyPlan plan)
+    {
+        PlanEntrance[] secured = [.. plan.Listeners.SelectMany(static listener => listener.Entrances).Where(static entrance => entrance.Tls is not null)];
+        IEnumerable<string> given = secured.SelectMany(static entrance => entrance.Hosts ?? []).SelectMany(static host => host.Domains)
+            .Select(static domain => domain.Split(':')[0]).Where(static domain => !domain.EndsWith('*'));
+        return secured.Length == 0 ? []
+            : [.. Domains.SelectMany(domain => new[] { $"*.ingress.{domain}", $"*.ingress.{plan.Datacenter}.{domain}" }).Concat(given).Distinct(StringComparer.OrdinalIgnoreCase)];
+    }
+}

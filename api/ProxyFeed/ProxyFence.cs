@@ -1,0 +1,77 @@
+using System.Net;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>
+/// What of this machine a plan may use. A proxy inside an agent has the agent's rights, but the owners of services write its plan: it must not reach the agent's keys,
+/// a socket of Docker, or the agent's ports. Immutable.
+/// </summary>
+/// <param name="directories">Files and sockets must be below one of them. Null: anywhere.</param>
+/// <param name="isReserved">True for ports that no listener may take.</param>
+internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, bool> isReserved)
+{
+    /// <summary>For a proxy in a process of its own, which the operating system confines.</summary>
+    public static readonly ProxyFence None = new(null, static _ => false);
+
+    /// <summary>Returns why a file or socket must not be used; null if it may, or if the path is empty.</summary>
+    public string? RefusalOf(string? path) => directories is null || string.IsNullOrEmpty(path) || directories.Any(directory => IsBelow(path, directory)) ? null
+        : $"{GoQuote.Quote(path)} is not below a directory of connect.proxy_paths, or is reached by a link";
+
+    /// <summary>Returns the plan without what is forbidden. Each omission refuses traffic or drops a log, and becomes a problem of the plan.</summary>
+    public ProxyPlan Confine(ProxyPlan plan)
+    {
+        var problems = new List<string>(plan.Problems);
+        bool Passes(string? refusal)
+        {
+            if (refusal is not null)
+                problems.Add(refusal);
+            return refusal is null;
+        }
+
+        PlanCluster Confined(PlanCluster cluster) => Passes(RefusalOf(cluster.Tls?.RootsFile) ?? RefusalOf(cluster.Tls?.CertificateFile) ?? RefusalOf(cluster.Tls?.KeyFile))
+            ? cluster with { Endpoints = [.. cluster.Endpoints.Where(endpoint => endpoint.Port > 0 || Passes(RefusalOf(endpoint.Address)))] }
+            : new PlanCluster(cluster.Name) { Protocol = cluster.Protocol };
+
+        return plan with
+        {
+            Listeners = [.. plan.Listeners.Where(listener => Passes(RefusalOf(listener.SocketPath) ?? RefusalOfPort(listener.Port)))],
+            Clusters = [.. plan.Clusters.Select(Confined)],
+            TokenProviders = [.. plan.TokenProviders.Where(provider => Passes(RefusalOf(provider.JsonWebKeySet)))],
+            AccessLogs = Passes(RefusalOf(plan.AccessLogs?.Path)) ? plan.AccessLogs : null,
+            PrometheusAddress = !IPEndPoint.TryParse(plan.PrometheusAddress, out IPEndPoint? metrics) || Passes(RefusalOfPort(metrics.Port)) ? plan.PrometheusAddress : "",
+            Problems = problems,
+        };
+    }
+
+    private string? RefusalOfPort(int port) => port > 0 && isReserved(port) ? $"port {port} belongs to the agent" : null;
+
+    private string? RefusalOf(JwtKeySet? keys)
+    {
+        JwksTrustedCa? roots = keys?.Remote?.JwksCluster?.TlsCertificates?.TrustedCa;
+        return directories is not null && roots?.EnvironmentVariable.Length > 0 ? "a JWT provider may not read the agent's environment" : RefusalOf(keys?.Local?.Filename) ?? RefusalOf(roots?.Filename);
+    }
+
+    private static bool IsBelow(string path, string directory)
+    {
+        if (path.Contains('\0', StringComparison.Ordinal) || !Path.IsPathFullyQualified(path) || Path.GetFullPath(path) != path || Path.EndsInDirectorySeparator(path))
+            return false;
+        directory = Path.TrimEndingDirectorySeparator(directory);
+        try
+        {
+            for (string? part = path; part is not null && new FileInfo(part).LinkTarget is null;)
+            {
+                if ((part = Path.GetDirectoryName(part)) == directory)
+                    return true;
+            }
+        }
+        catch (Exception unknown) when (unknown is IOException or UnauthorizedAccessException)
+        {
+            // What cannot be examined is refused.
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Api.Proxy;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Mesh.Local;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>Makes the setup of a proxy from its plan and all that the plan refers to. It never waits: asking for an input starts to follow it.</summary>
+internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, Followers follow, ProxyFence fence)
+{
+    private static readonly TimeSpan s_factsInterval = TimeSpan.FromSeconds(1);
+
+    private readonly FarEndpoints _endpoints = new(inputs, follow);
+    private readonly NamedCertificates _certificates = new(inputs, follow, fence, source.RootChangeSpread);
+    private readonly string _id = Uri.EscapeDataString(source.Id);
+
+    /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
+    public ProxySetup? Compose(ProxySetup? inUse)
+    {
+        Followed planned = inputs.Get("plan", "plan", follow.Blocking($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}", static answer => PlanReader.Read(answer.Span)));
+        Followed trusted = inputs.Get("roots", "roots", follow.Blocking(TrustedRoots.Path, ReadRoots));
+        if (planned.Value is not ProxyPlan plan || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
+            return null;
+        IReadOnlyList<string> hosts = [];
+        if (plan.ExposesChecks || plan.Kind == ServiceKinds.IngressGateway)
+        {
+            if (inputs.Get("agent", "agent", follow.Polled(NodeFacts.Path + _id, NodeFacts.Read, s_factsInterval)).Value is not NodeFacts facts)
+                return null;
+            (plan, hosts) = plan.Kind == ServiceKinds.IngressGateway ? (plan, facts.HostsOf(plan)) : (facts.Expose(plan), hosts);
+        }
+
+        ProxyPlan complete = plan with
+        {
+            // A proxy that only calls others has no public port.
+            Listeners = [.. plan.Listeners.Where(static listener => listener.Port > 0 || listener.SocketPath.Length > 0)],
+            Clusters = [.. plan.Clusters.Select(cluster => _endpoints.Complete(cluster, plan, inUse?.Plan))],
+        };
+        SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots.Signer, hosts, inUse, out bool isPending);
+        // An open port passes the proxy's check, so it must not open before it can take calls.
+        return inputs.IsWaiting || (isPending && inUse is null) ? null : new ProxySetup(complete, roots.Pems, certificates);
+    }
+
+    private static Roots ReadRoots(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        return new Roots(TrustedRoots.Read(answer), [.. json.RootElement.Field(nameof(Roots)).Elements().Select(static root => root.Text("RootCert"))]);
+    }
+
+    private sealed record Roots(TrustedRoots Signer, IReadOnlyList<string> Pems);
+}

@@ -1,0 +1,46 @@
+// What do the built-in proxies of a service report: errors, ejected instances, certificates, traffic?
+import { get } from '../core/api.js';
+import { count, span } from '../core/format.js';
+import { html } from '../core/html.js';
+import { ago, toNode } from '../core/parts.js';
+
+const most = 50;
+
+/** The last reports of a service's proxies. */
+export const reportsOf = (name, signal) => get(`internal/mesh/live/${encodeURIComponent(name)}`, { signal });
+
+/** Calls and failures of some upstreams together, in the form of a metrics provider. */
+function statsOf(upstreams) {
+  const [calls, failures] = ['CallsPerSecond', 'FailuresPerSecond'].map(name => upstreams.reduce((sum, each) => sum + Number(each[name]), 0));
+  const [label, desc] = upstreams[0]?.Protocol === 'tcp' ? ['CR', 'New connections per second'] : ['RPS', 'Requests per second'];
+  return upstreams.length ? [{ label, desc, value: calls.toFixed(1) }, { label: 'ER', desc: 'Percentage that failed', value: `${calls ? Math.min(100, failures / calls * 100).toFixed(1) : 0}%` }] : [];
+}
+
+/** The traffic of the last seconds around a service, without a metrics store. */
+export async function reportedTraffic(name, callers, signal) {
+  const [own, ...others] = await Promise.all([name, ...callers.slice(0, most)].map(async each => (await reportsOf(each, signal)).flatMap(proxy => proxy.Upstreams ?? [])));
+  return {
+    own: statsOf(own.filter(each => each.Name === 'local_app')),
+    called: Object.fromEntries([...Map.groupBy(own, each => each.Service)].map(([service, all]) => [service, statsOf(all)])),
+    callers: Object.fromEntries(others.map((all, i) => [callers[i], statsOf(all.filter(each => each.Service === name))])),
+  };
+}
+
+const secondsUntil = time => Math.max(0, (Date.parse(time) - Date.now()) / 1000);
+
+const upstream = each => html`<tr><td>${each.Name}</td><td class=${each.Healthy ? 'ok' : 'bad'}>${each.Healthy} of ${each.Instances}</td><td>${each.CallsPerSecond}</td>
+  <td>${Object.entries(each.Ejected ?? {}).map(([address, until]) => html`<div><code>${address}</code> for ${span(secondsUntil(until))}</div>`)}</td>
+  <td>${each.LastError ? html`${ago(Date.parse(each.LastErrorAt))} ago: ${each.LastError}` : ''}</td></tr>`;
+
+const card = proxy => html`<section class="card"><h2>${proxy.ID}</h2>
+  <p>On ${toNode(proxy.Node)}, with ${count(proxy.Connections ?? 0, 'connection')}. <span class="dim">Reported ${ago(Date.parse(proxy.ReportedAt))} ago.</span></p>
+  ${(proxy.Problems ?? []).map(text => html`<p class="warn">${text}</p>`)}
+  <div class="scroll"><table class="plain-table"><thead><tr><th>Upstream</th><th>In use</th><th>Calls a second</th><th>Ejected</th><th>Last error</th></tr></thead><tbody>${(proxy.Upstreams ?? []).map(upstream)}</tbody></table></div>
+  ${Object.entries(proxy.Certificates ?? {}).map(([name, end]) => secondsUntil(end) ? html`<p class="dim">Certificate ${name} expires in ${span(secondsUntil(end))}.</p>` : html`<p class="bad">Certificate ${name} has expired.</p>`)}</section>`;
+
+const troubles = proxy => (proxy.Problems?.length ?? 0) + (proxy.Upstreams ?? []).filter(each => each.LastError).length;
+
+/** The part of the service page. */
+export const proxyCards = reports => reports.length
+  ? html`${reports.toSorted((a, b) => troubles(b) - troubles(a)).slice(0, most).map(card)}${reports.length > most ? html`<p class="dim">The worst ${most} of ${reports.length}.</p>` : ''}`
+  : html`<p class="empty">No built-in proxy of this service has reported. An agent runs them with connect { proxy = "built-in" }.</p>`;

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Identities;
+using Praetor.Runtime.Datacenters;
+using Praetor.Tests.Runtime.Mesh.Local;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.ProxyFeed;
+
+/// <summary>The inputs of a proxy, on a manual clock.</summary>
+public sealed class FollowersTests
+{
+    private readonly ManualTime _time = new();
+
+    [Fact]
+    public async Task A_leaf_is_renewed_before_it_expires_and_stays_while_that_fails()
+    {
+        var datacenter = new SigningDatacenter(_time) { Lifetime = TimeSpan.FromMinutes(100) };
+        var seen = new ConcurrentQueue<Followed>();
+        using var stop = new CancellationTokenSource();
+        Task running = new Followers(datacenter.AskAsync, _time).Leaf(SpiffeId.OfService("td.consul", "dc1", "web"), [], datacenter.SigningKeyId, null, default)(seen.Enqueue, stop.Token);
+        async Task PassAsync(int minutes)
+        {
+            for (int i = 0; i < minutes; i++)
+            {
+                _time.Advance(TimeSpan.FromMinutes(1));
+                while (_time.ActiveTimers == 0 && !running.IsCompleted)
+                    await Task.Delay(1);
+            }
+        }
+
+        await PassAsync(59);
+        object first = Assert.Single(seen).Value!;
+        datacenter.Refuse = static () => DatacenterAnswer.Failed("no leader");
+        await PassAsync(32);
+        Assert.True(SpinWait.SpinUntil(() => seen.Count > 1, TimeSpan.FromMinutes(1)));
+        Assert.Equal((first, "no leader"), (seen.Last().Value, seen.Last().Failure?.Text));
+        datacenter.Refuse = static () => null;
+        while (seen.Last().Failure is not null && !running.IsCompleted)
+            await PassAsync(1);
+        Assert.NotEqual(first, seen.Last().Value);
+        await stop.CancelAsync();
+    }
+
+    [Fact]
+    public async Task An_input_that_never_answers_holds_changes_back_only_briefly_and_ends_when_it_is_unused()
+    {
+        await using var inputs = new FollowedInputs(_time);
+        Task? following = null;
+        inputs.Get("silent", "silent", (_, stopping) => following = Task.Delay(Timeout.Infinite, stopping));
+        Assert.True(inputs.IsWaiting);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        await inputs.ChangeAsync(TestContext.Current.CancellationToken);
+        Assert.False(inputs.IsWaiting);
+        inputs.BeginRound();
+        await inputs.DropUnusedAsync();
+        Assert.True(following!.IsCanceled);
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Tests.Storage;
+
+namespace Praetor.Tests.ProxyFeed;
+
+/// <summary>What a plan may use of the agent's machine (mesh 14).</summary>
+public sealed class ProxyFenceTests
+{
+    private static readonly ProxyFence s_fence = new(["/srv/mesh/"], static port => port == 8500);
+
+    [Theory]
+    [InlineData("/srv/mesh/a/b.sock", true)]
+    [InlineData("/srv/mesh/", false)]
+    [InlineData("/srv/mesh-other/a", false)]
+    [InlineData("/srv/mesh/../key", false)]
+    [InlineData("srv/mesh/a", false)]
+    [InlineData("\0abstract", false)]
+    public void Only_plain_paths_below_a_directory_pass(string path, bool passes) => Assert.Equal(passes, s_fence.RefusalOf(path) is null);
+
+    [Fact]
+    public void A_link_does_not_lead_out()
+    {
+        using var directory = new TemporaryDirectory();
+        string link = Directory.CreateSymbolicLink(Path.Combine(directory.Path, "link"), "/etc").FullName;
+        var fence = new ProxyFence([directory.Path], static _ => false);
+        Assert.All([link, link + "/passwd"], path => Assert.NotNull(fence.RefusalOf(path)));
+    }
+
+    [Theory]
+    [InlineData("'Listeners':[{'SocketPath':'/8500'}]")]
+    [InlineData("'Listeners':[{'Port':8500}]")]
+    [InlineData("'Clusters':[{'Endpoints':[{'Address':'/8500'}]}]")]
+    [InlineData("'Clusters':[{'TLS':{'RootsFile':'/8500'},'Endpoints':[{'Port':8500}]}]")]
+    [InlineData("'Clusters':[{'TLS':{'CertificateFile':'/8500'}}]")]
+    [InlineData("'Clusters':[{'TLS':{'KeyFile':'/8500'}}]")]
+    [InlineData("'PrometheusAddress':'0.0.0.0:8500'")]
+    [InlineData("'AccessLogs':{'Type':'file','Path':'/8500'}")]
+    [InlineData("'TokenProviders':[{'JSONWebKeySet':{'Local':{'Filename':'/8500'}}}]")]
+    [InlineData("'TokenProviders':[{'JSONWebKeySet':{'Remote':{'JWKSCluster':{'TLSCertificates':{'TrustedCA':{'Filename':'/8500'}}}}}}]")]
+    public void What_is_forbidden_leaves_the_plan_and_becomes_a_problem(string part)
+    {
+        ProxyPlan plan = s_fence.Confine(PlanReader.Read(Encoding.UTF8.GetBytes($"{{'ID':'p',{part}}}".Replace('\'', '"'))));
+        Assert.Contains("8500", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.DoesNotContain("8500", CompactJson.Of(json => PlanJson.Write(json, plan with { Problems = [] })), StringComparison.Ordinal);
+    }
+}
