@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Praetor.Load.Datacenters;
 using Praetor.Load.Growth;
 
 namespace Praetor.Load;
@@ -11,6 +12,8 @@ public static class LoadProgram
     {
         try
         {
+            if (arguments is ["datacenters", var binary])
+                return new DatacenterSession(Path.GetFullPath(binary), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
             var options = LoadOptions.Parse(arguments);
             if (options.IsGrowth)
                 return new GrowthSession(options, Console.Out).Run() ? 0 : 1;
@@ -19,7 +22,7 @@ public static class LoadProgram
             if (options.Scenarios.Count > 0)
                 return new LoadSession(options, Console.Out).Run() ? 0 : 1;
         }
-        catch (Exception error) when (error is FormatException or SocketException or IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is FormatException or SocketException or IOException or HttpRequestException or UnauthorizedAccessException)
         {
             Console.Error.WriteLine($"load: {error.Message}");
             return 1;
@@ -35,6 +38,7 @@ public static class LoadProgram
         output.WriteLine("            [--seconds S] [--warm-up S] [--rate REQUESTS_PER_SECOND] [--ramp] [--no-data] [--json FILE]");
         output.WriteLine("       load compare SCENARIO[,SCENARIO...] --target NAME=[etcd:][TOKEN@]ADDRESS[:PORT] --target ... [--rounds N] [--seconds S] [--connections N]");
         output.WriteLine("       load growth [keys,instances,waits] [--address IP] [--pid N] [--pictures DIRECTORY] [--seconds S] [--connections N]");
+        output.WriteLine("       load datacenters BINARY");
         foreach (var (name, description) in LoadSession.Scenarios)
             output.WriteLine($"  {name,-16}  {description}");
     }

@@ -27,7 +27,7 @@ internal sealed class Certificates : IDisposable
     public string Folder => _folder;
 
     /// <summary>Writes a certificate of this CA for a DNS name; returns its two files.</summary>
-    public (string CertFile, string KeyFile) Issue(string dnsName, string file = "node", string uri = "")
+    public (string CertFile, string KeyFile) Issue(string dnsName, string file = "node", string uri = "", bool isExpired = false)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={dnsName}", key, HashAlgorithmName.SHA256);
@@ -37,7 +37,7 @@ internal sealed class Certificates : IDisposable
             names.AddUri(new Uri(uri));
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], false));
-        using X509Certificate2 certificate = request.Create(_authority, s_from, s_to, RandomNumberGenerator.GetBytes(8));
+        using X509Certificate2 certificate = request.Create(_authority, s_from, isExpired ? s_from.AddHours(1) : s_to, RandomNumberGenerator.GetBytes(8));
         string certFile = Path.Combine(_folder, $"{file}.pem");
         string keyFile = Path.Combine(_folder, $"{file}.key");
         File.WriteAllText(certFile, certificate.ExportCertificatePem());

@@ -77,10 +77,9 @@ public sealed class TlsContext
         TlsMaterial material = Volatile.Read(ref _material);
         SslServerAuthenticationOptions options = ListenerOptions(material, (_, certificate, chain, _) =>
         {
-            if (RoleOf(material, certificate, chain) is not { } role)
-                return false;
-            proven(role);
-            return true;
+            CallerRole? role = RoleOf(material, certificate, chain);
+            proven(role ?? throw CertificateRefusal.NotTrusted(certificate));
+            return role.HasValue;
         });
         // A resumed session lacks the caller's intermediate certificates.
         options.AllowTlsResume = false;
@@ -102,7 +101,9 @@ public sealed class TlsContext
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) && (!material.Settings.VerifyServerHostname || IsServer(certificate, hostname)),
+                !material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) ? throw CertificateRefusal.NotTrusted(certificate)
+                : material.Settings.VerifyServerHostname && !IsServer(certificate, hostname) ? throw CertificateRefusal.OtherName(certificate, hostname)
+                : true,
         };
     }
 

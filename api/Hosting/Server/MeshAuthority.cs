@@ -25,7 +25,10 @@ internal sealed class MeshAuthority : IDisposable
         _builtIn = new BuiltInAuthority(_serials, context.Time);
         _vault = new VaultAuthority(context.Time);
         // Outside the primary datacenter, the key is in the state, whatever the provider of the root.
-        SecondaryAuthority? secondary = config.IsPrimary ? null : new SecondaryAuthority(_builtIn, federation.AskPrimaryAuthorityAsync, () => context.Tokens[AgentTokens.Replication], context.Time);
+        SecondaryAuthority? secondary = config.IsPrimary ? null : new SecondaryAuthority(_builtIn, federation.AskPrimaryAuthorityAsync, () => context.Tokens[AgentTokens.Replication], context.Time)
+        {
+            MayChangeTrustDomain = () => federation.FollowsPrimary(server.Root),
+        };
         var providers = new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = secondary ?? (IAuthorityProvider)_builtIn, [VaultAuthority.Name] = secondary ?? (IAuthorityProvider)_vault };
         if (config.Mesh.ConnectEnabled)
             callee.Serve(ServerMethod.Authority, new PrimaryAuthority(server, providers, federation.Callers).AnswerAsync);

@@ -29,7 +29,10 @@ internal sealed class ServerFederation
         (_context, _tokens) = (context, tokens);
         _flooding = pools.Wan is { } wan ? new WanFlooding(context, pools.Lan.Loop, wan.Loop) : null;
         AgentConfig config = context.Config;
-        Datacenters = new Federation(config.Datacenter, new WanView(() => pools.WanMembers, pools.WanRoundTrips), calls, config.Raft.RpcHoldTimeout, config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter);
+        Datacenters = new Federation(config.Datacenter, new WanView(() => pools.WanMembers, pools.WanRoundTrips), calls, config.Raft.RpcHoldTimeout, config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter)
+        {
+            MaxStreams = (int)(config.Limits.RpcMaxConnsPerClient * 0.9),
+        };
         tokens.Federation = Datacenters;
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);
         Names = new OtherDatacenters(Datacenters, tokens.IsLocal);
@@ -70,6 +73,10 @@ internal sealed class ServerFederation
 
     /// <summary>Resolves tokens; null while access control is off.</summary>
     public ICallerResolver? Callers => _tokens.Callers;
+
+    /// <summary>False while a table keeps the records of a cluster that the primary datacenter was before (datacenters 4.7).</summary>
+    public bool FollowsPrimary(Core.State.StateRoot root) =>
+        _duties.All(duty => !root.ReplicaSources.TryGetValue(duty.Status.Table, out string? source) || Datacenters.IsCluster(_context.Config.PrimaryDatacenter, source));
 
     /// <summary>Asks the certificate authority of the primary datacenter.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AskPrimaryAuthorityAsync(ReadOnlyMemory<byte> request, TimeSpan wait, CancellationToken cancellation) =>

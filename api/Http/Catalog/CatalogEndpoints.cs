@@ -18,7 +18,7 @@ public static class CatalogEndpoints
         RouteRules write = RouteRules.State with { HasDatacenter = false };
         routes.Map("PUT", "/v1/catalog/register", CatalogWrites.RegisterAsync, write);
         routes.Map("PUT", "/v1/catalog/deregister", CatalogWrites.DeregisterAsync, write);
-        routes.Map("PUT", "/v1/internal/service-virtual-ip", VirtualIpWrites.SetAsync, RouteRules.State);
+        routes.Map("PUT", "/v1/internal/service-virtual-ip", VirtualIpWrites.SetAsync, write);
         routes.Map("GET", "/v1/catalog/datacenters", DatacentersAsync, new RouteRules { IsPublic = true, HasReadParameters = true, IsLimited = true });
         MapRead(routes, "/v1/catalog/nodes", TryMakeNodes, hasRowsOfAll: true);
         MapRead(routes, "/v1/catalog/services", TryMakeServices, hasRowsOfAll: true);

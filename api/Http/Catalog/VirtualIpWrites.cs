@@ -12,7 +12,7 @@ internal static class VirtualIpWrites
 
     public static async ValueTask SetAsync(ApiRequest request)
     {
-        (string Service, IReadOnlyList<string> Addresses) given;
+        (string Service, IReadOnlyList<string> Addresses, string Datacenter) given;
         try
         {
             byte[]? body = await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
@@ -21,6 +21,12 @@ internal static class VirtualIpWrites
         catch (GoJsonException malformed)
         {
             await request.RespondErrorAsync(400, $"Request decode failed: {malformed.Message}").ConfigureAwait(false);
+            return;
+        }
+
+        if (given.Datacenter.Length > 0 && given.Datacenter != request.Options.Datacenter && request.Services.Datacenters is { } others)
+        {
+            await others.ForwardReadAsync(request, given.Datacenter).ConfigureAwait(false);
             return;
         }
 
@@ -72,23 +78,25 @@ internal static class VirtualIpWrites
         json.EndObject();
     }
 
-    private static (string Service, IReadOnlyList<string> Addresses) Read(ReadOnlySpan<byte> body)
+    private static (string Service, IReadOnlyList<string> Addresses, string Datacenter) Read(ReadOnlySpan<byte> body)
     {
         var json = new GoJsonReader(body);
-        string service = "";
+        string service = "", datacenter = "";
         IReadOnlyList<string> addresses = [];
         if (!json.BeginObject())
-            return (service, addresses);
+            return (service, addresses, datacenter);
         while (json.NextField(out string name))
         {
             if (name == "service")
                 service = json.ReadString();
             else if (name == "manualvips")
                 addresses = json.ReadStringList() ?? [];
+            else if (name == "datacenter")
+                datacenter = json.ReadString();
             else
                 json.UnknownField();
         }
 
-        return (service, addresses);
+        return (service, addresses, datacenter);
     }
 }

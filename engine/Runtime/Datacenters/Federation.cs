@@ -31,12 +31,19 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
     private readonly LogPace _pace = new(kinds: 1);
     private readonly ChangeSignal _joined = new();
+    private readonly ConcurrentDictionary<string, int> _streams = new(StringComparer.Ordinal);
+
+    /// <summary>Streams to one datacenter at a time; 0 for no limit. Each takes a connection, and the server there must have one left for all other requests.</summary>
+    public int MaxStreams { get; init; }
 
     /// <summary>Completes when a server joins the WAN pool, or returns to it: a failed request is worth another try.</summary>
     public Task NextJoin => _joined.Next;
 
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
+
+    /// <summary>True if a living server of another datacenter belongs to this cluster.</summary>
+    public bool IsCluster(string datacenter, string clusterId) => Find(datacenter)?.Servers.All.Any(server => server.Status == MemberStatus.Alive && server.ClusterId == clusterId) == true;
 
     /// <summary>All datacenters: the local one, then the others by round-trip time. That of a datacenter is the upper median of its servers.</summary>
     public IReadOnlyList<string> ByDistance()
@@ -56,8 +63,20 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     /// <summary>Sends a request with streams to a server of another datacenter; see <see cref="ServerRouter.StreamAsync"/>.</summary>
     /// <exception cref="IOException">As for <see cref="AskAsync"/>.</exception>
-    public Task StreamAsync(string datacenter, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation) =>
-        RouterTo(datacenter).StreamAsync(ServerMethod.HttpStream, request, body, reply, cancellation);
+    public async Task StreamAsync(string datacenter, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
+    {
+        ServerRouter router = RouterTo(datacenter);
+        try
+        {
+            if (_streams.AddOrUpdate(datacenter, 1, static (_, open) => open + 1) > MaxStreams && MaxStreams > 0)
+                throw new IOException($"this server has {MaxStreams} streams to datacenter {datacenter}; for more, raise limits.rpc_max_conns_per_client in both");
+            await router.StreamAsync(ServerMethod.HttpStream, request, body, reply, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            _streams.AddOrUpdate(datacenter, 0, static (_, open) => open - 1);
+        }
+    }
 
     /// <summary>Handles a change of a member of the WAN pool.</summary>
     public void OnMember(MemberChange change)

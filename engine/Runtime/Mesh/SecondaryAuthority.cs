@@ -24,6 +24,9 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
 
     private PrimaryRoot? _known;
 
+    /// <summary>False while the primary seems to have lost its data. Its new trust domain would break all connections of the mesh.</summary>
+    public Func<bool> MayChangeTrustDomain { get; init; } = static () => true;
+
     /// <inheritdoc/>
     public string Title => leaves.Title;
 
@@ -32,6 +35,8 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     {
         PrimaryRoot root = await AskAsync(0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         _known = root;
+        if (current.ActiveRoot is not null && current.ClusterId != root.ClusterId && !MayChangeTrustDomain())
+            throw new AuthorityRefusedException("the primary datacenter is a new cluster, and its root is not taken before its tables are");
         if (current.ClusterId == root.ClusterId && Signer.IsOfSecondary(current) && current.ActiveRoot is { } active && active.Certificate == root.Certificate && HasLongToLive(active.Intermediates[^1]))
             return new AuthorityKeys(root.Certificate, [active.Intermediates[^1]], current.SigningKey) { ClusterId = root.ClusterId };
         using var key = SigningKey.Create(settings.KeyType, settings.KeyBits);

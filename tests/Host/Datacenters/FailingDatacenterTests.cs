@@ -97,6 +97,36 @@ public sealed class FailingDatacenterTests
         Assert.Contains("dc2 (LAN) error: ", refused.Body, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_clock_that_is_an_hour_behind_affects_neither_requests_nor_copies()
+    {
+        var behind = new ShiftedTime();
+        behind.Advance(TimeSpan.FromHours(-1));
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc1"));
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2", near.Agents[0].Address, """{"primary_datacenter": "dc1"}"""), time: behind);
+        HostedAgent agent = far.Agents[0];
+
+        await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/config", JsonSerializer.Serialize(new { Kind = "service-defaults", Name = "a" }))).Status == 200, "write");
+
+        await agent.UntilAsync(async () => (await near.Agents[0].GetAsync("/v1/config/service-defaults/a?dc=dc2")).Status == 200, "copy");
+    }
+
+    [Fact]
+    public async Task Replication_idles_without_a_token_and_begins_when_it_gets_one_20()
+    {
+        const string Secret = "0c9a1e52-7b0e-4d0f-8f65-1d2a3b4c5d6e", Never = "\"LastSuccess\":\"0001";
+        const string Settings = $$"""{"primary_datacenter": "dc1", "acl": {"enabled": true, "tokens": {"initial_management": "{{Secret}}"} } }""";
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc1", more: Settings));
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2", near.Agents[0].Address, Settings));
+        HostedAgent agent = far.Agents[0];
+        async Task<string> StatusAsync() => (await agent.GetAsync("/v1/acl/replication")).Body.Split("Tables")[0];
+        Assert.Matches($"\"Running\":true.*{Never}.*\"LastErrorMessage\":\"\"", await StatusAsync());
+
+        Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/agent/token/replication", $$"""{"Token": "{{Secret}}"}""")).Status);
+
+        await agent.UntilAsync(async () => !(await StatusAsync()).Contains(Never, StringComparison.Ordinal), "first copy");
+    }
+
     private static (int Status, string Body) StatusOf(Reply reply) => (reply.Status, reply.Body);
 
     private static async Task<string[]> DatacentersAsync(HostedAgent agent) => [.. (await agent.JsonAsync("/v1/catalog/datacenters")).EnumerateArray().Select(static name => name.GetString()!)];

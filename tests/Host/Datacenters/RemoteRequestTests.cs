@@ -62,6 +62,40 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     }
 
     [Fact]
+    public async Task A_stream_of_events_follows_a_key_of_the_other_datacenter()
+    {
+        using var http = new HttpClient();
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var events = new StreamReader(await http.GetStreamAsync($"http://{cluster.Client.Address}:8500/v1/watch?type=key&key=streamed&dc=dc2", patience.Token));
+
+        foreach (byte[] value in new[] { "first"u8.ToArray(), "second"u8.ToArray() })
+        {
+            await cluster.FarServer.SendAsync("PUT", "/v1/kv/streamed", value);
+            for (string? line = ""; !line.Contains(Convert.ToBase64String(value), StringComparison.Ordinal); Assert.NotNull(line))
+                line = await events.ReadLineAsync(patience.Token);
+        }
+    }
+
+    [Fact]
+    public async Task An_agent_shows_the_roots_of_another_datacenter()
+    {
+        Reply? there = null;
+        await cluster.FarServer.UntilAsync(async () => (there = await cluster.FarServer.GetAsync("/v1/connect/ca/roots")).Body.Contains("CERTIFICATE", StringComparison.Ordinal), "root");
+
+        Assert.StartsWith(there!.Body.Split(',')[0], (await cluster.Client.GetAsync("/v1/agent/connect/ca/roots?dc=dc2")).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Virtual_addresses_go_to_the_datacenter_in_the_body()
+    {
+        await RegisterAsync("""{"Node": "native-1", "Address": "10.2.0.7", "Service": {"Service": "native", "Port": 80, "Connect": {"Native": true}}}""");
+
+        Reply reply = await cluster.Client.SendAsync("PUT", "/v1/internal/service-virtual-ip", """{"Datacenter": "dc2", "Service": "native", "ManualVIPs": ["10.9.9.9"]}""");
+
+        Assert.StartsWith("""{"Found":true""", reply.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_unknown_datacenter_has_no_path_9()
     {
         foreach (HostedAgent agent in new[] { cluster.Client, cluster.Server })

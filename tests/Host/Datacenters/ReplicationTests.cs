@@ -138,6 +138,7 @@ public sealed class ReplicationTests(Federated cluster) : IClassFixture<Federate
         await WithSameRootAsync();
         // Both are trusted until all certificates have been renewed.
         Assert.All(await RootsAsync(), static roots => Assert.Equal(2, roots.GetProperty("Roots").GetArrayLength()));
+        Assert.True(IsTrusted((await cluster.Copying.SendAsync("GET", "/v1/agent/connect/ca/leaf/later", header: Federated.Management)).Body, (await RootsAsync())[0]), "dc2 does not sign under the new root");
     }
 
     [Fact]

@@ -11,6 +11,9 @@ internal sealed class ScriptedCalls : IRpcClient
     /// <summary>So many streams will find no server.</summary>
     public int Unreachable { get; set; }
 
+    /// <summary>Streams that reach a server end with this task.</summary>
+    public Task StreamEnd { get; set; } = Task.CompletedTask;
+
     /// <summary>Where streams went.</summary>
     public List<ServerAddress> Streams { get; } = [];
 
@@ -30,6 +33,6 @@ internal sealed class ScriptedCalls : IRpcClient
     public Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)
     {
         Streams.Add(to);
-        return Unreachable-- > 0 ? Task.FromException(new ServerCallException("no connection", mayHaveRun: false)) : Task.CompletedTask;
+        return Unreachable-- > 0 ? Task.FromException(new ServerCallException("no connection", mayHaveRun: false)) : StreamEnd;
     }
 }

@@ -91,6 +91,22 @@ public sealed class FederationTests
         Assert.Equal("Remote DC has no server currently reachable", (await Assert.ThrowsAsync<IOException>(() => AskAsync(Federation(), "dc2"))).Message);
     }
 
+    [Fact]
+    public async Task Streams_beyond_the_limit_are_refused_until_one_has_ended()
+    {
+        var end = new TaskCompletionSource();
+        (_members, _calls.StreamEnd) = ([Server("b1", "dc2")], end.Task);
+        Federation federation = Federation();
+        Task OpenAsync() => federation.StreamAsync("dc2", default, Stream.Null, Stream.Null, CancellationToken.None);
+
+        (Task first, Task second) = (OpenAsync(), OpenAsync());
+        end.SetResult();
+
+        await Assert.ThrowsAsync<IOException>(() => second);
+        await first;
+        await OpenAsync();
+    }
+
     internal static Member Server(string name, string datacenter, MemberStatus status = MemberStatus.Alive, string? id = null) => new()
     {
         Name = $"{name}.{datacenter}",
@@ -103,5 +119,5 @@ public sealed class FederationTests
     private static Task<ReadOnlyMemory<byte>> AskAsync(Federation federation, string datacenter) =>
         Task.Run(() => federation.AskAsync(datacenter, ServerMethod.Http, default, isRead: true, TimeSpan.Zero, TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken).AsTask());
 
-    private Federation Federation() => new("dc1", new WanView(() => _members, () => _roundTrips), _calls, TimeSpan.FromSeconds(7), seed: 1, _time, NullLogger.Instance);
+    private Federation Federation() => new("dc1", new WanView(() => _members, () => _roundTrips), _calls, TimeSpan.FromSeconds(7), seed: 1, _time, NullLogger.Instance) { MaxStreams = 1 };
 }

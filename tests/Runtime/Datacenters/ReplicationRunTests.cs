@@ -52,7 +52,25 @@ public sealed class ReplicationRunTests
     }
 
     [Fact]
-    public async Task A_primary_that_has_lost_its_data_deletes_nothing_until_it_has_one_of_the_records_again()
+    public async Task A_token_is_not_copied_before_its_policy()
+    {
+        await using Datacenter primary = await Datacenter.StartAsync();
+        await using Datacenter second = await Datacenter.StartAsync();
+        using var wire = new Wire(primary, haste: 0) { SlowTable = "policies" };
+        await primary.PutAsync("kept-0", "");
+        var token = new AclToken { AccessorId = "a", SecretId = "s", PolicyIds = [primary.Host.Root.Acl.FindPolicyByName("kept-0")!.Id] };
+        await primary.Host.WriteAsync(new SetToken(token, AclWrite.Put).Encode(), CancellationToken.None);
+
+        second.Copy(wire);
+
+        await UntilAsync(() => second.Host.Root.Acl.Tokens.Count == 1);
+        Assert.Equal(1, second.Kept);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_primary_that_has_lost_its_data_deletes_nothing_until_it_has_one_of_the_records_again_or_the_named_policy(bool startsAfresh)
     {
         await using Datacenter primary = await Datacenter.StartAsync();
         await using Datacenter replaced = await Datacenter.StartAsync();
@@ -68,7 +86,7 @@ public sealed class ReplicationRunTests
 
         await UntilAsync(() => status.LastErrorMessage.Contains("new cluster that has none of the 5 policies", StringComparison.Ordinal));
         Assert.Equal(5, second.Kept);
-        await replaced.PutAsync("kept-0", "");
+        await replaced.PutAsync(startsAfresh ? status.LastErrorMessage.Split(' ')[^2] : "kept-0", "");
         await UntilAsync(() => second.Content == replaced.Content);
     }
 
@@ -140,14 +158,14 @@ public sealed class ReplicationRunTests
         private readonly CancellationTokenSource _stop = new();
         private int _calls;
 
-        public Wire(Datacenter primary)
+        public Wire(Datacenter primary, int haste = 100)
         {
             Primary = primary;
             _ = Task.Run(async () =>
             {
                 while (!_stop.IsCancellationRequested)
                 {
-                    Time.Advance(TimeSpan.FromMilliseconds(200));
+                    Time.Advance(TimeSpan.FromMilliseconds(2 * haste));
                     await Task.Delay(2);
                 }
             });
@@ -156,6 +174,9 @@ public sealed class ReplicationRunTests
         public ManualTime Time { get; } = new();
 
         public Datacenter Primary { get; set; }
+
+        /// <summary>A table whose answers are late. Optional.</summary>
+        public string? SlowTable { get; init; }
 
         public int Calls => Volatile.Read(ref _calls);
 
@@ -169,6 +190,8 @@ public sealed class ReplicationRunTests
         {
             Interlocked.Increment(ref _calls);
             ReplicaRequest asked = ReplicaRequest.Decode(request.Span);
+            if (asked.Table == SlowTable)
+                await Task.Delay(150, cancellation);
             return Forge is not null && asked.Keys is not null ? ReplicaContents.Encode(asked.Keys.Select(Forge))
                 : await new ReplicaServer(Primary.Host, null).AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
         }

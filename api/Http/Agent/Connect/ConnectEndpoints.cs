@@ -16,7 +16,7 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
     {
         var endpoints = new ConnectEndpoints(mesh);
         RouteRules read = RouteRules.Agent with { HasReadParameters = true };
-        routes.Map("GET", "/v1/agent/connect/ca/roots", endpoints.RootsAsync, read with { IsPublic = true });
+        routes.Map("GET", "/v1/agent/connect/ca/roots", endpoints.RootsAsync, read with { IsPublic = true, HasDatacenter = true });
         routes.Map("GET", "/v1/agent/connect/ca/leaf/", endpoints.LeafAsync, read);
         routes.Map("POST", "/v1/agent/connect/authorize", new AuthorizeEndpoint(mesh.Decisions).AnswerAsync, RouteRules.Agent);
     }

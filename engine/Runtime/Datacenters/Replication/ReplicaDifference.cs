@@ -15,10 +15,10 @@ internal sealed record ReplicaDifference(IReadOnlyList<string> Gone, IReadOnlyLi
         string[] own = [.. here.Keys.Where(key => !table.IsBuiltIn(key))];
         string[] gone = [.. own.Where(key => !there.Digests.ContainsKey(key))];
         string source = root.ReplicaSources.GetValueOrDefault(table.Name, "");
-        if (source.Length > 0 && source != there.ClusterId && gone.Length > 0 && gone.Length == own.Length)
+        if (source.Length > 0 && source != there.ClusterId && gone.Length > 0 && gone.Length == own.Length && !there.IsFreshStart)
         {
             throw new IOException($"the primary datacenter is a new cluster that has none of the {gone.Length} {table.Name} of this one, so nothing is deleted here. "
-                + "Restore a snapshot there. To give them up, write one of them there");
+                + $"Restore a snapshot there. To give them up, create a policy called {ReplicaList.FreshStartPolicy(there.ClusterId)} there{(table.IsOfAcl ? "" : ", or write one of them")}");
         }
 
         return new ReplicaDifference(gone, [.. there.Digests.Keys.Where(key => !here.TryGetValue(key, out byte[]? digest) || !digest.AsSpan().SequenceEqual(there.Digests[key]))]);

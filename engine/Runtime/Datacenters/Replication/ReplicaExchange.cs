@@ -38,10 +38,14 @@ internal sealed record ReplicaRequest(string Table, string Token, long After, Ti
 /// <param name="ClusterId">Id of the cluster that has it.</param>
 /// <param name="Index">Log index of its last change.</param>
 /// <param name="Digests">Digest by key.</param>
-internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictionary<string, byte[]> Digests)
+/// <param name="IsFreshStart">The operator has given up the records of the cluster before.</param>
+internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictionary<string, byte[]> Digests, bool IsFreshStart)
 {
+    /// <summary>Name of the policy by which the operator of a cluster says so. It has the id, so that it means nothing in a later cluster.</summary>
+    public static string FreshStartPolicy(string clusterId) => $"fresh-start-{clusterId}";
+
     /// <summary>Encodes the list.</summary>
-    public static byte[] Encode(string clusterId, long index, IEnumerable<ReplicaRecord> records)
+    public static byte[] Encode(string clusterId, long index, IEnumerable<ReplicaRecord> records, bool isFreshStart)
     {
         var bytes = new ArrayBufferWriter<byte>(4096);
         var writer = new FieldWriter(bytes);
@@ -52,6 +56,7 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
             writer.Text(record.Key);
             writer.Bytes(record.Digest);
         });
+        writer.Bool(isFreshStart);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -65,7 +70,7 @@ internal sealed record ReplicaList(string ClusterId, long Index, IReadOnlyDictio
         var digests = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         foreach ((string key, byte[] digest) in reader.List(2, static (ref from) => (from.Text(), from.Bytes().ToArray())) ?? [])
             digests[key] = digest;
-        return new ReplicaList(clusterId, index, digests);
+        return new ReplicaList(clusterId, index, digests, reader.Bool());
     }
 }
 

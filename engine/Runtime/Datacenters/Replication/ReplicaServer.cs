@@ -28,7 +28,7 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
             root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);
         }
 
-        return ReplicaList.Encode(server.ClusterId, table.IndexOf(root), table.Records(root));
+        return ReplicaList.Encode(server.ClusterId, table.IndexOf(root), table.Records(root), root.Acl.FindPolicyByName(ReplicaList.FreshStartPolicy(server.ClusterId)) is not null);
     }
 
     private async Task<StateRoot> ReadAsync(ReplicatedTable table, string token, CancellationToken cancellation)

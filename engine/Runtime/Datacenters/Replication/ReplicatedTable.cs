@@ -27,7 +27,7 @@ internal sealed record Refused<T>(T Record, string Reason);
 public abstract class ReplicatedTable
 {
     /// <summary>Commands in flight at once.</summary>
-    private const int Together = 256;
+    private const int Together = 1024;
 
     /// <summary>Policies of access control.</summary>
     public static ReplicatedTable Policies { get; } = new PolicyTable();
@@ -68,6 +68,9 @@ public abstract class ReplicatedTable
     /// <summary>The key of the record that a content from outside makes; null for one that is never copied.</summary>
     /// <exception cref="InvalidDataException">The content is none of this table.</exception>
     internal abstract string? KeyOf(byte[] content);
+
+    /// <summary>The table that lacks a record to which a content links; null if all are there.</summary>
+    internal virtual ReplicatedTable? MissingLink(StateRoot root, byte[] content) => null;
 
     /// <summary>Why a caller may not copy the table, or null. A part of it would not do: what is missing would be deleted in the other datacenters.</summary>
     internal abstract string? Refusal(Authorizer rights, StateRoot root);
@@ -206,6 +209,8 @@ public abstract class ReplicatedTable
 
         internal override string? KeyOf(byte[] content) => CommandOf<SetRole>(content).Role.Id;
 
+        internal override ReplicatedTable? MissingLink(StateRoot root, byte[] content) => CommandOf<SetRole>(content).Role.PolicyIds.Any(id => root.Acl.FindPolicy(id) is null) ? Policies : null;
+
         protected override CommandBuffer Deletion(string key) => new DeleteRole(key).Encode();
 
         protected override CommandBuffer Release(ReplicaRecord record) => new SetRole(CommandOf<SetRole>(record.Content).Role with { Name = record.Key }, AclWrite.Put).Encode();
@@ -232,6 +237,9 @@ public abstract class ReplicatedTable
         internal override ReplicaRecord? Find(StateRoot root, string key) => root.Acl.FindToken(key) is { IsLocal: false } token ? RecordOf(token) : null;
 
         internal override string? KeyOf(byte[] content) => CommandOf<SetToken>(content).Token is { IsLocal: false } token ? token.AccessorId : null;
+
+        internal override ReplicatedTable? MissingLink(StateRoot root, byte[] content) =>
+            CommandOf<SetToken>(content).Token is var token && token.PolicyIds.Any(id => root.Acl.FindPolicy(id) is null) ? Policies : token.RoleIds.Any(id => root.Acl.FindRole(id) is null) ? Roles : null;
 
         protected override CommandBuffer Deletion(string key) => new DeleteTokens([key]).Encode();
 

@@ -25,6 +25,9 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Longer than the pause between two rounds of another table.</summary>
+    private static readonly TimeSpan s_linkPatience = TimeSpan.FromSeconds(2);
+
     /// <summary>What has become of the last rounds.</summary>
     public ReplicationStatus Status { get; } = new(table.Name);
 
@@ -52,8 +55,9 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
             await server.WriteAsync(new SetReplicaSource(table.Name, there.ClusterId).Encode(), cancellation).ConfigureAwait(false);
         List<string> errors = [.. await table.DeleteAsync(server, gone, cancellation).ConfigureAwait(false)];
         var refused = new List<ReplicaRecord>();
+        long begun = time.GetTimestamp();
         foreach (string[] some in changed.Chunk(FetchedTogether))
-            await CopyAsync(some, refused, cancellation).ConfigureAwait(false);
+            await CopyAsync(some, refused, begun, cancellation).ConfigureAwait(false);
         // Their names belonged to other records here. If two have exchanged names, that is still so.
         await table.ReleaseNamesAsync(server, refused, cancellation).ConfigureAwait(false);
         errors.AddRange((await table.PutAsync(server, refused, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Reason));
@@ -64,7 +68,7 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
         Status.Succeeded(there.Index, time.GetUtcNow());
     }
 
-    private async Task CopyAsync(string[] keys, List<ReplicaRecord> refused, CancellationToken cancellation)
+    private async Task CopyAsync(string[] keys, List<ReplicaRecord> refused, long begun, CancellationToken cancellation)
     {
         var missing = keys.ToHashSet(StringComparer.Ordinal);
         while (missing.Count > 0)
@@ -75,7 +79,21 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
                 break;
             if (!sent.All(record => missing.Remove(record.Key) && table.KeyOf(record.Content) == record.Key))
                 throw new InvalidDataException($"the primary datacenter sent other {table.Name} than were asked for");
+            await WaitForLinksAsync(sent, begun, cancellation).ConfigureAwait(false);
             refused.AddRange((await table.PutAsync(server, sent, cancellation).ConfigureAwait(false)).Select(static refusal => refusal.Record));
+        }
+    }
+
+    /// <summary>A token that arrives before its policy has the wrong rights. The wait is short, because links to deleted records stay for ever.</summary>
+    private async Task WaitForLinksAsync(ReplicaRecord[] records, long begun, CancellationToken cancellation)
+    {
+        foreach (ReplicaRecord record in records)
+        {
+            while (s_linkPatience - time.GetElapsedTime(begun) is { Ticks: > 0 } left && server.Root is var root && table.MissingLink(root, record.Content) is { } linked)
+            {
+                await server.WaitAsync(linked, linked.IndexOf(root), left, cancellation).ConfigureAwait(false);
+                cancellation.ThrowIfCancellationRequested();
+            }
         }
     }
 
