@@ -22,9 +22,11 @@ internal sealed class AgentCluster : IAsyncDisposable
     private readonly string _prefix;
     private readonly string _settings;
     private readonly TimeProvider _time;
+    private readonly ILoggerFactory _log;
 
-    private AgentCluster(string settings, TimeProvider? time = null)
+    private AgentCluster(string settings, TimeProvider? time = null, ILoggerFactory? log = null)
     {
+        _log = log ?? NullLoggerFactory.Instance;
         _time = time ?? TimeProvider.System;
         string fresh = AgentProcess.FreshAddress();
         _prefix = fresh[..fresh.LastIndexOf('.')];
@@ -42,9 +44,10 @@ internal sealed class AgentCluster : IAsyncDisposable
     /// <param name="clients">Agents without state.</param>
     /// <param name="settings">Configuration of all of them, as a JSON object.</param>
     /// <param name="time">Their clock; null for that of the system.</param>
-    public static async Task<AgentCluster> StartAsync(int servers, int clients = 0, string settings = "{}", TimeProvider? time = null)
+    /// <param name="log">Their log. Optional.</param>
+    public static async Task<AgentCluster> StartAsync(int servers, int clients = 0, string settings = "{}", TimeProvider? time = null, ILoggerFactory? log = null)
     {
-        var cluster = new AgentCluster(settings, time);
+        var cluster = new AgentCluster(settings, time, log);
         for (int i = 0; i < servers + clients; i++)
             await cluster.AddAsync(isServer: i < servers, expect: servers);
         await cluster.WaitUntilWholeAsync();
@@ -56,7 +59,7 @@ internal sealed class AgentCluster : IAsyncDisposable
     {
         name ??= (isServer ? "s" : "c") + (Agents.Count(agent => agent.IsServer == isServer) + 1);
         string address = $"{_prefix}.{Agents.Count + 1}";
-        HostedAgent agent = await HostedAgent.StartAsync(_time, name, address, isServer, [QuickGossip, _settings, Own(name, address, isServer, expect), settings, more]);
+        HostedAgent agent = await HostedAgent.StartAsync(_time, _log, name, address, isServer, [QuickGossip, _settings, Own(name, address, isServer, expect), settings, more]);
         Agents.Add(agent);
         return agent;
     }
@@ -66,7 +69,7 @@ internal sealed class AgentCluster : IAsyncDisposable
     {
         HostedAgent old = Agents[0];
         await old.DisposeAsync();
-        return Agents[0] = await HostedAgent.StartAsync(_time, old.Name, old.Address, isServer: true, [QuickGossip, Own(old.Name, old.Address, isServer: true, expect: 1), settings], files);
+        return Agents[0] = await HostedAgent.StartAsync(_time, _log, old.Name, old.Address, isServer: true, [QuickGossip, Own(old.Name, old.Address, isServer: true, expect: 1), settings], files);
     }
 
     /// <summary>Stops an agent that has no settings of its own, if it still runs, and starts it again with its data.</summary>

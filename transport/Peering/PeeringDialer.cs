@@ -38,7 +38,8 @@ public sealed class PeeringDialer(TimeProvider time)
         }
         catch (Exception cause) when (cause is SocketException or AuthenticationException or CryptographicException or FormatException or ArgumentException)
         {
-            throw new IOException(cause.GetBaseException().Message, cause);
+            string advice = cause is AuthenticationException ? " (check the address and the clocks; if the peer has a new root certificate, establish the peering with a new token)" : "";
+            throw new IOException(cause.GetBaseException().Message + advice, cause);
         }
         finally
         {

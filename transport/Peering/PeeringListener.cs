@@ -3,6 +3,7 @@ using System.Net.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
 
@@ -18,12 +19,13 @@ public sealed class PeeringListener(Func<Task<SslStreamCertificateContext>> cert
     // Many peers may come through one load balancer.
     private const int MaxPerAddress = 256;
     private const int MaxConnections = 1024;
+    private const int KindsOfRefusals = 32;
     private const int BufferBytes = 64 * 1024;
 
     private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly AddressLimit _limit = new(MaxPerAddress);
-    private readonly RpcDrops _drops = new();
+    private readonly LogPace _pace = new(KindsOfRefusals, pauseMs: 60_000);
     private readonly CancellationTokenSource _stopping = new();
     private IConnectionListener? _listener;
     private Task _accepting = Task.CompletedTask;
@@ -51,8 +53,9 @@ public sealed class PeeringListener(Func<Task<SslStreamCertificateContext>> cert
         IPAddress source = (accepted.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         bool isAdmitted = Interlocked.Increment(ref _open) <= MaxConnections && _limit.TryEnter(source);
         string? refusal = isAdmitted ? await ServeAsync(accepted).ConfigureAwait(false) : "too many connections";
-        if (refusal is not null && !_stopping.IsCancellationRequested && _drops.CountToTell(isAdmitted ? RpcDrop.NotAllowed : RpcDrop.TooManyConnections, out string more))
-            RpcLog.Refused(log, accepted.RemoteEndPoint, refusal + more);
+        // A refused dialer returns every few seconds without end. Reasons are paced by their length, so that one seldom hides another.
+        if (refusal is not null && !_stopping.IsCancellationRequested && _pace.MayWrite(refusal.Length % KindsOfRefusals, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            RpcLog.Refused(log, accepted.RemoteEndPoint, refusal + LogPace.More(leftOut));
         // The last message should arrive, but a caller that does not read must not keep the connection.
         Task closing = accepted.DisposeAsync().AsTask();
         await closing.WaitAsync(s_handshakeTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

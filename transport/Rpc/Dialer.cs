@@ -58,7 +58,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
 
     /// <summary>The exception for an unreachable server.</summary>
     public static ServerCallException Failed(ServerAddress to, string reason, Exception? cause) =>
-        new($"failed to connect to server {to.Id} at {to.Address}: {reason}", mayHaveRun: false, cause);
+        new($"failed to connect to server {to.Id}{(to.Id.Length > 0 ? " " : "")}at {to.Address}: {reason}", mayHaveRun: false, cause);
 
     /// <summary>Opens a TCP connection to host:port, from a source address if one is given.</summary>
     public static async Task<Socket> ConnectAsync(string address, IPAddress? source, CancellationToken cancellation)

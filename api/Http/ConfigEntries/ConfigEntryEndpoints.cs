@@ -24,7 +24,7 @@ public static class ConfigEntryEndpoints
         // The kind of an entry decides whose it is, so the body is read first.
         routes.Map("PUT", "/v1/config", SetAsync, RouteRules.State with { HasDatacenter = false });
         routes.Map("GET", "/v1/config/", GetAsync, RouteRules.Read);
-        routes.Map("DELETE", "/v1/config/", DeleteAsync, RouteRules.State.OfPrimary());
+        routes.Map("DELETE", "/v1/config/", DeleteAtOwnerAsync, RouteRules.State with { HasDatacenter = false });
         routes.Map("GET", "/v1/exported-services", GetExportedAsync, RouteRules.Read);
     }
 
@@ -73,6 +73,15 @@ public static class ConfigEntryEndpoints
         RowFilters.TryRead(request.Query, ExportedServicesQuery.Selectors, out Filter<ExportedName>? filter, out Refusal refusal)
             ? new ExportedServicesQuery(filter).AnswerAsync(request)
             : request.RefuseAsync(refusal);
+
+    /// <summary>Exports are not copied, and a former primary still has its entry. So they are deleted in the datacenter that is asked (datacenters 11.3).</summary>
+    private static ValueTask DeleteAtOwnerAsync(ApiRequest request)
+    {
+        string owner = EntryKinds.Find(TargetOf(request).Kind) == ExportedServices.Description ? CommonParameters.DatacenterOf(request.Query) : request.Options.PrimaryDatacenter;
+        if (owner.Length == 0 || owner == request.Options.Datacenter)
+            return DeleteAsync(request);
+        return request.Services.Datacenters?.ForwardReadAsync(request, owner) ?? request.RespondErrorAsync(500, "No path to datacenter");
+    }
 
     private static async ValueTask DeleteAsync(ApiRequest request)
     {

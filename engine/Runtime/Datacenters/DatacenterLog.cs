@@ -16,4 +16,7 @@ internal static partial class DatacenterLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "RPC request to DC is currently failing as no server can be reached: datacenter={Datacenter}{More}")]
     public static partial void Unreachable(ILogger log, string datacenter, string more);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed querying for service in datacenter: service={Service} datacenter={Datacenter} error={Error}")]
+    public static partial void QueryFailed(ILogger log, string service, string datacenter, string error);
 }

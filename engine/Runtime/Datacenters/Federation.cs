@@ -29,7 +29,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 {
     private readonly Counter<long>? _crossed = meter?.CreateCounter<long>("rpc.cross-dc");
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
-    private readonly LogPace _pace = new(kinds: 1);
+    private readonly LogPace _pace = new(kinds: 2);
     private readonly ChangeSignal _joined = new();
     private readonly ConcurrentDictionary<string, int> _streams = new(StringComparer.Ordinal);
 
@@ -85,6 +85,13 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
             remote.Router.OnMember(change);
         if (change.Kind == MemberChangeKind.Joined)
             _joined.Raise();
+    }
+
+    /// <summary>Logs a failed try of a failover, whose client sees only an empty result (datacenters 3).</summary>
+    internal void ReportFailedQuery(string service, string datacenter, string error)
+    {
+        if (_pace.MayWrite(1, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            DatacenterLog.QueryFailed(log, service, datacenter, error + LogPace.More(leftOut));
     }
 
     private static double MedianOf(double[] sorted) => sorted[sorted.Length / 2];

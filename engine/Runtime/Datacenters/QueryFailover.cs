@@ -62,6 +62,7 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
             }
             catch (Exception failed) when (failed is IOException or OverloadedException or InvalidDataException or OperationCanceledException && !cancellation.IsCancellationRequested)
             {
+                federation.ReportFailedQuery(query.Service.Name, datacenter, failed is OperationCanceledException ? "no answer in time" : failed.Message);
                 if (timer.IsCancellationRequested)
                     break;
             }

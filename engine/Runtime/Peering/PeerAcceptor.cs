@@ -15,6 +15,8 @@ public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams, Mete
 {
     internal const int MaxGreetingBytes = 4096;
     internal const string InvalidEstablishment = "invalid peering establishment secret";
+    internal const string InvalidStream = "invalid peering stream secret";
+    internal const string UnknownId = "initial subscription for unknown PeerID";
 
     /// <summary>Serves one connection until it ends.</summary>
     /// <exception cref="PeeringException">The caller was refused, and has got the reason.</exception>
@@ -52,7 +54,7 @@ public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams, Mete
     {
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         if (root.Peerings.FindById(id) is not { IsDialer: false } found)
-            throw new PeeringException($"initial subscription for unknown PeerID: {ImportRules.Quote(id)}");
+            throw new PeeringException($"{UnknownId}: {ImportRules.Quote(id)}");
         if (found.HasEnded)
         {
             await connection.SendAsync(PeeringMessage.Terminated, default, cancellation).ConfigureAwait(false);
@@ -62,7 +64,7 @@ public sealed class PeerAcceptor(ServerRuntime server, PeerStreams streams, Mete
         // The first use of a new secret makes the old one void, which ends a stream that was opened with that.
         PeeringRecord proven = await server.ChangePeeringAsync(id, peering => Matches(secret, peering.Secrets.Active) ? peering
             : Matches(secret, peering.Secrets.Pending) ? peering with { Secrets = peering.Secrets with { Pending = "", Active = secret } }
-            : null, cancellation).ConfigureAwait(false) ?? throw new PeeringException("invalid peering stream secret");
+            : null, cancellation).ConfigureAwait(false) ?? throw new PeeringException(InvalidStream);
         if (server.IsReadyLeader)
         {
             await streams.RunAsync(proven, connection, cancellation).ConfigureAwait(false);

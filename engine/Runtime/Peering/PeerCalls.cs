@@ -49,7 +49,7 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
             if (answer.Kind is PeeringMessage.Accepted or PeeringMessage.Terminated)
                 return answer.Connection;
             bool isFollower = answer.Kind == PeeringMessage.NotLeader;
-            errors.Add($"{addresses[i]}: {(isFollower ? "cannot establish a peering stream on a follower node" : answer.Text)}");
+            errors.Add($"{addresses[i]}: {(isFollower ? "cannot establish a peering stream on a follower node" : answer.Text + AdviceFor(answer.Text))}");
             if (isFollower && mayRedirect && answer.Text.Length > 0)
             {
                 addresses.Insert(i + 1, answer.Text);
@@ -62,6 +62,12 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
 
     /// <summary>The text of a message, on one line and of bounded length.</summary>
     internal static string TextOf(ReceivedMessage message) => ImportRules.Quote(Encoding.UTF8.GetString(message.Body))[1..^1].Replace("\\\"", "\"", StringComparison.Ordinal);
+
+    /// <summary>These refusals never end by themselves.</summary>
+    private static string AdviceFor(string refusal) =>
+        refusal.StartsWith(PeerAcceptor.UnknownId, StringComparison.Ordinal) ? " (the peer has deleted or lost this peering: delete it here, or establish it with a new token)"
+        : refusal == PeerAcceptor.InvalidStream ? " (one side has restored a snapshot, or a newer token was used: establish the peering with a new token)"
+        : "";
 
     private IEnumerable<string> AddressesOf(PeeringRecord peering) =>
         PeerAddresses.OfLocalGateways(state()).Concat(peering.ManualAddresses.Count > 0 ? peering.ManualAddresses : peering.Remote.Addresses);

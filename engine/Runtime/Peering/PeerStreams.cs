@@ -74,6 +74,18 @@ public sealed class PeerStreams(ServerRuntime server, TimeProvider time, ILogger
         Update(peering, status => status with { Error = error });
     }
 
+    /// <summary>Gives a reason to a lost peering of which this leader has seen no stream and no error.</summary>
+    internal void ReportAbsent(PeeringRecord peering)
+    {
+        lock (_gate)
+        {
+            if (Of(peering) is null)
+                Report(peering, "no stream since this server became the leader: the peer is down, is cut off, or has deleted the peering");
+        }
+    }
+
+    internal void ReportExpired(PeeringRecord peering) => PeeringLog.Expired(log, peering.Name);
+
     internal void Update(PeeringRecord peering, Func<StreamStatus, StreamStatus> change)
     {
         lock (_gate)
@@ -100,4 +112,7 @@ internal static partial class PeeringLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "peering stream error: peer_name={Peer} error={Error}")]
     public static partial void Failed(ILogger log, string peer, string error);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "the peer is lost for longer than peering.critical_after, so all instances imported from it are now critical: peer_name={Peer}")]
+    public static partial void Expired(ILogger log, string peer);
 }

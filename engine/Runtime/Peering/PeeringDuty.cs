@@ -98,8 +98,10 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
     /// <summary>Only sets the mark. The stream removes it when the imports are current again.</summary>
     private async Task MarkAsync(PeeringRecord peering, DateTimeOffset leaderSince, CancellationToken cancellation)
     {
-        if (Marked(peering) != peering)
-            await server.ChangePeeringAsync(peering.Id, Marked, cancellation).ConfigureAwait(false);
+        if (Marked(peering) != peering && await server.ChangePeeringAsync(peering.Id, Marked, cancellation).ConfigureAwait(false) is { IsExpired: true })
+            streams.ReportExpired(peering);
+        if (peering.LostAt is not null && time.GetUtcNow() - leaderSince > s_grace)
+            streams.ReportAbsent(peering);
 
         PeeringRecord Marked(PeeringRecord stored)
         {

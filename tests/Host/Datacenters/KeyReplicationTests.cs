@@ -35,7 +35,8 @@ public sealed class KeyReplicationTests
     public async Task An_empty_or_rebuilt_source_deletes_nothing_and_a_restored_one_is_followed()
     {
         await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc1"));
-        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2"));
+        using var log = new LogLines();
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2"), log: log);
         await PutAsync(far.Agents[0], "v", "copy/local");
         HostedAgent source = near.Agents[0], copy = await far.RestartAloneAsync(TwoDatacenters.Settings("dc2", source.Address, Rule));
         await UntilAsync(copy, Status, "has no keys under");
@@ -54,6 +55,7 @@ public sealed class KeyReplicationTests
 
         Assert.Equal(200, (await source.SendAsync("PUT", "/v1/snapshot", archive)).Status);
         await UntilKeysAsync(copy, "1");
+        Assert.Contains("replication works again: table=kv:copy/ datacenter=dc1", string.Concat(log.All), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Tests.Host.Peering;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Datacenters;
@@ -38,6 +39,20 @@ public sealed class NewPrimaryTests(Federated cluster) : IClassFixture<Federated
             Assert.Contains(oldId, await UntilAsync(agent, Roots, $"\"ActiveRootID\":\"{roots.GetProperty("ActiveRootID")}\""), StringComparison.Ordinal);
             Assert.True(ReplicationTests.IsTrusted(await UntilAsync(agent, "/v1/agent/connect/ca/leaf/web", "CertPEM"), roots), "the new root does not prove a new certificate");
         }
+    }
+
+    [Fact]
+    public async Task A_former_primary_deletes_its_exports_and_not_those_of_the_new_one()
+    {
+        const string Exports = "/v1/config/exported-services/default";
+        await using AgentCluster near = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc1"));
+        await using AgentCluster far = await AgentCluster.StartAsync(servers: 1, settings: TwoDatacenters.Settings("dc2", more: """{"primary_datacenter": "dc2"}"""));
+        await Task.WhenAll(near.Agents[0].ExportWebAsync("p"), far.Agents[0].ExportWebAsync("p"));
+        HostedAgent former = await far.RestartAloneAsync(TwoDatacenters.Settings("dc2", near.Agents[0].Address, """{"primary_datacenter": "dc1"}"""));
+        await former.UntilBodyAsync($"{Exports}?dc=dc1", "web");
+
+        foreach ((string query, int status, int here, int there) in new[] { ("?dc=dc9", 500, 200, 200), ("", 200, 404, 200), ("?dc=dc1", 200, 404, 404) })
+            Assert.Equal((status, here, there), ((await former.SendAsync("DELETE", Exports + query)).Status, (await former.GetAsync(Exports)).Status, (await near.Agents[0].GetAsync(Exports)).Status));
     }
 
     private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;

@@ -1,3 +1,5 @@
+using Praetor.Tests.Support;
+
 namespace Praetor.Tests.Host.Peering;
 
 /// <summary>Peerings while servers fail (datacenters 6.5, 8). Numbers are rows of the checklist (datacenters 10).</summary>
@@ -35,7 +37,8 @@ public sealed class LostPeerTests
     [InlineData("200ms", "critical")]
     public async Task Instances_of_a_dead_peer_stay_marked_until_a_new_token_leads_to_its_new_address_41(string criticalAfter, string status)
     {
-        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1), west = await AgentCluster.StartAsync(servers: 1, settings: $$$"""{"peering": {"critical_after": "{{{criticalAfter}}}"}}""");
+        using var log = new LogLines();
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1), west = await AgentCluster.StartAsync(servers: 1, settings: $$$"""{"peering": {"critical_after": "{{{criticalAfter}}}"}}""", log: log);
         HostedAgent importer = west.Agents[0];
         await importer.DialAsync(east.Agents[0], "p");
         await east.Agents[0].ExportWebAsync("p");
@@ -49,6 +52,26 @@ public sealed class LostPeerTests
         await moved.UntilBodyAsync("/v1/catalog/service/consul", $"\"wan\":\"{moved.Address}\"");
         await importer.DialAsync(moved, "p");
         await importer.UntilWebAsync("p", Passing);
+        Assert.Equal(status == "critical", log.All.Any(static line => line.Contains("are now critical: peer_name=p", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true, "the peer has deleted or lost this peering")]
+    [InlineData(false, "no stream since this server became the leader")]
+    public async Task A_side_that_missed_the_deletion_keeps_its_imports_and_says_why_it_fails(bool isDialer, string reason)
+    {
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1), west = await AgentCluster.StartAsync(servers: 1);
+        await (isDialer ? west.Agents[0].DialAsync(east.Agents[0], "p") : east.Agents[0].DialAsync(west.Agents[0], "p"));
+        await east.Agents[0].ExportWebAsync("p");
+        await west.Agents[0].UntilWebAsync("p", Passing);
+
+        await west.Agents[0].StopAsync();
+        await east.Agents[0].SendAsync("DELETE", "/v1/peering/p");
+        await east.Agents[0].UntilBodyAsync("/v1/peering/p", "Peering not found");
+        HostedAgent returned = await west.RestartAloneAsync("{}");
+
+        await returned.UntilBodyAsync("/v1/peering/p", reason);
+        await returned.UntilBodyAsync("/v1/health/service/web?peer=p", "web:overall-check");
     }
 
     [Fact]

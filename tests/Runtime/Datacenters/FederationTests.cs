@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Catalog;
@@ -13,6 +12,7 @@ namespace Praetor.Tests.Runtime.Datacenters;
 public sealed class FederationTests
 {
     private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new();
     private readonly ScriptedCalls _calls = new();
     private readonly Dictionary<string, double> _roundTrips = [];
     private IReadOnlyList<Member> _members = [Server("a1", "dc1")];
@@ -27,7 +27,7 @@ public sealed class FederationTests
     }
 
     [Fact]
-    public async Task A_silent_datacenter_leaves_time_for_the_next_one()
+    public async Task A_silent_datacenter_is_logged_and_leaves_time_for_the_next_one()
     {
         _members = [Server("b1", "dc2"), Server("c1", "dc3")];
         var failover = new QueryFailover(null!, Federation(), null, static _ => false, new Random(1), _time);
@@ -38,6 +38,7 @@ public sealed class FederationTests
         (await _calls.NextAsync().WaitAsync(TimeSpan.FromMinutes(1))).Answer.SetResult(InstanceCodec.Encode([]));
 
         Assert.Equal("dc3", (await found).Datacenter);
+        Assert.True(_log.Contains("datacenter=dc2 error=no answer in time"));
     }
 
     [Theory]
@@ -119,5 +120,5 @@ public sealed class FederationTests
     private static Task<ReadOnlyMemory<byte>> AskAsync(Federation federation, string datacenter) =>
         Task.Run(() => federation.AskAsync(datacenter, ServerMethod.Http, default, isRead: true, TimeSpan.Zero, TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken).AsTask());
 
-    private Federation Federation() => new("dc1", new WanView(() => _members, () => _roundTrips), _calls, TimeSpan.FromSeconds(7), seed: 1, _time, NullLogger.Instance) { MaxStreams = 1 };
+    private Federation Federation() => new("dc1", new WanView(() => _members, () => _roundTrips), _calls, TimeSpan.FromSeconds(7), seed: 1, _time, _log) { MaxStreams = 1 };
 }

@@ -24,7 +24,7 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
     public KeyRule Rule => rule;
 
     /// <summary>What has become of the last passes.</summary>
-    public ReplicationStatus Status { get; } = new($"kv:{rule.Destination}");
+    public ReplicationStatus Status { get; } = new($"kv:{rule.Destination}", rule.Source);
 
     /// <summary>Index of the source up to which all changes are here; 0 before the first pass has ended.</summary>
     public long Index => KeyReplica.Of(server.Root, rule)?.Position.Index ?? 0;

@@ -37,7 +37,7 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
 
     /// <summary>Runs until cancelled. A primary does nothing until a secondary has reported.</summary>
     public Task RunAsync(CancellationToken cancellation) => rounds.RunAsync(
-        new ReplicationStatus("mesh-gateways"),
+        new ReplicationStatus("mesh-gateways", primary),
         () => IsPrimary ? server.Root.FederationStates.Index > 0 : federation.Knows(primary) && (callers is null || token().Length > 0),
         ReportAsync,
         cancellation);

@@ -29,7 +29,7 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
     private static readonly TimeSpan s_linkPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>What has become of the last rounds.</summary>
-    public ReplicationStatus Status { get; } = new(table.Name);
+    public ReplicationStatus Status { get; } = new(table.Name, primary);
 
     /// <summary>Publishes the status as gauges.</summary>
     public ReplicationDuty Observe(Meter meter)
@@ -104,8 +104,11 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
 /// <summary>Log events of the replication between datacenters.</summary>
 internal static partial class ReplicationLog
 {
-    [LoggerMessage(Level = LogLevel.Warning, Message = "replication error (will retry if still leader): table={Table} error={Error}")]
-    public static partial void Failed(ILogger log, string table, string error);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "replication error (will retry if still leader): table={Table} datacenter={Datacenter} error={Error}")]
+    public static partial void Failed(ILogger log, string table, string datacenter, string error);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "replication works again: table={Table} datacenter={Datacenter}")]
+    public static partial void Recovered(ILogger log, string table, string datacenter);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "copied from the primary datacenter: table={Table} datacenter={Datacenter} changed={Changed} deleted={Deleted}")]
     public static partial void Copied(ILogger log, string table, string datacenter, int changed, int deleted);

@@ -37,7 +37,10 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
         {
             Task returned = federation.NextJoin;
             bool isAllowed = server.Root.FeatureLevel >= FeatureLevel.Federation && mayRun();
+            bool wasFailing = !isDone && status.LastError is not null;
             isDone = isAllowed && await TryAsync(status, round(isDone, cancellation), cancellation).ConfigureAwait(false);
+            if (isDone && wasFailing)
+                ReplicationLog.Recovered(log, status.Table, status.Datacenter);
             if (isDone || !isAllowed)
                 pause = s_pause;
             if (isDone && pace.TryTake())
@@ -62,7 +65,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
         catch (Exception failure) when (failure is IOException or InvalidDataException or NotLeaderException or CommandTooLongException || FailedWrite.CanRetry(failure))
         {
             status.Failed(failure.Message, time.GetUtcNow());
-            ReplicationLog.Failed(log, status.Table, failure.Message);
+            ReplicationLog.Failed(log, status.Table, status.Datacenter, failure.Message);
             return false;
         }
     }

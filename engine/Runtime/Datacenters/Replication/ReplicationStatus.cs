@@ -2,7 +2,8 @@ namespace Praetor.Runtime.Datacenters.Replication;
 
 /// <summary>How well a table is copied from the primary datacenter. Thread-safe.</summary>
 /// <param name="table">Name of the table.</param>
-public sealed class ReplicationStatus(string table)
+/// <param name="datacenter">The other datacenter.</param>
+public sealed class ReplicationStatus(string table, string datacenter)
 {
     private Facts _facts = new(0, null, null, "");
 
@@ -23,6 +24,8 @@ public sealed class ReplicationStatus(string table)
 
     /// <summary>True if the last round has succeeded.</summary>
     public bool HasWorked => Volatile.Read(ref _facts) is { Success: { } success } facts && !(facts.Error > success);
+
+    internal string Datacenter => datacenter;
 
     internal void Succeeded(long index, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Index = index, Success = now });
 
