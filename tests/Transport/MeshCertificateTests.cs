@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Ports;
@@ -89,6 +91,30 @@ public sealed class MeshCertificateTests : IDisposable
         Assert.Equal(allowed, await AllowedAsync(_files.ContextOf(server, "s")!, agent));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_address_in_the_certificate_of_a_stranger_is_not_fetched(bool strangerCalls)
+    {
+        using var target = new TcpListener(IPAddress.Loopback, 0);
+        target.Start();
+        TlsContext stranger = Holder(_files.OtherCa, "", $"http://{target.LocalEndpoint}/issuer");
+
+        Assert.Equal("", await (strangerCalls ? AllowedAsync(Server(null), stranger) : AllowedAsync(stranger, _files.ContextOf("ca hostname", "c")!)));
+        Assert.False(target.Pending());
+    }
+
+    [Fact]
+    public async Task Both_sides_use_the_intermediates_that_the_other_sends()
+    {
+        using var intermediate = new Certificates("Intermediate", _files.Ca);
+        (string certificate, string key) = intermediate.Issue("server.dc1.consul");
+        await File.AppendAllTextAsync(certificate, "\n" + await File.ReadAllTextAsync(intermediate.CaFile));
+        TlsContext both = TlsContext.Load(new TlsSettings { CaFile = _files.Ca.CaFile, CertFile = certificate, KeyFile = key, VerifyIncoming = true, VerifyOutgoing = true });
+
+        Assert.Equal("Http Propose", await AllowedAsync(both, both));
+    }
+
     [Fact]
     public void A_newcomer_has_the_right_to_two_calls() => Assert.Equal(["Call AutoEncrypt", "Call AutoConfig"],
         from form in Enum.GetValues<MethodForm>()
@@ -118,9 +144,9 @@ public sealed class MeshCertificateTests : IDisposable
         return server;
     }
 
-    private TlsContext Holder(Certificates issuer, string uri)
+    private TlsContext Holder(Certificates issuer, string uri, string issuerUrl = "")
     {
-        (string certificate, string key) = issuer.Issue("server.dc1.consul", "holder", uri);
+        (string certificate, string key) = issuer.Issue("server.dc1.consul", "holder", uri, issuerUrl: issuerUrl);
         return TlsContext.Load(new TlsSettings { CaFile = _files.Ca.CaFile, CertFile = certificate, KeyFile = key, VerifyOutgoing = true });
     }
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Peering;
 
@@ -14,7 +15,7 @@ public sealed class PeeringDialer(TimeProvider time)
     /// <inheritdoc cref="DialPeer"/>
     public async Task<IPeeringConnection> DialAsync(string address, string serverName, IReadOnlyList<string> roots, CancellationToken cancellation)
     {
-        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        X509ChainPolicy trust = TlsMaterial.OfflinePolicy();
         SslStream? stream = null;
         try
         {

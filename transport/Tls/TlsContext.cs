@@ -98,7 +98,7 @@ public sealed class TlsContext
             ClientCertificateContext = material.Certificate,
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.CipherSuites,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+            CertificateChainPolicy = TlsMaterial.OfflinePolicy(),
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 !material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) ? throw CertificateRefusal.NotTrusted(certificate)
@@ -113,7 +113,7 @@ public sealed class TlsContext
         ClientCertificateRequired = material.Settings.VerifyIncoming,
         EnabledSslProtocols = material.Protocols,
         CipherSuitesPolicy = material.CipherSuites,
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = TlsMaterial.OfflinePolicy(),
         AllowRenegotiation = false,
         RemoteCertificateValidationCallback = accept,
     };

@@ -55,6 +55,12 @@ internal sealed class TlsMaterial
         return new TlsMaterial(settings, authorities, Certificate ?? CertificateOf(X509Certificate2.CreateFromPem(received.Chain, received.PrivateKey), received.Chain));
     }
 
+    /// <summary>
+    /// A policy without roots that fetches nothing. <see cref="SslStream"/> builds a chain before it asks its callback. By default it blocks a thread
+    /// to fetch the addresses in a stranger's certificate.
+    /// </summary>
+    public static X509ChainPolicy OfflinePolicy() => new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+
     public TlsMaterial WithoutCertificate() => new(Settings, _authorities, null);
 
     /// <summary>
@@ -71,11 +77,8 @@ internal sealed class TlsMaterial
         if (certificate is null)
             return false;
         using var chain = new X509Chain();
-        X509ChainPolicy policy = chain.ChainPolicy;
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        X509ChainPolicy policy = chain.ChainPolicy = OfflinePolicy();
         policy.CustomTrustStore.AddRange(authorities);
-        policy.RevocationMode = X509RevocationMode.NoCheck;
-        policy.DisableCertificateDownloads = true;
         policy.ApplicationPolicy.Add(purpose);
         if (sent is not null)
             policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);

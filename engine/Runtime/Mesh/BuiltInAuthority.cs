@@ -41,7 +41,7 @@ public sealed class BuiltInAuthority(SerialNumbers serials, TimeProvider time) :
     {
         long serial = await serials.NextAsync(cancellation).ConfigureAwait(false);
         using var signer = Signer.Of(current);
-        using X509Certificate2 signed = signer.CrossSign(next, serial, time.GetUtcNow());
+        using X509Certificate2 signed = signer.CrossSign(next, current.TrustDomain, serial, time.GetUtcNow());
         return CertificateForm.Pem(signed);
     }
 

@@ -98,16 +98,16 @@ internal sealed class Signer(X509Certificate2 certificate, SigningKey key) : IDi
         return Create(request, serial, now, GoDuration.ToTimeSpan(authority.Configuration!.Values.IntermediateTtlNs));
     }
 
-    /// <summary>Signs the root of another authority: its name, key and identity (mesh 1.4).</summary>
-    public X509Certificate2 CrossSign(X509Certificate2 root, long serial, DateTimeOffset now)
+    /// <summary>Signs the root of another authority: its name and key, with the identity of this mesh (mesh 1.4).</summary>
+    public X509Certificate2 CrossSign(X509Certificate2 root, string trustDomain, long serial, DateTimeOffset now)
     {
         var request = new CertificateRequest(root.SubjectName, root.PublicKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(AuthorityUsage, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(CertificateForm.KeyId(root), critical: false));
         request.CertificateExtensions.Add(_authorityKey);
-        if (root.Extensions.FirstOrDefault(static extension => extension.Oid?.Value == CertificateForm.AlternativeNamesOid) is { } names)
-            request.CertificateExtensions.Add(names);
+        // A client may have chosen the root. Without this mark, its certificates would pass as those of servers where ca_file has the old root.
+        request.CertificateExtensions.Add(CertificateForm.Identity(SpiffeId.OfAuthority(trustDomain).ToString()));
         return Create(request, serial, now, s_crossSigned);
     }
 

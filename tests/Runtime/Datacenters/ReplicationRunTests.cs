@@ -90,6 +90,19 @@ public sealed class ReplicationRunTests
         await UntilAsync(() => second.Content == replaced.Content);
     }
 
+    [Fact]
+    public async Task A_refusal_does_not_name_the_entry_that_the_caller_may_not_read()
+    {
+        await using Datacenter primary = await Datacenter.StartAsync();
+        await primary.PutAsync("payroll", "");
+        var server = new ReplicaServer(primary.Host, TestPeer.Callers());
+
+        ServerErrorException refusal = await Assert.ThrowsAsync<ServerErrorException>(async () =>
+            await server.AnswerAsync(new ReplicaRequest("config-entries", "named", 0, TimeSpan.Zero, null).Encode(), CancellationToken.None));
+
+        Assert.DoesNotContain("payroll", refusal.Message, StringComparison.Ordinal);
+    }
+
     private static async Task UntilAsync(Func<bool> holds)
     {
         for (DateTime end = DateTime.UtcNow.AddSeconds(60); !holds();)

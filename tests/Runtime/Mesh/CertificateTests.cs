@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Mesh;
 using Praetor.Tests.Support;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Tests.Runtime.Mesh;
 
@@ -67,7 +68,7 @@ public sealed class CertificateTests
     }
 
     [Fact]
-    public async Task A_given_key_and_root_are_used()
+    public async Task A_given_key_and_root_are_used_and_cross_signed_as_a_part_of_the_mesh()
     {
         await using MeshServer mesh = await MeshServer.StartAsync();
         using RSA key = RSA.Create(2048);
@@ -79,6 +80,8 @@ public sealed class CertificateTests
 
         Assert.Equal(root.ExportCertificatePem() + "\n", mesh.Authority.Now.ActiveRoot!.Certificate);
         Assert.True(Trust.Verifies(await mesh.LeafAsync(), [mesh.Authority.Now.ActiveRoot], mesh.Time.GetUtcNow()));
+        using var crossSigned = X509Certificate2.CreateFromPem(Assert.Single(mesh.Authority.Now.ActiveRoot.Intermediates));
+        Assert.Equal($"spiffe://{mesh.Authority.Now.TrustDomain}", MeshCertificates.UriOf(crossSigned));
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
@@ -53,6 +55,23 @@ public sealed class ExportTests
         _both.RestartWest();
         _both.Register("n0", Service("s1"), "critical");
         Assert.Equal(20, _both.Send());
+    }
+
+    [Theory]
+    [InlineData(1, 1, 1, 7_000_000)]
+    [InlineData(32, 1, 200_000, 1)]
+    [InlineData(32, 200_000, 1, 1)]
+    public void Oversized_registrations_cause_no_message_that_ends_the_stream(int count, int nameLength, int idLength, int tagLength)
+    {
+        _both.Register("gone", Service("w"));
+        _both.Send();
+        for (int i = 0; i < count; i++)
+            _both.East.Register(Node("n1") with { Service = Service(nameLength > 1 ? $"{i}".PadRight(nameLength, 'w') : "w", $"{i}".PadRight(idLength, 'x')) with { Tags = [new string('x', tagLength)] } });
+        _both.East.Deregister("gone");
+        var stream = new ExportDifference("west", "dc1", ExportDifference.DigestsOf(_both.Imported));
+
+        Assert.InRange(stream.MessagesFor(_both.East.Root).Max(static message => FieldWriter.ToBytes(to => ServiceUpdate.WriteAll(to, message)).Length), 1, ImportRules.MaxMessageBytes);
+        Assert.InRange(stream.Names.Sum(static name => name.Length), 0, ImportRules.MaxMessageBytes);
     }
 
     [Fact]

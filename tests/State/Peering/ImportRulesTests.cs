@@ -33,6 +33,51 @@ public sealed class ImportRulesTests
         Assert.Null(_both.Import(Web(On("n0", large, SharedHealth.Critical))));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_large_node_counts_with_each_instance_because_answers_repeat_it(bool growsLater)
+    {
+        if (growsLater)
+            Assert.Null(_both.Import(OnNodeOf(10, instances: 700)));
+
+        Assert.EndsWith("the services of one peer may have 64 MB", _both.Import(OnNodeOf(120_000, instances: 1)) ?? FillNode());
+        // The first KB of the node is not counted again.
+        Assert.InRange(_both.Imported.Service("web").Instances.Sum(static each => each.Node.Address.Length), 1, ImportRules.MaxBytes + (700 * 1024));
+
+        string? FillNode() => Enumerable.Range(0, 700).Select(i => _both.Import(OnNodeOf(120_000, instances: 1, first: i))).FirstOrDefault(static problem => problem is not null);
+    }
+
+    [Fact]
+    public void The_size_of_large_nodes_is_the_same_after_a_restart_and_is_given_back()
+    {
+        long Size() => _both.West.Root.Peerings.PeerOf("east")!.SizeBytes;
+        foreach (ServiceUpdate update in new[] { OnNodeOf(5000, 3), OnNodeOf(9000, 1), OnNodeOf(7000, 2, first: 3), new("web", [], ["n1\0w1"]) })
+        {
+            _both.Import(update);
+            long before = Size();
+            _both.RestartWest();
+            Assert.Equal(before, Size());
+        }
+
+        _both.Import(new ServiceUpdate("web", [], []));
+        Assert.Equal(0, Size());
+    }
+
+    [Fact]
+    public void Many_short_texts_count_with_the_memory_that_they_take() =>
+        Assert.EndsWith("it has more than 131072 bytes", _both.Import(Web(On("n1", Service("web") with { Tags = [.. Enumerable.Repeat("x", 10_000)] }))));
+
+    [Fact]
+    public void Facts_cannot_grow_into_a_record_that_no_restore_accepts()
+    {
+        // 2.7 MB of invalid UTF-8 become 8.3 MB of replacement characters, which still fit into a log entry.
+        string name = System.Text.Encoding.UTF8.GetString([.. Enumerable.Repeat(byte.MaxValue, 500)]);
+        var facts = new PeerFacts { Services = [.. Enumerable.Repeat(name, 5500)] };
+
+        Assert.Throws<InvalidDataException>(() => ImportRules.WithFacts(_both.West.Root, _both.Peering, facts));
+    }
+
     [Fact]
     public void A_node_has_a_limited_number_of_instances()
     {
@@ -64,6 +109,9 @@ public sealed class ImportRulesTests
     }
 
     private static SharedInstance On(string node, ServiceRecord service, SharedHealth health = SharedHealth.Passing) => new(new NodeRecord { Name = node }, service, health);
+
+    private static ServiceUpdate OnNodeOf(int bytes, int instances, int first = 0) => Web([.. Enumerable.Range(first, instances)
+        .Select(i => new SharedInstance(new NodeRecord { Name = "n1", Address = new string('x', bytes) }, Service("web", $"w{i}"), SharedHealth.Passing))]);
 
     private static ServiceUpdate Web(params SharedInstance[] instances) => new("web", instances, null);
 }

@@ -41,7 +41,7 @@ public sealed class ExportDifference
         {
             long sum = 0;
             foreach (ServiceInstance instance in imported.Service(name).Instances)
-                sum ^= DigestOf(SharedInstance.Of(instance));
+                sum ^= DigestOf(FieldWriter.ToBytes(SharedInstance.Of(instance).Write));
             to.Text(CatalogKey.Lower(name));
             to.Int(sum);
         }
@@ -94,7 +94,11 @@ public sealed class ExportDifference
         long sum = 0;
         foreach (SharedInstance instance in source.Shared())
         {
-            long digest = digests[instance.Key] = DigestOf(instance);
+            byte[] encoded = FieldWriter.ToBytes(instance.Write);
+            // The peer would refuse it anyway, and a message that is too long ends the stream for all services.
+            if (encoded.Length > MessageBytes)
+                continue;
+            long digest = digests[instance.Key] = DigestOf(encoded);
             sum ^= digest;
             if (before.Instances?.GetValueOrDefault(instance.Key) != digest)
                 changed.Add(instance);
@@ -106,11 +110,11 @@ public sealed class ExportDifference
         // Removals come last, so that a service whose instances are all replaced is never empty in between.
         List<ServiceUpdate> updates = [.. changed.Select(instance => new ServiceUpdate(name, [instance], null))];
         if (before.Instances?.Keys.All(digests.ContainsKey) != true)
-            updates.Add(new ServiceUpdate(name, [], [.. digests.Keys]));
+            updates.Add(new ServiceUpdate(name, [], [.. digests.Keys.Where(static key => key.Length <= ImportRules.MaxKeyLength)]));
         return updates;
     }
 
-    private static long DigestOf(SharedInstance instance) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(FieldWriter.ToBytes(instance.Write)));
+    private static long DigestOf(byte[] instance) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(instance));
 
     /// <summary>A service as the peer has it. At the start of a stream, only the digest of the whole is known.</summary>
     private sealed record Known(ExportSource? Source, long Digest, Dictionary<string, long>? Instances);

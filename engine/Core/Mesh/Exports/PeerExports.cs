@@ -42,7 +42,7 @@ public sealed class PeerExports
         var entries = root.ConfigEntries.Find(ExportedServices.Description, ExportedServices.Default)?.Services;
         if (entries?.Any(each => each.Name == ServiceIntentions.Wildcard && each.Consumers?.Any(consumer => consumer.Peer == peer) == true) == true)
             names = names.Concat(new[] { ServiceRouter.Description.Name, ServiceSplitter.Description.Name, ServiceResolver.Description.Name }.SelectMany(root.ConfigEntries.All).Select(static entry => entry.Name));
-        return [.. names.Where(static name => CatalogKey.Lower(name) != ServiceRecord.OfServers).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)];
+        return [.. names.Where(static name => ImportRules.IsName(name) && CatalogKey.Lower(name) != ServiceRecord.OfServers).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>True if a newer state exports the same.</summary>

@@ -27,6 +27,9 @@ internal sealed partial class CatalogBatch
         return services.MoveNext();
     }
 
+    /// <summary>Returns the number of service instances on a node.</summary>
+    public int CountServicesOn(string node) => Collect(_services.Scan(CatalogKey.Below(node))).Count;
+
     /// <summary>Returns the instances of a service, including writes of this batch.</summary>
     public List<ServiceRecord> InstancesOf(string service) => _groups.MembersOf(service);
 

@@ -20,6 +20,9 @@ public static class ImportRules
 
     internal const int MaxServices = (int)(MaxBytes / SharedInstance.RecordBytes);
 
+    /// <summary>Longest <see cref="SharedInstance.Key"/> of an imported instance.</summary>
+    internal const int MaxKeyLength = (2 * MaxNameLength) + 1;
+
     private const int MaxInstanceBytes = 128 * 1024;
     private const int MaxNameLength = 512;
     private const int MaxRootLength = 32 * 1024;
@@ -55,9 +58,10 @@ public static class ImportRules
             if (use is not null && !CatalogCodec.SameContent(use.Node, node))
                 throw new InvalidDataException($"a message has two versions of node {Quote(node.Name)}");
             ServiceRecord? old = catalog.FindService(node.Name, service.Id);
-            int instances = (use?.Instances ?? catalog.ServicesOfNode(node.Name).Count()) + (old is null ? 1 : 0);
+            int before = use?.Instances ?? catalog.ServicesOfNode(node.Name).Count(), instances = before + (old is null ? 1 : 0);
+            int nodeBytes = SharedInstance.SizeOf(node), oldNodeBytes = use is null ? SharedInstance.SizeOf(catalog.FindNode(node.Name)) : nodeBytes;
             long growth = Math.Max(0, SharedInstance.SizeOf(service with { Node = node.Name }) - SharedInstance.SizeOf(old))
-                + (use is null ? Math.Max(0, SharedInstance.SizeOf(node) - SharedInstance.SizeOf(catalog.FindNode(node.Name))) : 0);
+                + Math.Max(0, nodeBytes - oldNodeBytes + (instances * SharedInstance.RepeatedOf(nodeBytes)) - (before * SharedInstance.RepeatedOf(oldNodeBytes)));
             if (instances > MaxTogether)
                 return $"its node has more than {MaxTogether} instances";
             if (growth > 0 && bytes + growth > MaxBytes)
@@ -76,6 +80,9 @@ public static class ImportRules
             throw new InvalidDataException("the datacenter, the trust domain or an address of the peer is not a valid name");
         if (facts.Roots.Count > MaxListed || facts.Addresses.Count > MaxListed || facts.Services.Count > MaxServices || facts.Roots.Any(static pem => pem.Length > MaxRootLength))
             throw new InvalidDataException("the peer has too many roots, addresses or services");
+        // Invalid UTF-8 grows threefold when it is stored. A record near the size of a log entry would make every snapshot impossible to restore.
+        if (FieldWriter.ToBytes(facts.Write).Length > MaxMessageBytes)
+            throw new InvalidDataException("the roots, addresses and names of the peer are too long");
         // Proxies know a caller by its trust domain. Datacenters of one mesh share it, and then they share the roots, too.
         IEnumerable<string>? owners = facts.TrustDomain == root.CertificateAuthority.TrustDomain ? root.CertificateAuthority.Roots.Select(static each => each.Certificate)
             : root.Peerings.All().FirstOrDefault(other => other.Id != peering.Id && other.OwnsTrustDomain && other.Remote.TrustDomain == facts.TrustDomain)?.Remote.Roots;
@@ -103,7 +110,7 @@ public static class ImportRules
         _ => instance.SizeBytes > MaxInstanceBytes ? $"it has more than {MaxInstanceBytes} bytes" : null,
     };
 
-    private static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl);
+    internal static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl);
 
     private static bool IsHostName(string name) => name.Length <= MaxNameLength && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 

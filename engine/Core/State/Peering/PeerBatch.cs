@@ -59,7 +59,10 @@ internal sealed class PeerBatch
         if (AddressNameOf(service) is { } name)
             service = _state.Catalog.VirtualIps.Lend(index, name, service);
         GiveBack(index, old);
-        SizeBytes += SharedInstance.SizeOf(service) + SharedInstance.SizeOf(node) - SharedInstance.SizeOf(oldNode);
+        (int nodeBytes, int oldNodeBytes) = (SharedInstance.SizeOf(node), SharedInstance.SizeOf(oldNode));
+        SizeBytes += SharedInstance.SizeOf(service) + nodeBytes - oldNodeBytes + (old is null ? SharedInstance.RepeatedOf(nodeBytes) : 0);
+        if (nodeBytes != oldNodeBytes)
+            SizeBytes += (SharedInstance.RepeatedOf(nodeBytes) - SharedInstance.RepeatedOf(oldNodeBytes)) * Catalog.CountServicesOn(node.Name);
         Catalog.Register(index, new RegisterRequest { Node = node, Service = service });
         SetCheck(index, node, SharedInstance.CheckIdOf(service.Id), instance.Check);
         if (oldNode is null)
@@ -71,9 +74,11 @@ internal sealed class PeerBatch
         GiveBack(index, service);
         Catalog.Deregister(index, new DeregisterRequest(service.Node, "", SharedInstance.CheckIdOf(service.Id)));
         Catalog.RemoveUnchecked(index, service);
+        int nodeBytes = SharedInstance.SizeOf(Catalog.FindNode(service.Node));
+        SizeBytes -= SharedInstance.RepeatedOf(nodeBytes);
         if (Catalog.HasServicesOn(service.Node))
             return;
-        SizeBytes -= SharedInstance.SizeOf(Catalog.FindNode(service.Node));
+        SizeBytes -= nodeBytes;
         Catalog.Deregister(index, new DeregisterRequest(service.Node, "", ""));
     }
 

@@ -43,7 +43,7 @@ internal sealed class PeeringSnapshot : ISnapshotTable
             case SnapshotTag.Service:
                 ServiceRecord service = SharedInstance.ReadService(ref from, withIndexes: true) with { PeerName = peer.Record.Name };
                 peer.Catalog.RestoreService(service);
-                peer.SizeBytes += SharedInstance.SizeOf(service);
+                peer.SizeBytes += SharedInstance.SizeOf(service) + SharedInstance.RepeatedOf(SharedInstance.SizeOf(peer.Catalog.FindNode(service.Node)));
                 break;
             case SnapshotTag.Check:
                 peer.Catalog.RestoreCheck(CatalogCodec.ReadCheck(ref from, withIndexes: true) with { PeerName = peer.Record.Name });

@@ -36,6 +36,13 @@ public sealed class SharedInstance
     /// <summary>About what a record costs in the indexes of a catalog.</summary>
     internal const int RecordBytes = 256;
 
+    /// <summary>A text in a list takes two bytes in a message, and this much memory.</summary>
+    private const int TextBytes = 32;
+
+    // RecordBytes stands for a record up to these sizes.
+    private const int UsualTexts = 32;
+    private const int UsualNodeBytes = 1024;
+
     /// <summary>Keeps only the fields that are shared, also of records that a peer has sent.</summary>
     public SharedInstance(NodeRecord node, ServiceRecord service, SharedHealth health)
     {
@@ -81,9 +88,14 @@ public sealed class SharedInstance
 
     internal static string CheckIdOf(string serviceId) => $"{serviceId}:{OverallCheck}";
 
-    internal static int SizeOf(NodeRecord? node) => node is null ? 0 : RecordBytes + FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false)).Length;
+    internal static int SizeOf(NodeRecord? node) => node is null ? 0
+        : SizeOf(to => CatalogCodec.Write(to, node, withIndexes: false), 2 * ((node.Meta?.Count ?? 0) + (node.TaggedAddresses?.Count ?? 0)));
 
-    internal static int SizeOf(ServiceRecord? service) => service is null ? 0 : RecordBytes + FieldWriter.ToBytes(to => Write(to, service, withIndexes: false)).Length;
+    internal static int SizeOf(ServiceRecord? service) => service is null ? 0 : SizeOf(to => Write(to, service, withIndexes: false),
+        (service.Tags?.Length ?? 0) + (2 * (service.Meta?.Count ?? 0)) + (3 * (service.TaggedAddresses?.Count ?? 0)) + (service.Proxy?.PeerMeta?.SpiffeIds.Count ?? 0));
+
+    /// <summary>The part of a node's size that counts again for each of its instances, because answers and digests repeat the node.</summary>
+    internal static long RepeatedOf(int nodeBytes) => Math.Max(0, nodeBytes - UsualNodeBytes);
 
     internal void Write(FieldWriter to)
     {
@@ -111,6 +123,8 @@ public sealed class SharedInstance
         ServiceRecord service = CatalogCodec.ReadService(ref from, withIndexes);
         return service.Proxy is null ? service : service with { Proxy = service.Proxy with { PeerMeta = new PeerMeta(from.Text(), from.TextList() ?? [], from.Text()) } };
     }
+
+    private static int SizeOf(Action<FieldWriter> write, int texts) => RecordBytes + FieldWriter.ToBytes(write).Length + (TextBytes * Math.Max(0, texts - UsualTexts));
 
     private static SharedHealth HealthOf(CheckRecord check) => check switch
     {
