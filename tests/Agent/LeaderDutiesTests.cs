@@ -314,6 +314,15 @@ public sealed class LeaderDutiesTests
     }
 
     [Fact]
+    public void Tags_with_the_old_address_of_a_node_move_with_it()
+    {
+        var held = new NodeRecord { Name = "n1", Address = "10.0.0.1", TaggedAddresses = new SortedList<string, string> { ["lan"] = "10.0.0.1", ["wan"] = "192.0.2.1" } };
+        RegisterRequest moved = MemberReconciliation.Alive(new Member { Name = "n1", Addr = "10.0.0.2" }, new NodeView(held, [], []))!;
+
+        Assert.Equal(["10.0.0.2", "192.0.2.1"], moved.Node.TaggedAddresses!.Values);
+    }
+
+    [Fact]
     public async Task Meta_and_tagged_addresses_of_the_node_are_kept()
     {
         var catalog = new FakeCatalog();

@@ -34,7 +34,9 @@ internal static class WanAddresses
 
     /// <summary>An instance at its WAN address, if it has one.</summary>
     public static ServiceRecord Of(ServiceRecord service) =>
-        service.TaggedAddresses?.TryGetValue(Wan, out ServiceAddress? address) == true ? service with { Address = address.Address, Port = address.Port } : service;
+        service.TaggedAddresses?.TryGetValue(Wan, out ServiceAddress? address) == true
+            ? service with { Address = address.Address.Length > 0 ? address.Address : service.Address, Port = address.Port > 0 ? address.Port : service.Port }
+            : service;
 
     /// <summary>An instance and its node at their WAN addresses.</summary>
     public static ServiceInstance Of(ServiceInstance instance) => new(Of(instance.Node), Of(instance.Service), instance.Checks);

@@ -32,7 +32,7 @@ public static class MemberReconciliation
                 Name = member.Name,
                 Address = member.Addr,
                 Datacenter = member.Tags.GetValueOrDefault("dc", ""),
-                TaggedAddresses = held?.Node.TaggedAddresses,
+                TaggedAddresses = MovedTags(held?.Node, member.Addr),
                 Meta = held?.Node.Meta ?? new SortedList<string, string>(StringComparer.Ordinal) { ["consul-version"] = Version(member) },
                 Locality = held?.Node.Locality,
             },
@@ -78,6 +78,17 @@ public static class MemberReconciliation
     /// </summary>
     public static RegisterRequest? Replaced(Member member, NodeView? held) =>
         held is { Node.Id.Length: > 0 } && member.Tags.TryGetValue("id", out string? id) && !string.Equals(held.Node.Id, id, StringComparison.OrdinalIgnoreCase) ? Failed(member, held) : null;
+
+    /// <summary>Tags with the old address move with the node. This write may follow the agent's own, and must not bring that address back.</summary>
+    private static SortedList<string, string>? MovedTags(NodeRecord? held, string address)
+    {
+        if (held?.TaggedAddresses is null)
+            return null;
+        var moved = new SortedList<string, string>(StringComparer.Ordinal);
+        foreach ((string tag, string tagged) in held.TaggedAddresses)
+            moved[tag] = tagged == held.Address ? address : tagged;
+        return moved;
+    }
 
     private static bool IsPassing(NodeView held) => held.Checks.Any(static check => check is { CheckId: SerfCheckId, Status: CheckStatus.Passing });
 
