@@ -37,7 +37,8 @@ internal sealed class HeadParser
         ReadOnlySpan<byte> rest = bytes[(bytes.StartsWith("\r\n"u8) ? 2 : 0)..length];
         ReadOnlySpan<byte> first = TakeLine(ref rest);
         head.Clear();
-        for (int count = 0; rest.Length > 2; count++)
+        int count = 0;
+        for (; rest.Length > 2; count++)
         {
             if (count == ProxyLimits.MaxHeaders)
                 throw new BadMessageException("too many headers", 431);
@@ -46,6 +47,8 @@ internal sealed class HeadParser
             head.Receive(_last[count] = HeaderOf(TakeLine(ref rest), _last[count]));
         }
 
+        // Otherwise a client could leave a large header behind at each position.
+        _last.AsSpan(count).Clear();
         head.Complete();
         if (head is RequestHead request)
             ReadRequestLine(first, request);

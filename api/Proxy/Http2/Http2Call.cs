@@ -14,7 +14,7 @@ internal sealed class Http2Call(HttpMessageInvoker client) : IUpstreamCall
 
     private static readonly UriCreationOptions s_asWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private Upload? _upload;
+    private HttpRequestMessage? _sent;
     private HttpResponseMessage? _received;
 
     public ResponseHead Response { get; } = new();
@@ -29,7 +29,7 @@ internal sealed class Http2Call(HttpMessageInvoker client) : IUpstreamCall
     {
         try
         {
-            _received = await client.SendAsync(MessageOf(request, body), cancellation).ConfigureAwait(false);
+            _received = await client.SendAsync(_sent = MessageOf(request, body), cancellation).ConfigureAwait(false);
             Response.Status = (int)_received.StatusCode;
             Copy(_received.Headers, Response);
             Copy(_received.Content.Headers, Response);
@@ -57,18 +57,18 @@ internal sealed class Http2Call(HttpMessageInvoker client) : IUpstreamCall
     public async ValueTask EndAsync()
     {
         _received?.Dispose();
-        if (_upload is not null)
-            await _upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_sent?.Content is Upload upload)
+            await upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private HttpRequestMessage MessageOf(RequestHead request, IBody? body)
+    private static HttpRequestMessage MessageOf(RequestHead request, IBody? body)
     {
         // The pool knows where to connect, and the host header becomes the authority.
         var message = new HttpRequestMessage(HttpMethod.Parse(request.Method), new Uri($"http://upstream{HttpSyntax.AsAscii(request.Target)}", s_asWritten))
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = _upload = body is null ? null : new Upload(body, request.ContentLength),
+            Content = body is null ? null : new Upload(body, request.ContentLength),
         };
         message.Headers.TryAddWithoutValidation("host", request.Host);
         foreach (Header header in request.Headers.All)

@@ -9,10 +9,13 @@ namespace Praetor.Api.Proxy.Links;
 /// <summary>A connection, with or without TLS, and the bytes that were read from it but not yet used. One reader and one writer at a time.</summary>
 internal sealed class Link(Socket socket) : IDisposable
 {
+    private const int ReadsPerTurn = 16;
+
     private Stream _stream = new NetworkStream(socket, ownsSocket: true);
     private byte[]? _buffer;
     private int _start;
     private int _end;
+    private int _reads;
 
     public Socket Socket => socket;
 
@@ -29,10 +32,15 @@ internal sealed class Link(Socket socket) : IDisposable
     public async ValueTask<bool> FillAsync(CancellationToken cancellation)
     {
         ReleaseIfEmpty();
+        // A fast sender never lets the reader wait, and would keep its thread from all other connections.
+        if (++_reads % ReadsPerTurn == 0)
+            await Task.Yield();
         if (_buffer is null)
         {
             // A read of no bytes waits without a buffer, here and within TLS.
-            _ = await _stream.ReadAsync(Memory<byte>.Empty, cancellation).ConfigureAwait(false);
+            ValueTask<int> arrival = _stream.ReadAsync(Memory<byte>.Empty, cancellation);
+            _reads = arrival.IsCompleted ? _reads : 0;
+            await arrival.ConfigureAwait(false);
             _buffer = ArrayPool<byte>.Shared.Rent(ProxyLimits.BufferBytes);
         }
         else if (_start > 0)

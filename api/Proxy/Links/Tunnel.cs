@@ -9,12 +9,11 @@ internal static class Tunnel
 
     private static async Task CopyAsync(Link from, Link to, Watchdog watchdog, Action<int> count)
     {
-        const int BuffersPerTurn = 32;
         CancellationToken cancellation = watchdog.Token;
         bool isWriting = false;
         try
         {
-            for (int buffers = 1; !from.Unread.IsEmpty || await from.FillAsync(cancellation).ConfigureAwait(false); buffers++)
+            while (!from.Unread.IsEmpty || await from.FillAsync(cancellation).ConfigureAwait(false))
             {
                 watchdog.Touch();
                 count(from.Unread.Length);
@@ -22,9 +21,6 @@ internal static class Tunnel
                 await to.WriteAsync(from.Unread, cancellation).ConfigureAwait(false);
                 isWriting = false;
                 from.Consume(from.Unread.Length);
-                // A fast transfer never has to wait, and would keep its thread from all other connections.
-                if (buffers % BuffersPerTurn == 0)
-                    await Task.Yield();
             }
 
             isWriting = true;

@@ -14,7 +14,11 @@ internal sealed class HeaderList
 
     public ReadOnlySpan<Header> All => _items.AsSpan(0, _count);
 
-    public void Clear() => _count = 0;
+    public void Clear()
+    {
+        Array.Clear(_items);
+        _count = 0;
+    }
 
     public void Add(string name, string value)
     {
