@@ -6,6 +6,7 @@ using Praetor.Api.Cli.Commands.Catalog;
 using Praetor.Api.Cli.Commands.Cluster;
 using Praetor.Api.Cli.Commands.Connect;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
+using Praetor.Api.Cli.Commands.Connect.Redirect;
 using Praetor.Api.Cli.Commands.Entries;
 using Praetor.Api.Cli.Commands.Intentions;
 using Praetor.Api.Cli.Commands.Kv;
@@ -41,6 +42,7 @@ public static class ConsulCommands
         new("connect explain", "Tells whether a service reaches another one, and why", () => new ConnectExplainCommand()),
         new("connect expose", "Expose a Connect-enabled service through an Ingress gateway", () => new ExposeCommand()),
         new("connect proxy", "Runs a sidecar or a gateway of the mesh", () => new ProxyCommand()),
+        new("connect redirect-traffic", "Lead all TCP connections through a transparent proxy", () => new RedirectTrafficCommand()),
         new("debug", "Records a debugging archive for operators", () => new DebugCommand()),
         new("event", "Fire a new event", () => new EventCommand()),
         new("exec", "Executes a command on Consul nodes", () => new ExecCommand()),

@@ -21,6 +21,10 @@ public sealed class ClusterSettings(ConfigReader keys)
     public IReadOnlyList<IPNetwork> AllowedLan { get; } = keys.Networks("serf_lan_allowed_cidrs");
     public IReadOnlyList<IPNetwork> AllowedWan { get; } = keys.Networks("serf_wan_allowed_cidrs");
     public IReadOnlyList<string> PrimaryGateways { get; } = Addresses(keys, "primary_gateways");
+    /// <summary>Entries of primary_gateways that ask a cloud for addresses.</summary>
+    public IReadOnlyList<CloudJoinLine> PrimaryGatewaysCloud { get; } = Clouds(keys, "primary_gateways");
+    /// <summary>True if other datacenters are reached through mesh gateways.</summary>
+    public bool FederatesThroughGateways { get; } = keys.Flag("connect.enable_mesh_gateway_wan_federation");
     public TimeSpan PrimaryGatewaysInterval { get; } = keys.Duration("primary_gateways_interval", TimeSpan.FromSeconds(30));
     public TimeSpan ReconnectTimeout { get; } = keys.Duration("reconnect_timeout", TimeSpan.FromHours(72));
     public TimeSpan ReconnectTimeoutWan { get; } = keys.Duration("reconnect_timeout_wan", TimeSpan.FromHours(72));

@@ -196,17 +196,19 @@ internal sealed class ConfigRules(AgentConfig config)
 
     private IEnumerable<string?> FederationErrors()
     {
-        if (_keys.Flag("connect.enable_mesh_gateway_wan_federation"))
+        if (config.Cluster.FederatesThroughGateways)
         {
             if (!config.Server)
                 yield return "'connect.enable_mesh_gateway_wan_federation = true' requires 'server = true'";
+            if (config.NodeName.Contains('/'))
+                yield return "'connect.enable_mesh_gateway_wan_federation = true' requires 'node_name' defined without '/' characters";
             if (_keys.Items("retry_join_wan").Count > 0)
                 yield return "'retry_join_wan' is incompatible with 'connect.enable_mesh_gateway_wan_federation = true'";
         }
 
-        if (config.Cluster.PrimaryGateways.Count > 0 && !config.Server)
+        if (_keys.Items("primary_gateways").Count > 0 && !config.Server)
             yield return "'primary_gateways' requires 'server = true'";
-        if (config.Cluster.PrimaryGateways.Count > 0 && config.PrimaryDatacenter == config.Datacenter)
+        if (_keys.Items("primary_gateways").Count > 0 && config.PrimaryDatacenter == config.Datacenter)
             yield return "'primary_gateways' should only be configured in a secondary datacenter";
     }
 

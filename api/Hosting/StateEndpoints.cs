@@ -57,7 +57,7 @@ internal static class StateEndpoints
             DiscoveryChainEndpoints.Map(routes);
             new IntentionEndpoints(config.DefaultIntention, Guid.NewGuid).Map(routes);
             new LiveProxyEndpoints().Map(routes);
-            new PlanEndpoints(config.DefaultIntention).Map(routes);
+            new PlanEndpoints(config.DefaultIntention, config.Dns.Domain.Trim('.')).Map(routes);
         }
 
         if (config.Acl.Enabled)

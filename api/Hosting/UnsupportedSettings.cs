@@ -10,7 +10,6 @@ internal static class UnsupportedSettings
 {
     private static readonly (string Feature, string[] Keys)[] s_missing =
     [
-        ("mesh gateways", ["primary_gateways", "connect.enable_mesh_gateway_wan_federation"]),
         ("configuration of Envoy", ["xds"]),
         ("gRPC API and no xDS for Envoy (its proxy is built in: connect.proxy)", ["ports.grpc", "addresses.grpc"]),
     ];

@@ -6,8 +6,8 @@ namespace Praetor.Tests.Transport;
 public sealed class CallerRightsTests : IDisposable
 {
     private const string Nothing = "";
-    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority CopyKeys ReportGateways, HttpStream";
-    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime, Snapshot HttpStream, Raft";
+    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority CopyKeys ReportGateways WanPacket WanExchange, HttpStream";
+    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket WanExchange, Snapshot HttpStream, Raft";
 
     private readonly TlsFiles _files = new();
 
@@ -44,7 +44,7 @@ public sealed class CallerRightsTests : IDisposable
         List<string> calls = [];
         List<string> streams = [];
         // Include unknown values around the known ones.
-        for (int method = 0; method <= 31; method++)
+        for (int method = 0; method <= 33; method++)
         {
             if (await IsAnsweredAsync(() => pair.Client.CallAsync(pair.To, (ServerMethod)method, default, TimeSpan.FromSeconds(30), default).AsTask()))
                 calls.Add($"{(ServerMethod)method}");

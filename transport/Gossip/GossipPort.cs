@@ -58,6 +58,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     /// <summary>Completes when the port is disposed; never faults.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
 
+    internal PacketCipher Cipher => _seal;
+
     /// <summary>Binds the UDP and the TCP port.</summary>
     /// <param name="pool">Name of the pool in logs.</param>
     /// <param name="endPoint">Address to bind; port 0 selects one that is free for both protocols.</param>
@@ -149,6 +151,11 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         await socket.ConnectAsync(to, cancellation).ConfigureAwait(false);
         using var stream = new NetworkStream(socket);
         await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Request, ExchangeContent.Bytes, request, isSecret, cancellation).ConfigureAwait(false);
+        return await ReadAnswerAsync(stream, cancellation).ConfigureAwait(false);
+    }
+
+    internal async Task<ReadOnlyMemory<byte>> ReadAnswerAsync(Stream stream, CancellationToken cancellation)
+    {
         using var held = new BudgetShare(_budget);
         (ExchangeContent content, byte[] answer, _) = await ExchangeCodec.ReadAsync(stream, _seal, SealKind.Answer, held, cancellation).ConfigureAwait(false);
         // The text appears in logs and terminals, so control characters are escaped.
@@ -189,7 +196,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         }
     }
 
-    private async Task<(ExchangeContent Content, ReadOnlyMemory<byte> Answer, bool IsSealed)> AnswerAsync(Stream stream, IPEndPoint? from, bool mayEnter, IPacketReceiver receiver, CancellationToken cancellation)
+    internal async Task<(ExchangeContent Content, ReadOnlyMemory<byte> Answer, bool IsSealed)> AnswerAsync(Stream stream, IPEndPoint? from, bool mayEnter, IPacketReceiver receiver, CancellationToken cancellation)
     {
         using var held = new BudgetShare(_budget);
         bool isSealed = false;

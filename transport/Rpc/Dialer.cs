@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Gateways;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
@@ -35,16 +36,28 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>Id of this server's cluster, as the next hello sends it.</summary>
     public string ClusterId => identity.ClusterId();
 
+    /// <summary>Leads to the servers of other datacenters. Null: they are dialed directly.</summary>
+    public IGatewayRoutes? Gateways { get; set; }
+
+    /// <summary>True if connections use TLS.</summary>
+    public bool UsesTls => tls is { Settings.IsOutgoing: true };
+
     /// <summary>Connects within <paramref name="timeout"/>.</summary>
     /// <exception cref="ServerCallException">The server cannot be reached; nothing has run.</exception>
-    public async Task<DialedConnection> DialAsync(ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation)
+    public Task<DialedConnection> DialAsync(ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation) => Gateways is { } routes && to.Datacenter.Length > 0
+        ? GatewayDialing.DialAsync(this, routes, to, lane, timeout, cancellation)
+        : DialAsync(to, serverName: null, lane, timeout, cancellation);
+
+    /// <summary>Connects to exactly this address. A server name only changes the TLS hello, not what the certificate must prove.</summary>
+    public async Task<DialedConnection> DialAsync(ServerAddress to, string? serverName, Lane lane, TimeSpan timeout, CancellationToken cancellation)
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
-            Socket socket = await ConnectAsync(to.Address, options.SourceAddress, either.Token).ConfigureAwait(false);
-            return await GreetAsync(socket, to, lane, either.Token).ConfigureAwait(false);
+            // A mesh gateway of another datacenter has no route back to the address that this server has in its LAN.
+            Socket socket = await ConnectAsync(to.Address, serverName is null ? options.SourceAddress : null, either.Token).ConfigureAwait(false);
+            return await GreetAsync(socket, to, serverName, lane, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timer.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
@@ -91,7 +104,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         return found.Length > 0 ? new IPEndPoint(found[0], port) : throw new FormatException("the name has no address");
     }
 
-    private async Task<DialedConnection> GreetAsync(Socket socket, ServerAddress to, Lane lane, CancellationToken cancellation)
+    private async Task<DialedConnection> GreetAsync(Socket socket, ServerAddress to, string? serverName, Lane lane, CancellationToken cancellation)
     {
         SocketTuning.SetUnacknowledgedTimeout(socket, options.UnacknowledgedTimeoutOf(lane));
         Stream stream = new NetworkStream(socket, ownsSocket: true);
@@ -101,7 +114,9 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             {
                 var secured = new SslStream(stream);
                 stream = secured;
-                await secured.AuthenticateAsClientAsync(tls.ClientOptions(to.Datacenter), cancellation).ConfigureAwait(false);
+                SslClientAuthenticationOptions client = tls.ClientOptions(to.Datacenter);
+                client.TargetHost = serverName ?? client.TargetHost;
+                await secured.AuthenticateAsClientAsync(client, cancellation).ConfigureAwait(false);
             }
 
             await stream.WriteAsync(HelloBytes(to, lane), cancellation).ConfigureAwait(false);

@@ -37,6 +37,9 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     /// </summary>
     public Action<string>? Unreachable { get; set; }
 
+    /// <summary>Connects to other datacenters only through mesh gateways. Call it before the first call.</summary>
+    public void UseGateways(IGatewayRoutes routes) => _dialer.Gateways = routes;
+
     /// <inheritdoc/>
     public void Send(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message) => TrySend(to, method, message);
 

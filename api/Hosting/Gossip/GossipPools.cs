@@ -108,6 +108,8 @@ internal sealed class GossipPools
         // Invalid addresses appear in the error and in logs, but such a line may contain secrets.
         if (CloudJoinLine.Is(address))
             return "cloud auto-join works in retry_join only";
+        if (wan && _context.Config.Cluster.FederatesThroughGateways)
+            return "WAN join is disabled when wan federation via mesh gateways is enabled";
         PortSettings ports = _context.Config.Ports;
         int defaultPort = wan ? ports.SerfWan : ports.SerfLan;
         JoinResult result = await RetryJoin.JoinAsync(Of(wan).Loop, [address], defaultPort, ResolveAsync, cancellation).ConfigureAwait(false);

@@ -11,19 +11,23 @@ namespace Praetor.Api.Hosting.Gossip;
 /// <summary>One gossip pool of this agent with its port, its key ring and the file of known members.</summary>
 internal sealed class GossipService : IAsyncDisposable
 {
-    private readonly GossipPort _port;
     private readonly MemberSnapshotFile? _known;
+    private IPackets? _detour;
+    private Action? _started;
 
     private GossipService(GossipLoop loop, GossipPort port, MemberSnapshotFile? known, IReadOnlyList<IPEndPoint> remembered)
     {
         Loop = loop;
-        _port = port;
+        Port = port;
         _known = known;
         Remembered = remembered;
     }
 
     /// <summary>The pool.</summary>
     public GossipLoop Loop { get; }
+
+    /// <summary>Its port.</summary>
+    public GossipPort Port { get; }
 
     /// <summary>Members of the previous run, to join again.</summary>
     public IReadOnlyList<IPEndPoint> Remembered { get; }
@@ -68,9 +72,13 @@ internal sealed class GossipService : IAsyncDisposable
     /// <summary>Starts the pool.</summary>
     public void Start(IPoolListener listener)
     {
-        Loop.Start(_port, new Listener(listener, _known));
-        _port.Start(Loop);
+        Loop.Start(_detour ?? Port, new Listener(listener, _known));
+        Port.Start(Loop);
+        _started?.Invoke();
     }
+
+    /// <summary>Sends packets in another way than through the port. Call it before <see cref="Start"/>, which calls <paramref name="started"/>.</summary>
+    public void SendThrough(IPackets packets, Action started) => (_detour, _started) = (packets, started);
 
     /// <summary>Leaves the pool gracefully (gossip-raft 3.3).</summary>
     public async Task LeaveAsync(TimeSpan patience, TimeSpan propagation, CancellationToken cancellation)
@@ -83,7 +91,7 @@ internal sealed class GossipService : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Loop.DisposeAsync().ConfigureAwait(false);
-        await _port.DisposeAsync().ConfigureAwait(false);
+        await Port.DisposeAsync().ConfigureAwait(false);
         if (_known is not null)
             await _known.DisposeAsync().ConfigureAwait(false);
     }

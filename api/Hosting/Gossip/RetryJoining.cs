@@ -23,7 +23,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools)
             context.Setup.Joined();
         else
             context.RunInBackground("join", cancellation => JoinLanAsync(lan, cancellation));
-        if (pools.Wan is not { } others)
+        if (pools.Wan is not { } others || cluster.FederatesThroughGateways)
             return;
         Rejoin(others);
         RetryJoinOptions wan = new(cluster.RetryJoinWan, ports.SerfWan, cluster.RetryIntervalWan, cluster.RetryMaxWan)

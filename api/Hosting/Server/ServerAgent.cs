@@ -100,6 +100,7 @@ internal sealed class ServerAgent : IDatacenter
         await ListenAsync(context, identity, callee, certificates, cancellation).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         pools = await GossipPools.OpenAsServerAsync(context, server.ClusterId).ConfigureAwait(false);
+        GatewayFederation.SetUp(context, server, calls, pools, callee);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
         agent._peerings = await ServerPeering.StartAsync(context, server, agent._duties.Authority.Issuer, callee, cancellation).ConfigureAwait(false);

@@ -10,7 +10,8 @@ namespace Praetor.Api.Http.Mesh;
 
 /// <summary>The plans of proxies, and why a service reaches another (mesh 14). Thread-safe.</summary>
 /// <param name="otherwise">The decision about calls without a matching intention.</param>
-public sealed class PlanEndpoints(IntentionDecision otherwise)
+/// <param name="domain">The DNS domain, without dots at its ends.</param>
+public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "consul")
 {
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -24,7 +25,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise)
         if (request.Tail.Length == 0)
             return request.RespondErrorAsync(400, "Missing proxy ID");
         string node = request.Query.Get("node");
-        var plan = new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed);
+        var plan = new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed, domain);
         if (request.Query.Get("service") is { Length: > 0 } service)
         {
             request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));

@@ -29,7 +29,9 @@ internal sealed class Entrance
         Tls = plan.Tls is { } tls ? new ServerTls(tls, plan.Protocol, parts.Credential(tls.Certificate), trust) : null;
         Access = plan.Access is { } access ? new AccessRules(access, trust, parts) : null;
         Routes = plan.Hosts is { } hosts ? new HostRoutes(hosts, parts) : null;
-        Hygiene = plan.Access is null ? null : new RequestHygiene(parts.Plan.Http?.Incoming?.RequestNormalization);
+        Tokens = RouteTokens.Of(plan, parts);
+        // At the edge the routes decide what can be reached, so they must see the path that the service will see.
+        Hygiene = plan.Access is null && parts.Plan.Kind is not (ServiceKinds.ApiGateway or ServiceKinds.IngressGateway) ? null : new RequestHygiene(parts.Plan.Http?.Incoming?.RequestNormalization);
         // A sidecar behind a mesh gateway knows a peer's service by this header alone.
         NamesCaller = parts.Plan.Kind == ServiceKinds.MeshGateway || (plan.Protocol != "grpc" && parts.Plan.Http?.SanitizeXForwardedClientCert != true);
         Stats = parts.StatsOf(listener, plan);
@@ -45,6 +47,9 @@ internal sealed class Entrance
 
     /// <summary>Null for TCP.</summary>
     public HostRoutes? Routes { get; }
+
+    /// <summary>Null if no route requires a token.</summary>
+    public RouteTokens? Tokens { get; }
 
     public RequestHygiene? Hygiene { get; }
 

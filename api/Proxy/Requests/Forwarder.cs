@@ -36,6 +36,12 @@ internal sealed class Forwarder(Exchange exchange)
     {
         if (exchange.Entrance.Routes!.Find(Request) is not { } route)
             return Answer.NoRoute;
+        if (exchange.Entrance.Tokens is { } tokens && !await tokens.AllowsAsync(route, Request, Watchdog.Token).ConfigureAwait(false))
+        {
+            exchange.Entrance.Stats.Denied.Add(1);
+            return Answer.Denied;
+        }
+
         if (route.Draw() is not { Cluster: { } cluster } share)
             return Answer.NoCluster;
         Record.Cluster = cluster.Plan.Name;

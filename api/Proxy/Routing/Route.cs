@@ -33,6 +33,7 @@ internal sealed class Route
         Timeout = ProxyLimits.Of(settings?.RequestTimeoutNs ?? 0, ProxyLimits.Of(plan.RequestTimeoutNs, ProxyLimits.Request));
         IdleTimeout = ProxyLimits.Of(settings?.IdleTimeoutNs ?? 0, ProxyLimits.Of(plan.IdleTimeoutNs, ProxyLimits.IdleRequest));
         Retries = new RetryPolicy(settings);
+        Tokens = plan.Tokens;
         RewritesHost = plan.RewritesHost;
         HashPolicies = [.. (plan.HashBalancer ?? _shares.FirstOrDefault()?.Cluster?.Plan.LoadBalancer)?.HashPolicies ?? []];
     }
@@ -45,6 +46,8 @@ internal sealed class Route
     public TimeSpan IdleTimeout { get; }
 
     public RetryPolicy Retries { get; }
+
+    public IReadOnlyList<IntentionJwt> Tokens { get; }
 
     public bool RewritesHost { get; }
 

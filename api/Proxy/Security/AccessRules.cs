@@ -28,9 +28,11 @@ internal sealed class AccessRules
                 rules.TryAdd(intention.SourceName, new Rule(intention, [.. (intention.Permissions ?? []).Select(permission => RequestMatch.Of(permission.Http, parts.Pattern))]));
         }
 
-        Verifiers = [.. plan.Intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt))
-            .SelectMany(static jwt => jwt?.Providers ?? []).Select(provider => parts.Verifier(provider.Name)).OfType<TokenVerifier>().Distinct()];
+        Verifiers = VerifiersOf(plan.Intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt)), parts);
     }
+
+    public static TokenVerifier[] VerifiersOf(IEnumerable<IntentionJwt?> required, PlanParts parts) =>
+        [.. required.SelectMany(static jwt => jwt?.Providers ?? []).Select(provider => parts.Verifier(provider.Name)).OfType<TokenVerifier>().Distinct()];
 
     /// <summary>Those of the providers that the intentions name.</summary>
     public TokenVerifier[] Verifiers { get; }
@@ -71,7 +73,7 @@ internal sealed class AccessRules
         ? rules.GetValueOrDefault(id.Name) ?? rules.GetValueOrDefault(ServiceIntentions.Wildcard)
         : null;
 
-    private static bool Satisfies(IntentionJwt? wanted, IReadOnlyList<VerifiedToken> tokens) => wanted?.Providers is not { Count: > 0 } providers || HasAny(providers, tokens);
+    public static bool Satisfies(IntentionJwt? wanted, IReadOnlyList<VerifiedToken> tokens) => wanted?.Providers is not { Count: > 0 } providers || HasAny(providers, tokens);
 
     private static bool HasAny(IReadOnlyList<IntentionJwtProvider> providers, IReadOnlyList<VerifiedToken> tokens) =>
         providers.Any(provider => tokens.Any(token => token.Provider == provider.Name && (provider.VerifyClaims ?? []).All(claim => Has(token.Claims, claim))));

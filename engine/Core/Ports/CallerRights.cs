@@ -45,6 +45,9 @@ public static class CallerRights
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
         ServerMethod.HttpStream => form == MethodForm.Stream,
 
+        // The gossip key protects these, as it does on the gossip port.
+        ServerMethod.WanPacket or ServerMethod.WanExchange => form == MethodForm.Call,
+
         // Only servers may use Raft, write commands to its log, and change the configuration.
         ServerMethod.Raft => form == MethodForm.Message && role == CallerRole.Server,
         ServerMethod.Snapshot => form == MethodForm.Stream && role == CallerRole.Server,
@@ -61,7 +64,7 @@ public static class CallerRights
     public static int? MaxRequestBytes(ServerMethod method) => method switch
     {
         ServerMethod.Raft or ServerMethod.Propose or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
-        ServerMethod.ReadNode or ServerMethod.ResolveToken => 4 * 1024,
+        ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket => 4 * 1024,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         _ => 1024 * 1024,
     };

@@ -83,6 +83,12 @@ public enum ServerMethod : byte
 
     /// <summary>Returns how long the server's disk takes to make entries of the log durable. Nothing if that is unknown.</summary>
     SyncTime = 30,
+
+    /// <summary>A datagram of the WAN pool that passes mesh gateways. Returns an empty answer.</summary>
+    WanPacket = 31,
+
+    /// <summary>An exchange of the WAN pool that passes mesh gateways.</summary>
+    WanExchange = 32,
 }
 
 /// <summary>Address of another server.</summary>

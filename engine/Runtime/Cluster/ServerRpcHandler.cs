@@ -87,6 +87,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
+        ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
+            _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),

@@ -15,10 +15,15 @@ public sealed class PeerCalls(Func<StateRoot> state, DialPeer dial, TimeProvider
 {
     private static readonly TimeSpan s_dialTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Time for the local gateways to learn the way to a new peer (datacenters 6.7).</summary>
+    private static readonly TimeSpan s_gatewayDelay = TimeSpan.FromSeconds(1);
+
     /// <summary>Trades the secret of a token for that of streams.</summary>
     /// <exception cref="PeeringException">No server did that.</exception>
     internal async Task<string> ExchangeAsync(PeeringRecord peering, string secret, CancellationToken cancellation)
     {
+        if (PeerAddresses.OfLocalGateways(state()).Any())
+            await Task.Delay(s_gatewayDelay, time, cancellation).ConfigureAwait(false);
         List<string> errors = [];
         foreach (string address in AddressesOf(peering))
         {

@@ -16,7 +16,7 @@ public class EntryDecodingTests
     [InlineData("{'Kind':'mesh','Name':'mesh'}", "1 error occurred:\n\t* invalid config key \"Name\"\n\n")]
     [InlineData("{'Kind':'service-defaults','Namespace':'a','Partition':'b'}", "2 errors occurred:\n\t* invalid config key \"Namespace\", namespaces are a consul enterprise feature\n\t* invalid config key \"Partition\"\n\n")]
     [InlineData(
-        "{'Kind':'api-gateway','Listeners':[{'Default':{'JWT':{}}}]}", "1 error occurred:\n\t* invalid config key \"Listeners[0].Default.JWT\", api-gateway jwt validation is a consul enterprise feature\n\n")]
+        "{'Kind':'api-gateway','Listeners':[{'Default':{'JWT':{'Provider':1}}}]}", "1 error occurred:\n\t* invalid config key \"Listeners[0].Default.JWT.Provider\"\n\n")]
     [InlineData("{'Kind':'service-router','Routes':[{'Match':{'HTTP':{'Bogus':1}}}]}", "1 error occurred:\n\t* invalid config key \"Routes[0].Match.HTTP.Bogus\"\n\n")]
     public void What_cannot_be_read_is_named(string document, string refusal) => Assert.Equal(refusal, EntryTexts.DecodingRefusal(document.Replace('\'', '"')));
 

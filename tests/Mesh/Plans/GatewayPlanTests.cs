@@ -64,7 +64,7 @@ public sealed class GatewayPlanTests
     {
         ProxyPlan plan = Plan(ServiceKinds.ApiGateway,
             """{"Kind":"proxy-defaults","Config":{"protocol":"http"}}""",
-            """{"Kind":"api-gateway","Name":"gw","Listeners":[{"Name":"web","Port":80,"Protocol":"http"}]}""",
+            """{"Kind":"api-gateway","Name":"gw","Listeners":[{"Name":"web","Port":80,"Protocol":"http","TLS":{"Certificates":[{"Kind":"inline-certificate","Name":"c"}]}}]}""",
             """{"Kind":"bound-api-gateway","Name":"gw","Listeners":[{"Name":"web","Routes":[{"Kind":"http-route","Name":"a"},{"Kind":"http-route","Name":"b"}],"Certificates":[{"Kind":"inline-certificate","Name":"c"}]}]}""",
             """{"Kind":"http-route","Name":"a","Parents":[{"Name":"gw"}],"Rules":[{"Services":[{"Name":"pay","Weight":3},{"Name":"stock","Weight":1}]}]}""",
             """{"Kind":"http-route","Name":"b","Parents":[{"Name":"gw"}],"Rules":[{"Matches":[{"Path":{"Match":"prefix","Value":"/long"}}],"Services":[{"Name":"stock"}]}]}""",

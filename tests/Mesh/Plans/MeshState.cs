@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Replication;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Mesh.Plans;
@@ -23,6 +24,26 @@ internal sealed class MeshState
     public void Write(string entry) => _state.Write(entry);
 
     public void Apply(CommandBuffer command) => Assert.True(_state.Apply(command).IsApplied);
+
+    /// <summary>Sets the mesh gateways of another datacenter.</summary>
+    public void Federate(string datacenter, params ServiceRecord[] gateways)
+    {
+        var other = new MeshState();
+        foreach (ServiceRecord gateway in gateways)
+            other.Register(gateway);
+        Assert.True(_state.Apply(new SetFederationState(new FederationState(datacenter, other.Root.Catalog.Service("gw").Instances, DateTime.UnixEpoch)).Encode()).IsApplied);
+    }
+
+    /// <summary>A mesh gateway, which other datacenters reach at the same port of wan.example.</summary>
+    public static ServiceRecord Gateway(int port, bool leadsToServers = true) => new()
+    {
+        Kind = ServiceKinds.MeshGateway,
+        Id = $"gw{port}",
+        Name = "gw",
+        Port = port,
+        TaggedAddresses = new Dictionary<string, ServiceAddress> { ["wan"] = new("wan.example", port) },
+        Meta = leadsToServers ? new Dictionary<string, string> { [ServerGateways.MetaKey] = "1" } : null,
+    };
 
     /// <summary>An operator gives an address to a service.</summary>
     public void SetAddress(string service, string address) => Assert.True(_state.Apply(new SetVirtualIps(service, [address]).Encode()).IsApplied);

@@ -76,7 +76,8 @@ internal sealed class BoundRoute
         return null;
     }
 
-    private static bool Covers(string pattern, string host) =>
+    /// <summary>True if the host name of a listener admits that of a route.</summary>
+    internal static bool Covers(string pattern, string host) =>
         pattern.Length == 0 || pattern == HostNames.Wildcard || string.Equals(pattern, host, StringComparison.OrdinalIgnoreCase)
         || (pattern.StartsWith("*.", StringComparison.Ordinal) && host.EndsWith(pattern[1..], StringComparison.OrdinalIgnoreCase));
 }

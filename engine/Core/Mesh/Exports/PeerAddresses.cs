@@ -27,7 +27,9 @@ public static class PeerAddresses
 
     /// <summary>The addresses of the local mesh gateways, if peerings pass them.</summary>
     public static IEnumerable<string> OfLocalGateways(StateRoot root) => !IsThroughGateways(root) ? [] : Gateways(root, GatewayNames(root)).Where(static gateway => gateway.NotCritical)
-        .Select(static gateway => Text(new ServiceAddress(gateway.Service.Address.Length > 0 ? gateway.Service.Address : gateway.Node.Address, gateway.Service.Port)));
+        .Select(LanOf).Select(Text);
+
+    internal static ServiceAddress LanOf(ServiceInstance instance) => new(Texts.FirstOf(instance.Service.Address, instance.Node.Address), instance.Service.Port);
 
     internal static IEnumerable<string> GatewayNames(StateRoot root) =>
         root.Catalog.Services().Where(static service => service.Kind == ServiceKinds.MeshGateway).Select(static service => CatalogKey.Lower(service.Name)).Distinct();
@@ -43,5 +45,5 @@ public static class PeerAddresses
         return new ServiceAddress(address ?? node.Address, wan is { Port: > 0 } ? wan.Port : service.Port);
     }
 
-    private static string Text(ServiceAddress at) => at.Address.Contains(':') ? $"[{at.Address}]:{at.Port}" : $"{at.Address}:{at.Port}";
+    internal static string Text(ServiceAddress at) => at.Address.Contains(':') ? $"[{at.Address}]:{at.Port}" : $"{at.Address}:{at.Port}";
 }

@@ -24,7 +24,6 @@ public sealed class DocumentReader(DocumentSource source)
         _problems.Add(
             Source == DocumentSource.StrictBody ? $"json: unknown field {GoQuote.Quote(key)}"
             : path.EndsWith("namespace", StringComparison.OrdinalIgnoreCase) ? $"invalid config key {GoQuote.Quote(path)}, namespaces are a consul enterprise feature"
-            : path.Contains("jwt", StringComparison.OrdinalIgnoreCase) ? $"invalid config key {GoQuote.Quote(path)}, api-gateway jwt validation is a consul enterprise feature"
             : $"invalid config key {GoQuote.Quote(path)}");
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
@@ -8,7 +9,7 @@ using Praetor.Core.State.Peering;
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>Plans a mesh gateway (dataplane 7.1). Except for exported services, the server name that a client sends is the name of the cluster.</summary>
-internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord registration)
+internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord registration, GatewayConfig config)
 {
     /// <summary>Name of the certificate with the identity of mesh gateways.</summary>
     public const string Certificate = "mesh-gateway";
@@ -17,21 +18,54 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
 
     public void AddParts()
     {
-        foreach (VirtualIp service in builder.VirtualAddresses())
+        // Services that only the wildcard of a terminating gateway links have no virtual address.
+        bool linksAll = builder.All(TerminatingGateway.Description).Any(static gateway => gateway.Services?.Any(static service => service.Name == HostNames.Wildcard) == true);
+        foreach (string service in builder.VirtualAddresses().Select(static address => address.Service).Union(linksAll ? builder.OutsideMesh() : [], StringComparer.OrdinalIgnoreCase))
         {
-            ServiceResolver? resolver = builder.Find(ServiceResolver.Description, service.Service);
+            ServiceResolver? resolver = builder.Find(ServiceResolver.Description, service);
             foreach ((string subset, ResolverSubset? definition) in PlanBuilder.SubsetsOf(resolver))
-                Add(service.Service, subset, definition, resolver);
-            AddExport(service.Service);
+                Add(service, subset, definition, resolver);
+            AddExport(service);
         }
 
+        builder.ForEachDatacenter(AddDatacenter);
+        if (ServerGateways.LeadsToServers(registration))
+            AddFederatedServers();
         builder.ForEachImport((name, _) =>
         {
             if (builder.Peers.Find(name) is { Meta: { } meta } imported)
                 Pass(meta.Sni, imported.Endpoints);
         });
         AddServers(builder.Peerings());
-        builder.Add(new PlanListener("default", builder.BindAddress, registration.Port) { IsInbound = true, Entrances = [.. _entrances, new PlanEntrance { IsByServerName = true }] });
+        config.Listen(builder, [.. _entrances, new PlanEntrance { IsByServerName = true }]);
+    }
+
+    private void AddDatacenter(string datacenter, ServiceInstance[] gateways)
+    {
+        Lead($"{datacenter}.internal.{builder.TrustDomain}", gateways);
+        if (ServerGateways.LeadsToServers(registration))
+            Lead(ServerGateways.NameOf(null, datacenter, builder.Request.Domain), gateways.Where(static gateway => ServerGateways.LeadsToServers(gateway.Service)));
+
+        void Lead(string name, IEnumerable<ServiceInstance> through)
+        {
+            Pass(name, through.Select(InWan));
+            _entrances.Add(new PlanEntrance { ServerNames = [$"*.{name}"], Cluster = name });
+        }
+    }
+
+    private static PlanEndpoint InWan(ServiceInstance gateway)
+    {
+        ServiceAddress wan = PeerAddresses.WanOf(gateway);
+        return EndpointPlans.Of(gateway, null) with { Address = wan.Address, Port = wan.Port };
+    }
+
+    /// <summary>Calls and gossip of other datacenters (datacenters 5). A named server is tried whatever the catalog says: without a leader that is out of date.</summary>
+    private void AddFederatedServers()
+    {
+        ServiceInstance[] servers = builder.Instances(ServiceRecord.OfServers, inMesh: false)?.Instances ?? [];
+        Pass(ServerGateways.NameOf(null, builder.Request.Datacenter, builder.Request.Domain), servers.Select(static server => EndpointPlans.Of(server, null)));
+        foreach (ServiceInstance server in servers)
+            Pass(ServerGateways.NameOf(server.Node.Name, builder.Request.Datacenter, builder.Request.Domain), [EndpointPlans.Of(server, null) with { IsHealthy = true }]);
     }
 
     /// <summary>Peers do not know the chain of a service, so the gateway follows it. For routes it must open TLS.</summary>
@@ -64,13 +98,13 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     private static int PortOf(string? text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
 
     private void Pass(string serverName, IEnumerable<PlanEndpoint> endpoints) =>
-        builder.Add(new PlanCluster(serverName) { ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs, Endpoints = [.. endpoints.Where(static endpoint => endpoint.Port > 0)] });
+        builder.Add(new PlanCluster(serverName) { ConnectTimeoutNs = config.ConnectTimeoutNs(), Endpoints = [.. endpoints.Where(static endpoint => endpoint.Port > 0)] });
 
     private void Add(string service, string subset, ResolverSubset? definition, ServiceResolver? resolver) =>
         builder.Add(new PlanCluster(new TargetName(service, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain))
         {
-            ConnectTimeoutNs = resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs : DiscoveryChain.DefaultConnectTimeoutNs,
+            ConnectTimeoutNs = config.ConnectTimeoutNs(resolver),
             LoadBalancer = resolver?.LoadBalancer is { IsHashBased: false } balancer ? balancer : null,
-            Endpoints = EndpointPlans.Of(builder.Instances(service, inMesh: true), definition),
+            Endpoints = builder.Endpoints(service, definition),
         });
 }

@@ -7,6 +7,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
 using Praetor.Core.State.Peering;
+using Praetor.Core.State.Replication;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -78,9 +79,20 @@ internal sealed class PlanBuilder : IConfigEntries
     {
         GatewayLinks links = _root.ConfigEntries.TerminatingGateways;
         IEnumerable<GatewayLink> found = links.To(service);
-        if (links.ToAll.Count > 0 && Instances(service, inMesh: false) is { } instances && GatewayServices.IsOutsideMesh(instances))
+        if (links.ToAll.Count > 0 && (Instances(service, inMesh: false) is { } instances ? GatewayServices.IsOutsideMesh(instances) : this.Find(ServiceDefaults.Description, service)?.Destination is not null))
             found = found.Concat(links.ToAll);
         return found.Select(static link => link.Gateway).Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(gateway => EndpointPlans.OfGateways(Instances(gateway, inMesh: false)));
+    }
+
+    /// <summary>Returns what <c>*</c> stands for in a terminating gateway.</summary>
+    public IEnumerable<string> OutsideMesh() => ServicesWith("outside the mesh", GatewayServices.IsOutsideMesh).Union(GatewayServices.Destinations(this), StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Visits the other datacenters with their mesh gateways.</summary>
+    public void ForEachDatacenter(Action<string, ServiceInstance[]> visit)
+    {
+        Ask(new FederationStatesRead());
+        foreach (FederationState other in _root.FederationStates.ByDatacenter.Values.Where(state => state.Datacenter != Request.Datacenter))
+            visit(other.Datacenter, other.VisibleIn(_root));
     }
 
     /// <summary>Returns the addresses of all services in the mesh, sorted by name.</summary>
@@ -143,16 +155,20 @@ internal sealed class PlanBuilder : IConfigEntries
     public PlanAccess AccessTo(string service)
     {
         Intention[] intentions = [.. IntentionMatches.OfDestination(this, service).Where(intention => intention.SourcePeer.Length == 0 || Peers.CallersOf(service).Contains(intention.SourcePeer))];
-        foreach (string name in intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(intention.Jwt))
-            .SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name).Distinct(StringComparer.Ordinal))
+        AddProviders(intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(intention.Jwt)));
+        return new PlanAccess(Request.AllowsByDefault, intentions);
+    }
+
+    /// <summary>Adds the providers of required tokens.</summary>
+    public void AddProviders(IEnumerable<IntentionJwt?> required)
+    {
+        foreach (string name in required.SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name).Distinct(StringComparer.Ordinal))
         {
             if (this.Find(JwtProvider.Description, name) is { } provider)
                 _providers[name] = provider;
             else
                 AddProblem($"unknown JWT provider {Codec.GoQuote.Quote(name)}");
         }
-
-        return new PlanAccess(Request.AllowsByDefault, intentions);
     }
 
     /// <summary>Returns a test for the services that another one may call. An intention with rules for single requests counts as well.</summary>

@@ -127,6 +127,7 @@ public static class PlanJson
         Duration(json, "IdleTimeout"u8, route.IdleTimeoutNs);
         json.MemberIfTrue("RewritesHost"u8, route.RewritesHost);
         Part(json, "HashBalancer"u8, LoadBalancer.Fields, route.HashBalancer);
+        Items(json, "Tokens"u8, route.Tokens, static (json, token) => IntentionJwt.Fields.Write(json, token, FieldStyle.Shown));
         Items(json, "Shares"u8, route.Shares, static (json, share) =>
         {
             json.BeginObject();

@@ -118,3 +118,13 @@ internal sealed class ServiceNamesRead : PlanRead
 
     public override long IndexOf(StateRoot root) => root.Catalog.ServicesIndex;
 }
+
+/// <summary>The mesh gateways of all datacenters.</summary>
+internal sealed class FederationStatesRead : PlanRead
+{
+    public override WatchTopic Topic => WatchTopic.Table(WatchTable.FederationStates);
+
+    public override object Ask(StateRoot root) => root.FederationStates.Index;
+
+    public override long IndexOf(StateRoot root) => root.FederationStates.Index;
+}

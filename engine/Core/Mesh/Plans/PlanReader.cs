@@ -83,6 +83,7 @@ public static class PlanReader
         IdleTimeoutNs = route.Duration("IdleTimeout"),
         RewritesHost = route.Flag("RewritesHost"),
         HashBalancer = route.One("HashBalancer", LoadBalancer.Fields),
+        Tokens = route.Items("Tokens", static token => IntentionJwt.Fields.Read(token.Members, "Tokens", token.Reader)!),
     };
 
     private static PlanShare Share(Part share) => new(share.Text("Cluster"), (int)share.Number("Weight"))

@@ -194,6 +194,9 @@ public sealed record PlanRoute(IReadOnlyList<PlanShare> Shares)
     /// <summary>True if the host of requests is replaced by the host name of the instance, if it has one.</summary>
     public bool RewritesHost { get; init; }
 
+    /// <summary>The tokens that a request must have, all of them. Without them it is refused, and no other route is tried.</summary>
+    public IReadOnlyList<IntentionJwt> Tokens { get; init; } = [];
+
     /// <summary>How requests are spread by hash. Optional.</summary>
     public LoadBalancer? HashBalancer { get; init; }
 }

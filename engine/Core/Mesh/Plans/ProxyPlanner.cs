@@ -12,7 +12,8 @@ namespace Praetor.Core.Mesh.Plans;
 /// <param name="Id">Id of the proxy on its node.</param>
 /// <param name="Datacenter">Datacenter of the servers.</param>
 /// <param name="AllowsByDefault">True if services may call each other without an intention.</param>
-public sealed record PlanRequest(string Node, string Id, string Datacenter, bool AllowsByDefault)
+/// <param name="Domain">The DNS domain in the names of servers, without dots at its ends.</param>
+public sealed record PlanRequest(string Node, string Id, string Datacenter, bool AllowsByDefault, string Domain = "consul")
 {
     /// <summary>Takes the place of the registration in the catalog. Optional.</summary>
     public ServiceRecord? Unregistered { get; init; }
@@ -41,16 +42,16 @@ public static class ProxyPlanner
                 new SidecarPlanner(builder, proxy, central, service).AddParts();
                 break;
             case ServiceKinds.IngressGateway:
-                new IngressPlanner(builder, proxy).AddParts();
+                new IngressPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
                 break;
             case ServiceKinds.ApiGateway:
-                new ApiGatewayPlanner(builder, proxy).AddParts();
+                new ApiGatewayPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
                 break;
             case ServiceKinds.TerminatingGateway:
-                new TerminatingPlanner(builder, proxy).AddParts();
+                new TerminatingPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
                 break;
             case ServiceKinds.MeshGateway:
-                new MeshGatewayPlanner(builder, proxy).AddParts();
+                new MeshGatewayPlanner(builder, proxy, GatewayConfig.Of(central.Config)).AddParts();
                 break;
             default:
                 return null;

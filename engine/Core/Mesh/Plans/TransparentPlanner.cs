@@ -49,10 +49,16 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         CallSettings settings = central.CallsTo(new ServiceUpstream { DestinationName = address.Service });
         if (builder.Compile(address.Service, "", settings.Overrides) is not { } chain)
             return;
-        _entrances.Add(ChainPlans.EntranceTo(builder, chain, service, settings.Known) with { Addresses = [address.Address, .. address.Manual] });
+        // Kubernetes gives each service an address of its own.
+        IEnumerable<string> tagged = (builder.Instances(address.Service, inMesh: true)?.Instances ?? []).Select(static instance => instance.Service.TaggedAddresses?.GetValueOrDefault("virtual")?.Address)
+            .OfType<string>().Where(MayBeClaimed);
+        _entrances.Add(ChainPlans.EntranceTo(builder, chain, service, settings.Known) with { Addresses = [address.Address, .. address.Manual.Union(tagged)] });
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
             AddDirect(target);
     }
+
+    /// <summary>An instance must not attract the calls to the virtual address of another service, which is in 240.0.0.0/4.</summary>
+    private static bool MayBeClaimed(string address) => IPAddress.TryParse(address, out IPAddress? parsed) && !parsed.IsIPv4MappedToIPv6 && parsed.GetAddressBytes() is not [>= 240, _, _, _];
 
     /// <summary>Single instances, called by their own addresses.</summary>
     private void AddDirect(ChainTarget target)
@@ -76,7 +82,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         var hosts = new SortedDictionary<int, List<PlanHost>>();
         foreach (ServiceDefaults outside in builder.All(ServiceDefaults.Description).Where(entry => entry.Destination is not null && mayCall(entry.Name)))
         {
-            bool hasRequests = DiscoveryChain.HasRequests(outside.Protocol);
+            bool hasRequests = DiscoveryChain.HasRequests(CentralConfig.ProtocolOf(builder, outside.Name));
             int port = (int)outside.Destination!.Port;
             foreach (string address in outside.Destination.Addresses ?? [])
             {
@@ -90,7 +96,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
 
                 if (!hosts.TryGetValue(port, out List<PlanHost>? ofPort))
                     hosts.Add(port, ofPort = []);
-                ofPort.Add(new PlanHost([address], [new PlanRoute([new PlanShare(cluster, 1)])]));
+                ofPort.Add(new PlanHost([.. IngressPlanner.WithPort(address, port)], [new PlanRoute([new PlanShare(cluster, 1)])]));
             }
         }
 
@@ -99,11 +105,10 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
 
     private string AddDestination(ServiceDefaults outside, string address)
     {
-        string label = address.Replace('.', '-').Replace(':', '-');
-        string cluster = $"destination.{label}.{outside.Name}.default.{builder.Request.Datacenter}.internal.{builder.TrustDomain}";
+        string cluster = TerminatingPlanner.NameOf(builder, outside.Name, address);
         builder.Add(new PlanCluster(cluster)
         {
-            Protocol = outside.Protocol.Length > 0 ? outside.Protocol : "tcp",
+            Protocol = Texts.FirstOf(CentralConfig.ProtocolOf(builder, outside.Name), "tcp"),
             ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs,
             Endpoints = [.. builder.GatewaysTo(outside.Name)],
             Tls = builder.TlsIntoMesh(cluster, service, builder.IdentityOf(outside.Name, builder.Request.Datacenter)),

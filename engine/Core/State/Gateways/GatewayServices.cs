@@ -51,6 +51,10 @@ public static class GatewayServices
         ? [.. (bound.Services?.Keys ?? []).Order(StringComparer.Ordinal)]
         : [.. Of(root, gateway).Where(static row => row.GatewayKind == IngressGateway.Description.Name).Select(static row => row.Service).Distinct(StringComparer.OrdinalIgnoreCase)];
 
+    /// <summary>The services that have fixed addresses in place of instances.</summary>
+    internal static IEnumerable<string> Destinations(IConfigEntries entries) =>
+        entries.All(ServiceDefaults.Description).Where(static entry => entry.Destination is not null).Select(static entry => entry.Name);
+
     /// <summary>True if a service has an instance that is not a part of the mesh itself.</summary>
     internal static bool IsOutsideMesh(ServiceView instances) => Array.Exists(instances.Instances, static instance => IsOutsideMesh(instance.Service));
 
@@ -83,7 +87,7 @@ public static class GatewayServices
         foreach (LinkedService service in gateway.Services ?? [])
         {
             IEnumerable<string> names = service.Name == HostNames.Wildcard
-                ? root.Catalog.ServiceNames().Where(name => !named.Contains(name) && IsOutsideMesh(root.Catalog.Service(name)))
+                ? root.Catalog.ServiceNames().Where(name => IsOutsideMesh(root.Catalog.Service(name))).Union(Destinations(root.ConfigEntries), StringComparer.OrdinalIgnoreCase).Where(name => !named.Contains(name))
                 : [service.Name];
             foreach (string name in names)
                 yield return new GatewayService(entry.Name, entry.Kind, name, service.Name == HostNames.Wildcard) { Link = service, ServiceKind = KindOf(root, name), Entry = entry };

@@ -5,6 +5,7 @@ using Praetor.Api.Config.Templates;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
@@ -63,7 +64,7 @@ internal sealed class GatewayFlags
             Address = lan.Address,
             Port = lan.Port,
             TaggedAddresses = tagged,
-            Meta = _exposeServers.Get(call.Flags) ? new Dictionary<string, string> { ["consul-wan-federation"] = "1" } : null,
+            Meta = _exposeServers.Get(call.Flags) ? new Dictionary<string, string> { [ServerGateways.MetaKey] = "1" } : null,
             Proxy = bound.Count == 0 ? null : new ServiceProxy { ConfigJson = $$"""{"envoy_gateway_no_default_bind":true,"envoy_gateway_bind_addresses":{{binds}}}""" },
         };
     }

@@ -73,8 +73,8 @@ public sealed class ApiListener
         .Int("Port", static l => l.Port, static (l, v) => l.Port = v, FieldStyle.Shown)
         .String("Protocol", static l => l.Protocol, static (l, v) => l.Protocol = v, FieldStyle.Shown)
         .Object("TLS", ApiListenerTls.Fields, static l => l.Tls, static (l, v) => l.Tls = v, FieldStyle.Shown)
-        .Object("Override", EnterpriseObject.Fields, static l => l.Override, static (l, v) => l.Override = v)
-        .Object("Default", EnterpriseObject.Fields, static l => l.Default, static (l, v) => l.Default = v);
+        .Object("Override", ApiPolicy.Fields, static l => l.Override, static (l, v) => l.Override = v)
+        .Object("Default", ApiPolicy.Fields, static l => l.Default, static (l, v) => l.Default = v);
 
     /// <summary>Name of the listener, unique in the gateway.</summary>
     public string Name { get; internal set; } = "";
@@ -91,16 +91,17 @@ public sealed class ApiListener
     /// <summary>TLS. Optional.</summary>
     public ApiListenerTls? Tls { get; internal set; }
 
-    /// <summary>Only for compatibility.</summary>
-    public EnterpriseObject? Override { get; internal set; }
+    /// <summary>Applies to all routes, beside their own filters. Optional.</summary>
+    public ApiPolicy? Override { get; internal set; }
 
-    /// <summary>Only for compatibility.</summary>
-    public EnterpriseObject? Default { get; internal set; }
+    /// <summary>Applies to routes without a filter for tokens. Optional.</summary>
+    public ApiPolicy? Default { get; internal set; }
 
     internal void Validate(EntryProblems problems)
     {
         problems.AddIf(Protocol is not (Tcp or "http"), $"unsupported listener protocol {GoQuote.Quote(Protocol)}, must be one of 'tcp', or 'http'");
         problems.AddIf(Protocol == Tcp && Hostname.Length > 0, "hostname specification is not supported when using TCP");
+        problems.AddIf(Protocol == Tcp && (Override?.Jwt ?? Default?.Jwt) is not null, "JWT validation is not supported when using TCP");
         problems.AddIf(Port is < 1 or > 65535, $"listener port {Port} not in the range 1-65535");
         if (Hostname.Length > 0 && Hostname != HostNames.Wildcard)
         {
@@ -148,9 +149,12 @@ public sealed class ApiListenerTls
     }
 }
 
-/// <summary>An object with fields in Consul Enterprise only. Here it is always empty.</summary>
-public sealed class EnterpriseObject
+/// <summary>What a listener requires of requests (mesh 14).</summary>
+public sealed class ApiPolicy
 {
-    /// <summary>No fields.</summary>
-    public static readonly ObjectFields<EnterpriseObject> Fields = new();
+    /// <summary>Its fields.</summary>
+    public static readonly ObjectFields<ApiPolicy> Fields = new ObjectFields<ApiPolicy>().Object("JWT", IntentionJwt.Fields, static p => p.Jwt, static (p, v) => p.Jwt = v);
+
+    /// <summary>A token of one of these providers. Optional.</summary>
+    public IntentionJwt? Jwt { get; private set; }
 }

@@ -11,7 +11,7 @@ public sealed class HttpRouteFilters
         .Object("URLRewrite", HttpUrlRewrite.Fields, static f => f.UrlRewrite, static (f, v) => f.UrlRewrite = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
         .Object("RetryFilter", HttpRetryFilter.Fields, static f => f.RetryFilter, static (f, v) => f.RetryFilter = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
         .Object("TimeoutFilter", HttpTimeoutFilter.Fields, static f => f.TimeoutFilter, static (f, v) => f.TimeoutFilter = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
-        .Object("JWT", EnterpriseObject.Fields, static f => f.Jwt, static (f, v) => f.Jwt = v, FieldStyle.ShownAsNull);
+        .Object("JWT", IntentionJwt.Fields, static f => f.Jwt, static (f, v) => f.Jwt = v, FieldStyle.ShownAsNull);
 
     /// <summary>Changes of headers; null if there are none.</summary>
     public IReadOnlyList<HttpHeaderFilter>? Headers { get; internal set; }
@@ -25,8 +25,8 @@ public sealed class HttpRouteFilters
     /// <summary>Time limits. Optional.</summary>
     public HttpTimeoutFilter? TimeoutFilter { get; internal set; }
 
-    /// <summary>Only for compatibility.</summary>
-    public EnterpriseObject? Jwt { get; internal set; }
+    /// <summary>The token that requests must have (mesh 14). Optional.</summary>
+    public IntentionJwt? Jwt { get; internal set; }
 }
 
 /// <summary>Changes of responses on their way back.</summary>

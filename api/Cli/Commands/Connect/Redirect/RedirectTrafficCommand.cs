@@ -1,0 +1,100 @@
+using System.Text.Json;
+using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
+using Praetor.Core.Codec;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Cli.Commands.Connect.Redirect;
+
+/// <summary>connect redirect-traffic (mesh 7.3): leads the TCP connections of a network namespace through a transparent proxy.</summary>
+internal sealed class RedirectTrafficCommand : ClientCommand
+{
+    private const string Loopback = "127.0.0.1";
+
+    private readonly StringFlag _dnsAddress, _namespace, _node, _proxy, _user;
+    private readonly IntFlag _dnsPort, _inbound, _outbound;
+    private readonly ListFlag _inboundPorts, _networks, _outboundPorts, _users;
+
+    /// <summary>Declares the flags.</summary>
+    public RedirectTrafficCommand() : base(ClientFlagGroups.Client | ClientFlagGroups.Namespace)
+    {
+        _dnsAddress = Declare(new StringFlag("consul-dns-ip", "Address to which all DNS queries are redirected."));
+        _dnsPort = Declare(new IntFlag("consul-dns-port", "Redirects only the queries for -consul-dns-ip (default 127.0.0.1), to this port."));
+        _inboundPorts = Declare(new ListFlag("exclude-inbound-port", "Local port, or range first:last, that is not redirected. May be given several times."));
+        _networks = Declare(new ListFlag("exclude-outbound-cidr", "Remote network that is not redirected. May be given several times."));
+        _outboundPorts = Declare(new ListFlag("exclude-outbound-port", "Remote port, or range first:last, that is not redirected. May be given several times."));
+        _users = Declare(new ListFlag("exclude-uid", "Another user whose connections are not redirected. May be given several times."));
+        _namespace = Declare(new StringFlag("netns", "Path of the network namespace that gets the rules, such as /var/run/netns/web."));
+        _node = Declare(new StringFlag("node-name", "Node of the proxy, to look it up in the catalog instead of the agent."));
+        _proxy = Declare(new StringFlag("proxy-id", "Service id of the proxy. Its ports are taken from its registration."));
+        _inbound = Declare(new IntFlag("proxy-inbound-port", "Port of the proxy for incoming connections."));
+        _outbound = Declare(new IntFlag("proxy-outbound-port", "Port of the proxy for outgoing connections. The default is 15001."));
+        _user = Declare(new StringFlag("proxy-uid", "User that runs the proxy. Its connections are not redirected."));
+    }
+
+    /// <inheritdoc/>
+    public override string Usage => "connect redirect-traffic [options]";
+
+    /// <inheritdoc/>
+    public override string Description => """
+        Leads all TCP connections over IPv4, incoming and outgoing, through a sidecar in transparent mode.
+
+            $ consul connect redirect-traffic -proxy-uid=1234 -proxy-id=web-sidecar-proxy -exclude-inbound-port=22
+
+        Exclude every port that must stay reachable without the mesh, such as those of SSH and of an agent.
+        Needs Linux, root, and nft or iptables. A second call replaces the rules of the first.
+        To remove the rules of nft: nft delete table ip praetor
+        """;
+
+    /// <inheritdoc/>
+    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    {
+        bool isRegistered = _proxy.Get(call.Flags).Length > 0;
+        if (_user.Get(call.Flags).Length == 0)
+            return call.Io.Fail("-proxy-uid is required");
+        if (!isRegistered && _inbound.Get(call.Flags) == 0)
+            return call.Io.Fail("either -proxy-id or -proxy-inbound-port are required");
+        if (isRegistered && (_inbound.Get(call.Flags) != 0 || _outbound.Get(call.Flags) is not (0 or Redirection.DefaultOutboundPort)))
+            return call.Io.Fail("-proxy-inbound-port and -proxy-outbound-port cannot be used with -proxy-id: the ports are taken from the registration");
+        if ((isRegistered ? await OfRegistrationAsync(call, cancellation).ConfigureAwait(false) : OfFlags(call)) is not { } rules)
+            return ExitCode.Failure;
+        if ((rules.Problem() ?? await new Firewall(_namespace.Get(call.Flags)).ApplyAsync(rules, cancellation).ConfigureAwait(false)) is { } error)
+            return call.Io.Fail($"Error setting up traffic redirection rules: {error}");
+        call.Io.Out.WriteLine("Successfully applied traffic redirection rules");
+        return ExitCode.Success;
+    }
+
+    private Redirection OfFlags(CliCall call) => new()
+    {
+        InboundPort = $"{_inbound.Get(call.Flags)}",
+        OutboundPort = $"{(_outbound.Get(call.Flags) is not 0 and var given ? given : Redirection.DefaultOutboundPort)}",
+        Users = [_user.Get(call.Flags), .. _users.Get(call.Flags)],
+        InboundPorts = _inboundPorts.Get(call.Flags),
+        OutboundPorts = _outboundPorts.Get(call.Flags),
+        Networks = [Loopback, .. _networks.Get(call.Flags)],
+        DnsAddress = _dnsAddress.Get(call.Flags) is { Length: > 0 } address ? address : _dnsPort.Get(call.Flags) != 0 ? Loopback : "",
+        DnsPort = _dnsPort.Get(call.Flags) is not 0 and var port ? $"{port}" : "",
+    };
+
+    /// <summary>Returns null after it has printed an error.</summary>
+    private async Task<Redirection?> OfRegistrationAsync(CliCall call, CancellationToken cancellation)
+    {
+        using var client = Connect(call);
+        if (client is null)
+            return null;
+        string id = _proxy.Get(call.Flags), node = ApiQuery.EscapePath(_node.Get(call.Flags));
+        bool isLocal = node.Length == 0;
+        ApiQuery query = isLocal ? new($"/v1/agent/service/{ApiQuery.EscapePath(id)}") : new ApiQuery($"/v1/catalog/node-services/{node}").WithFlag("merge-central-config");
+        using JsonDocument? found = (await client.GetAsync(query, cancellation).ConfigureAwait(false)).ReadJson(out string? error);
+        using JsonDocument? checks = found is null ? null : (await client.GetAsync(new ApiQuery(isLocal ? "/v1/agent/checks" : $"/v1/health/node/{node}"), cancellation).ConfigureAwait(false)).ReadJson(out error);
+        if (found is not null && checks is not null)
+        {
+            JsonElement service = isLocal ? found.RootElement : found.RootElement.Field("Services").Elements().FirstOrDefault(each => each.Text("ID") == id);
+            if (service.Text("Kind") == ServiceKinds.ConnectProxy)
+                return OfFlags(call).For(service, isLocal ? checks.RootElement.Members().Select(static check => check.Value) : checks.RootElement.Elements());
+        }
+
+        call.Io.Fail($"Failed to fetch proxy service {GoQuote.Quote(id)}: {error ?? "it is not a sidecar proxy"}");
+        return null;
+    }
+}

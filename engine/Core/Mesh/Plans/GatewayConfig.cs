@@ -1,0 +1,66 @@
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Mesh.Plans;
+
+/// <summary>The free-form settings of a gateway that have a meaning (dataplane 7).</summary>
+internal sealed class GatewayConfig
+{
+    private const long NanosecondsPerMillisecond = 1_000_000;
+
+    private static readonly ObjectFields<GatewayConfig> s_fields = new ObjectFields<GatewayConfig>()
+        .Bool("EnvoyGatewayNoDefaultBind", static c => c._hasNoDefault, static (c, v) => c._hasNoDefault = v).Alias("envoy_mesh_gateway_no_default_bind")
+        .Bool("EnvoyGatewayBindTaggedAddresses", static c => c._bindsTagged, static (c, v) => c._bindsTagged = v).Alias("envoy_mesh_gateway_bind_tagged_addresses")
+        .ObjectMap("EnvoyGatewayBindAddresses", Bind.Fields, static c => c._binds, static (c, v) => c._binds = v).Alias("envoy_mesh_gateway_bind_addresses")
+        .Int("ConnectTimeoutMs", static c => c._connectTimeoutMs, static (c, v) => c._connectTimeoutMs = v);
+
+    private bool _hasNoDefault;
+    private bool _bindsTagged;
+    private IReadOnlyDictionary<string, Bind>? _binds;
+    private long _connectTimeoutMs;
+
+    /// <summary>Reads the settings. What is unknown or has a wrong type is ignored.</summary>
+    public static GatewayConfig Of(SortedList<string, object?> config) => s_fields.Read(config, "", new DocumentReader(DocumentSource.State))!;
+
+    /// <summary>Time to connect to the instances of a service, or to those without a resolver.</summary>
+    public long ConnectTimeoutNs(ServiceResolver? resolver = null) => resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs
+        : _connectTimeoutMs is > 0 and <= int.MaxValue ? _connectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs;
+
+    /// <summary>Adds a listener for each address of the gateway.</summary>
+    /// <param name="builder">Receives them.</param>
+    /// <param name="entrances">The same for all.</param>
+    /// <param name="id">Replaces the names of the addresses. Optional.</param>
+    /// <param name="port">Replaces their ports. Optional.</param>
+    public void Listen(PlanBuilder builder, IReadOnlyList<PlanEntrance> entrances, string? id = null, int? port = null)
+    {
+        ServiceRecord gateway = builder.Registration!;
+        var all = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
+        if (!_hasNoDefault)
+            all["default"] = new ServiceAddress(builder.BindAddress, gateway.Port);
+        // The virtual addresses of linked services belong to no machine.
+        foreach (string name in (_bindsTagged ? gateway.TaggedAddresses?.Keys : null)?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
+            all[name] = gateway.TaggedAddresses![name];
+        foreach (string name in _binds?.Keys.Where(name => _binds[name] is { Port: > 0 and <= ushort.MaxValue }) ?? [])
+            all[name] = new ServiceAddress(Texts.FirstOf(_binds![name].Address, "0.0.0.0"), (int)_binds[name].Port);
+        var taken = new HashSet<ServiceAddress>();
+        foreach ((string name, ServiceAddress given) in all)
+        {
+            ServiceAddress at = given with { Port = port ?? given.Port };
+            if (taken.Add(at))
+                builder.Add(new PlanListener(id ?? name, at.Address, at.Port) { IsInbound = true, Entrances = entrances });
+        }
+    }
+
+    private sealed class Bind
+    {
+        public static readonly ObjectFields<Bind> Fields = new ObjectFields<Bind>()
+            .String("Address", static b => b.Address, static (b, v) => b.Address = v)
+            .Int("Port", static b => b.Port, static (b, v) => b.Port = v);
+
+        public string Address { get; private set; } = "";
+
+        public long Port { get; private set; }
+    }
+}

@@ -1,0 +1,69 @@
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Mesh.Plans;
+
+/// <summary>Plans a terminating gateway (dataplane 7.4). It has the certificates of all linked services, and checks who may call them.</summary>
+internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord registration, GatewayConfig config)
+{
+    private readonly List<PlanEntrance> _entrances = [];
+
+    public void AddParts()
+    {
+        IReadOnlyList<LinkedService> linked = builder.Find(TerminatingGateway.Description, registration.Name)?.Services ?? [];
+        var named = linked.Select(static service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (LinkedService service in linked)
+        {
+            IEnumerable<string> names = service.Name == HostNames.Wildcard ? builder.OutsideMesh().Where(name => !named.Contains(name)) : [service.Name];
+            foreach (string name in names)
+                AddService(name, service);
+        }
+
+        config.Listen(builder, _entrances);
+    }
+
+    /// <summary>The server name and cluster for one address of a destination (dataplane 4).</summary>
+    internal static string NameOf(PlanBuilder builder, string destination, string address) =>
+        $"destination.{address.Replace('.', '-').Replace(':', '-')}.{new TargetName(destination, "", builder.Request.Datacenter, "").SniIn(builder.TrustDomain)}";
+
+    private void AddService(string name, LinkedService link)
+    {
+        ServiceResolver? resolver = builder.Find(ServiceResolver.Description, name);
+        string protocol = Texts.FirstOf(CentralConfig.ProtocolOf(builder, name), "tcp");
+        PlanAccess access = builder.AccessTo(name);
+        if (builder.Find(ServiceDefaults.Description, name)?.Destination is { } destination)
+        {
+            foreach (string address in destination.Addresses ?? [])
+                Add([NameOf(builder, name, address)], [new PlanEndpoint(address, (int)destination.Port, true, 1)]);
+            return;
+        }
+
+        foreach ((string subset, ResolverSubset? definition) in PlanBuilder.SubsetsOf(resolver))
+        {
+            string sni = new TargetName(name, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain);
+            // Mesh gateways pass the TCP connections of peers through, with their server names.
+            Add(subset.Length > 0 ? [sni] : [sni, .. Importers.Of(builder, name).Peers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
+                EndpointPlans.Of(builder.Instances(name, inMesh: false), definition));
+        }
+
+        void Add(string[] serverNames, IReadOnlyList<PlanEndpoint> endpoints)
+        {
+            builder.Add(new PlanCluster(serverNames[0])
+            {
+                Protocol = protocol,
+                ConnectTimeoutNs = config.ConnectTimeoutNs(resolver),
+                LoadBalancer = resolver?.LoadBalancer,
+                Endpoints = endpoints,
+                Tls = link.CaFile.Length == 0 ? null : new PlanClientTls(link.Sni, "", []) { RootsFile = link.CaFile, CertificateFile = link.CertFile, KeyFile = link.KeyFile },
+            });
+            PlanEntrance entrance = PlanEntrance.To(serverNames[0], protocol, resolver?.RequestTimeoutNs ?? 0, rewritesHost: !link.DisableAutoHostRewrite);
+            if (resolver?.LoadBalancer is { IsHashBased: true } balancer && entrance.Hosts is [{ Routes: [var route] }])
+                entrance = entrance with { Hosts = [PlanHost.All(route with { HashBalancer = balancer })] };
+            _entrances.Add(entrance with { ServerNames = serverNames, Tls = builder.TlsFromMesh(name), Access = access });
+        }
+    }
+}
