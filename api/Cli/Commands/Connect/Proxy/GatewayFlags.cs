@@ -2,6 +2,7 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Config.Templates;
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core;
 using Praetor.Core.Json;
@@ -58,7 +59,7 @@ internal sealed class GatewayFlags
             tagged["wan"] = AddressOf(wan);
         foreach ((string name, string address) in _bindAddress.Get(call.Flags))
             bound[name] = AddressOf(address);
-        string binds = CompactJson.Of(json => OwnRegistration.WriteAddresses(json, bound));
+        string binds = CompactJson.Of(json => CatalogJson.TaggedAddresses(json, bound));
         return new ServiceRecord
         {
             Address = lan.Address,

@@ -1,5 +1,7 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
@@ -46,22 +48,6 @@ internal sealed class OwnRegistration(ServiceRecord service, string deregisterAf
         }
     }
 
-    /// <summary>Writes addresses by their names, as an object.</summary>
-    public static void WriteAddresses(GoJsonWriter json, IReadOnlyDictionary<string, ServiceAddress> addresses)
-    {
-        json.BeginObject();
-        foreach ((string name, ServiceAddress address) in addresses)
-        {
-            json.Name(name);
-            json.BeginObject();
-            json.Member("address"u8, address.Address);
-            json.Member("port"u8, address.Port);
-            json.EndObject();
-        }
-
-        json.EndObject();
-    }
-
     private void Write(GoJsonWriter json)
     {
         json.BeginObject();
@@ -71,14 +57,14 @@ internal sealed class OwnRegistration(ServiceRecord service, string deregisterAf
         json.Member("Address"u8, service.Address);
         json.Member("Port"u8, service.Port);
         json.Name("TaggedAddresses"u8);
-        WriteAddresses(json, service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
+        CatalogJson.TaggedAddresses(json, service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
         json.Name("Meta"u8);
         json.StringMap(new Dictionary<string, string>(service.Meta ?? new Dictionary<string, string>()) { [ProxySource.MetaKey] = ProxySource.External });
         json.Name("Proxy"u8);
         json.BeginObject();
         json.MemberIfNotEmpty("DestinationServiceName"u8, service.MeshDestination ?? "");
         json.Name("Config"u8);
-        json.Raw(System.Text.Encoding.UTF8.GetBytes(service.Proxy?.ConfigJson ?? "null"));
+        json.Raw(Encoding.UTF8.GetBytes(service.Proxy?.ConfigJson ?? "null"));
         json.EndObject();
         json.Name("Check"u8);
         json.BeginObject();
