@@ -68,6 +68,32 @@ public sealed class AccessTests(Chromium chromium, AccessTests.Staff agent) : IC
     });
 
     [Fact]
+    public Task A_token_is_created_tried_and_explained_and_its_secret_is_hidden_17() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await SignInAsync(person);
+        Assert.Empty(await person.FindingsAsync());
+        await person.ClickAsync("New");
+        await person.FillAsync("Description", "carla");
+        await person.PressAsync("Tab");
+        await person.ChooseAsync("Policies", "readers");
+        await person.ClickAsync("Save");
+        string secret = await person.ReadAsync("dialog pre");
+        await person.ClickAsync("Close");
+        await person.SeeHeadingAsync("Access / carla");
+        Assert.DoesNotContain(secret, await person.TextAsync(), StringComparison.Ordinal);
+        Assert.Empty(await person.FindingsAsync());
+        await person.ClickAsync("Initial Management Token");
+        await person.FillAsync("Token", secret);
+        await person.PressAsync("Enter");
+        await person.SeeAsync("lacks permission 'acl:read'");
+        await person.GoAsync("dc1/key?k=app/color");
+        await person.SeeAsync("may read this key, but not write it");
+        await person.ClickAsync("Why?");
+        await person.SeeAsync("Denied by key_prefix \"\" = read in policy readers");
+        Assert.DoesNotContain(secret, agent.Process.Output, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public Task The_identity_fits_on_a_screen_of_320_pixels() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.ResizeAsync(320, 640);
@@ -81,9 +107,7 @@ public sealed class AccessTests(Chromium chromium, AccessTests.Staff agent) : IC
     private static async Task SignInAsync(Person person)
     {
         await person.OpenAsync("dc1/acls");
-        await person.ClickAsync("Sign in");
-        await person.FillAsync("Token", Staff.Root);
-        await person.PressAsync("Enter");
+        await person.SignInAsync(Staff.Root);
         await person.SeeAsync("anna");
     }
 

@@ -11,13 +11,13 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
         AgentProcess server = cluster.Servers[0];
         await server.PutAsync("/v1/kv/before", "1");
         string archive = Path.GetTempFileName();
-        await File.WriteAllBytesAsync(archive, await server.Http.GetByteArrayAsync("/v1/snapshot"));
-        await server.PutAsync("/v1/kv/later", "1");
         await chromium.WalkAsync(UiOf(server), async person =>
         {
             await person.OpenAsync("dc1/operator");
             await person.SeeAsync("The cluster can lose 1 more server");
             await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("[...document.querySelectorAll('main tbody tr')].filter(row => / ms/.test(row.cells[7]?.textContent)).length === 3"), "disks of three servers");
+            await File.WriteAllBytesAsync(archive, await person.DownloadAsync("Save to a file"));
+            await server.PutAsync("/v1/kv/later", "1");
             string leader = await server.Http.GetStringAsync("/v1/status/leader");
             await person.ClickAsync("Make leader");
             await person.SeeAsync("Writes wait for a moment");
@@ -40,9 +40,10 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     }
 
     [Fact]
-    public async Task Pages_stay_readable_without_a_leader()
+    public async Task Pages_stay_readable_without_a_leader_22()
     {
         AgentProcess server = cluster.Servers[0];
+        await server.WaitAsync(() => server.PutAsync("/v1/kv/kept", "still here"), "a write");
         await chromium.WalkAsync(UiOf(server), async person =>
         {
             await person.OpenAsync("dc1/services");
@@ -51,6 +52,13 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
                 other.Pause();
             await person.SeeAsync("No leader for");
             await person.SeeAsync("1 of 1");
+            foreach ((string path, string sight) in new[] { ("dc1", "There is no leader"), ("dc1/nodes", "3 of 3"), ("dc1/services/consul", "3 instances"), ("dc1/key?k=kept", "still here"), ("dc1/kv", "kept"), ("dc1/locks", "holds a lock") })
+            {
+                await person.GoAsync(path);
+                await person.SeeAsync(sight);
+                await person.SeeAsync("as of index");
+            }
+
             await person.ClickAsync("Which servers are missing?");
             await person.SeeAsync("a leader needs 2");
             foreach (AgentProcess other in cluster.Servers[1..])
@@ -58,6 +66,29 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
             await person.SeeNoLongerAsync("No leader for");
         });
         await server.WaitAsync(() => server.PutAsync("/v1/kv/after", "1"), "a write after the election");
+    }
+
+    [Fact]
+    public async Task An_open_page_shows_the_successor_of_a_killed_leader_and_writes_go_on()
+    {
+        await using var own = new ThreeServers();
+        await own.InitializeAsync();
+        string address = await own.Servers[0].Http.GetStringAsync("/v1/status/leader");
+        AgentProcess leader = own.Servers.Single(each => address.Contains($"{each.Address}:", StringComparison.Ordinal));
+        await chromium.WalkAsync(UiOf(own.Servers.First(each => each != leader)), async person =>
+        {
+            await person.OpenAsync("dc1/nodes?filter=role:leader");
+            await person.SeeAsync(leader.Address);
+            leader.Kill();
+            await person.SeeNoLongerAsync(leader.Address);
+            await person.SeeAsync("1 of ");
+            await person.GoAsync("dc1/key?k=after&edit=1");
+            await person.FillAsync("Value of after", "1");
+            await person.ClickAsync("Save");
+            await person.SeeAsync("Create this key?");
+            await person.ClickAsync("Save");
+            await person.SeeAsync("Saved at index");
+        });
     }
 
     private static string UiOf(AgentProcess server) => $"http://{server.Address}:8500/ui/";

@@ -9,14 +9,17 @@ namespace Praetor.Tests.Browser;
 public class DevAgent : IAsyncLifetime
 {
     private AgentProcess? _process;
+    private string _configuration = "";
 
     /// <summary>Where the UI is.</summary>
     public string Ui => $"http://{_process!.Address}:8500/ui/";
 
+    public AgentProcess Process => _process!;
+
     /// <summary>Sent with the requests of the test itself.</summary>
     protected virtual string Token => "";
 
-    protected virtual string Configuration => "";
+    protected virtual string Configuration => _configuration;
 
     public virtual async ValueTask InitializeAsync()
     {
@@ -38,6 +41,14 @@ public class DevAgent : IAsyncLifetime
         _process?.Dispose();
         GC.SuppressFinalize(this);
         return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Starts an agent for one test, or as a part of a fixture.</summary>
+    public static async Task<DevAgent> StartAsync(string configuration)
+    {
+        var agent = new DevAgent { _configuration = configuration };
+        await agent.InitializeAsync();
+        return agent;
     }
 
     /// <summary>What is there before the first test.</summary>
@@ -75,7 +86,7 @@ public class DevAgent : IAsyncLifetime
         }
         """);
 
-    protected static string TextOf(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+    public static string TextOf(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 
     private static string TextOf(string[] texts) => $"[{string.Join(", ", texts.Select(TextOf))}]";
 }

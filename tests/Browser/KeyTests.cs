@@ -17,6 +17,10 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
             await person.FillAsync("Value of shared", "A\nb\nc\nd\ne\n");
             await agent.PutAsync("kv/shared?flags=7", "a\nb\nc\nd\nE\n");
             await person.SeeAsync("shared changed while you edited");
+            await person.ClickAsync("Save");
+            await person.SeeAsync("Save these changes?");
+            await person.ClickAsync("Save");
+            await person.SeeAsync("Nothing was written");
             await person.ClickAsync("Merge");
             await SaveAsync(person);
         });
@@ -57,6 +61,9 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         {
             await person.OpenAsync("dc1/key?k=held");
             await person.SeeAsync("(leader of web)");
+            await (await person.FindAsync("field", "Upload")).UploadFileAsync(typeof(KeyTests).Assembly.Location);
+            await person.SeeAsync("Overwrite a key that is held?");
+            await person.ClickAsync("Cancel");
             await person.ClickAsync("Edit");
             await person.SeeAsync("Edit a key that is held?");
             await person.PressAsync("Escape");
@@ -84,6 +91,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
     [InlineData("odd/a % b # c ? d + e & f")]
     [InlineData("odd/\u00e4\u00f6\u00fc \u00df \u20ac")]
     [InlineData("odd/edit")]
+    [InlineData("odd/v@1")]
     public async Task A_key_with_any_characters_is_opened_saved_and_linked(string key)
     {
         string path = string.Join('/', key.Split('/').Select(Uri.EscapeDataString));
@@ -133,6 +141,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
             await (await person.Page.QuerySelectorAsync("input[type=file]")).UploadFileAsync(file);
             await person.SeeAsync("Saved at index");
             await person.SeeAsync("256 B");
+            Assert.Equal(bytes, await person.DownloadAsync("Save to a file"));
         });
         File.Delete(file);
         Assert.Contains($"\"Value\": \"{Convert.ToBase64String(bytes)}\"", await agent.GetAsync("kv/binary"), StringComparison.Ordinal);
@@ -195,6 +204,50 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         Assert.Equal(300, (await agent.GetAsync("kv/moved/?keys")).Split("moved/here/").Length - 1);
         Assert.Contains("\"Flags\": 299,", await agent.GetAsync("kv/moved/here/299"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public Task A_move_that_loses_the_agent_loses_no_key_and_says_what_remains_12() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        for (int i = 0; i < 100; i++)
+            await agent.PutAsync($"kv/cut/from/{i}", "1");
+        await person.OpenAsync("dc1/kv/cut/from/");
+        // The second transaction is applied, and its answer is lost.
+        await person.Page.EvaluateExpressionAsync("{ const send = fetch; let n = 0; window.fetch = async (url, options) => { const answer = await send(url, options); if (/txn/.test(url) && ++n > 1) throw new TypeError(); return answer; }; }");
+        await person.ClickAsync("More");
+        await person.ClickAsync("Move or copy this folder");
+        await person.FillAsync("New name", "cut/to");
+        await person.ClickAsync("Go on");
+        await person.SeeAsync("42 keys moved, then it stopped");
+        string[] names = [.. (await agent.GetAsync("kv/cut/?keys")).Split('"').Where(static (_, i) => i % 2 == 1).Select(static key => key.Split('/')[^1])];
+        Assert.Equal((100, 100), (names.Length, names.Distinct().Count()));
+    });
+
+    [Fact]
+    public Task Flags_of_64_bits_and_line_ends_survive_an_edit_10() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/windows?flags=3304740253564472344", "a\r\nb\r\n");
+        await person.OpenAsync("dc1/key?k=windows");
+        await person.ClickAsync("Edit");
+        await person.FillAsync("Value of windows", "a\nc\n");
+        await SaveAsync(person);
+        Assert.Equal("a\r\nc\r\n", await agent.GetAsync("kv/windows?raw"));
+        Assert.Contains("3304740253564472344", await agent.GetAsync("kv/windows"), StringComparison.Ordinal);
+        await person.FindAsync("button", "Copy as command");
+        await person.ClickAsync("Undo");
+        await person.SeeAsync("The value before is back");
+        Assert.Equal("a\r\nb\r\n", await agent.GetAsync("kv/windows?raw"));
+    });
+
+    [Fact]
+    public Task A_deletion_that_loses_a_race_says_so() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/raced", "1");
+        await person.OpenAsync("dc1/key?k=raced");
+        await person.ClickAsync("Delete");
+        await agent.PutAsync("kv/raced", "2");
+        await person.ClickAsync("Delete");
+        await person.SeeAsync("Nothing was written");
+    });
 
     private static async Task SaveAsync(Person person)
     {

@@ -44,6 +44,18 @@ public sealed class MeshTests(Chromium chromium, MeshTests.Mesh agent) : IClassF
         });
     }
 
+    [Fact]
+    public Task A_new_intention_joins_those_of_a_destination_that_was_typed() => chromium.WalkAsync(agent.Ui, static async person =>
+    {
+        await person.OpenAsync("dc1/intentions/create");
+        await person.FillAsync("Source", "shop");
+        await person.FillAsync("Peer", "east");
+        await person.FillAsync("Destination", "db");
+        await person.ClickAsync("Save");
+        await person.SeeRowAsync("shop east allow db");
+        await person.SeeRowAsync("api 1 permission db");
+    });
+
     /// <summary>An agent where nobody may call db, but api with some paths.</summary>
     public sealed class Mesh : DevAgent
     {

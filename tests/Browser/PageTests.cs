@@ -9,7 +9,8 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
     [
         "dc1", "dc1/services", "dc1/services/db", "dc1/services/db/checks", "dc1/services/db/dns", "dc1/services/db/tags", "dc1/services/db/m1/db-1", "dc1/nodes", "dc1/nodes/n1", "dc1/nodes/n1/lock-sessions",
         "dc1/kv", "dc1/key?k=a/b", "dc1/kv/create", "dc1/locks", "dc1/events", "dc1/changes", "dc1/intentions", "dc1/intentions/create", "dc1/config", "dc1/gateways", "dc1/acls", "dc1/acls/explain", "dc1/peers",
-        "dc1/queries", "dc1/operator", "dc1/agent", "dc1/api", "settings", "dc1/nowhere",
+        "dc1/queries", "dc1/operator", "dc1/agent", "dc1/api", "settings", "dc1/nowhere", "dc1/services/db/topology", "dc1/services/db/intentions", "dc1/services/db/routing", "dc1/services/db/changes",
+        "dc1/nodes/m1/service-instances", "dc1/config/service-defaults/db?new=1", "*/",
     ];
 
     [Theory]
@@ -21,7 +22,7 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
         await person.OpenAsync("");
         foreach (string path in s_pages)
         {
-            await ShowAsync(person, path);
+            await person.ShowAsync(path);
             Assert.Empty((await person.FindingsAsync()).Select(found => $"{path}: {found}"));
         }
     });
@@ -35,7 +36,7 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
         await person.OpenAsync("");
         foreach (string path in s_pages)
         {
-            await ShowAsync(person, path);
+            await person.ShowAsync(path);
             Assert.Equal($"{path}: 0", $"{path}: {await person.Page.EvaluateExpressionAsync<int>("Math.max(document.documentElement.scrollWidth - innerWidth, main.scrollWidth - main.clientWidth, 0)")}");
         }
 
@@ -43,10 +44,4 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
         await person.ClickAsync("Services");
         await person.SeeHeadingAsync("Services");
     });
-
-    private static async Task ShowAsync(Person person, string path)
-    {
-        await person.GoAsync(path);
-        await person.WaitAsync(() => person.Page.EvaluateFunctionAsync<bool>("() => !!document.querySelector('main h1') && !document.querySelector('[aria-busy=true]')"), path);
-    }
 }

@@ -14,7 +14,7 @@ public sealed class Person
           const kinds = { button: 'button, a, summary, label.button, [role=option]', field: 'input, textarea, select' };
           const nameOf = e => (e.getAttribute('aria-label') ?? ((kind === 'field' ? e.labels?.[0]?.textContent || e.placeholder : e.textContent) || e.title)).replace(/\s+/g, ' ').trim();
           const top = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document;
-          const all = [...top.querySelectorAll(kinds[kind])].filter(e => e.checkVisibility({ visibilityProperty: true }));
+          const all = [...top.querySelectorAll(kinds[kind])].filter(e => !e.disabled && e.checkVisibility({ visibilityProperty: true }));
           return all.find(e => nameOf(e) === name) ?? all.find(e => nameOf(e).startsWith(name)) ?? null;
         }
         """;
@@ -91,6 +91,13 @@ public sealed class Person
     /// <summary>Goes to a page as its links do, without loading the UI again.</summary>
     public Task GoAsync(string path) => Page.EvaluateFunctionAsync("path => { history.pushState(null, '', new URL(path, document.baseURI)); dispatchEvent(new PopStateEvent('popstate')); }", path);
 
+    /// <summary>Goes to a page, and waits until it has read all that it shows.</summary>
+    public async Task ShowAsync(string path)
+    {
+        await GoAsync(path);
+        await WaitAsync(() => Page.EvaluateFunctionAsync<bool>("() => !!document.querySelector('main h1') && !document.querySelector('[aria-busy=true]')"), path);
+    }
+
     public Task ClickAsync(string name) => WaitAsync(() => Page.EvaluateFunctionAsync<bool>(Clicker, name), $"button \"{name}\"");
 
     /// <summary>Replaces the text of a field.</summary>
@@ -98,6 +105,43 @@ public sealed class Person
     {
         await WaitAsync(() => Page.EvaluateFunctionAsync<bool>($"name => {{ const field = ({Finder})('field', name); field?.focus(); field?.select(); return !!field; }}", name), $"field \"{name}\"");
         await Page.Keyboard.SendCharacterAsync(text);
+    }
+
+    /// <summary>Chooses an option of a list by its value.</summary>
+    public Task ChooseAsync(string name, string value) => WaitAsync(() => Page.EvaluateFunctionAsync<bool>($$"""
+        (name, value) => {
+          const list = ({{Finder}})('field', name);
+          if (![...list?.options ?? []].some(option => option.value === value)) return false;
+          list.value = value;
+          return list.dispatchEvent(new Event('change'));
+        }
+        """, name, value), $"option \"{value}\"");
+
+    public async Task SignInAsync(string secret)
+    {
+        await ClickAsync("Sign in");
+        await FillAsync("Token", secret);
+        await PressAsync("Enter");
+    }
+
+    /// <summary>Waits for texts that stand side by side, such as the cells of a row; one blank separates them.</summary>
+    public Task SeeRowAsync(string text) => WaitAsync(() => Page.EvaluateFunctionAsync<bool>("text => document.body.innerText.replace(/\\s+/g, ' ').includes(text)", text), $"row \"{text}\"");
+
+    /// <summary>The text of an element, as soon as it is there.</summary>
+    public async Task<string> ReadAsync(string selector)
+    {
+        string? text = null;
+        await WaitAsync(async () => (text = await Page.EvaluateFunctionAsync<string?>("selector => document.querySelector(selector)?.textContent", selector)) is not null, selector);
+        return text!;
+    }
+
+    /// <summary>Clicks a button, and returns the file that the page gives to the browser.</summary>
+    public async Task<byte[]> DownloadAsync(string name)
+    {
+        await Page.EvaluateExpressionAsync("{ const make = URL.createObjectURL; window.given = null; URL.createObjectURL = file => make(window.given = file); }");
+        await ClickAsync(name);
+        await WaitAsync(() => Page.EvaluateExpressionAsync<bool>("!!window.given"), "file");
+        return Convert.FromBase64String(await Page.EvaluateFunctionAsync<string>("async () => btoa(String.fromCharCode(...new Uint8Array(await given.arrayBuffer())))"));
     }
 
     /// <summary>Presses keys together: the last one while the others are held.</summary>

@@ -55,6 +55,7 @@ internal sealed class PrefixProxy : IAsyncDisposable
 
         bool isStream = path.Contains("/internal/ui/live", StringComparison.Ordinal);
         using var request = new HttpRequestMessage(new HttpMethod(context.Request.Method), new Uri(_target, path[Prefix.Length..]));
+        request.Headers.Add("X-Consul-Token", context.Request.Headers["X-Consul-Token"].ToString());
         if (isStream)
             Interlocked.Increment(ref _openStreams);
         try

@@ -12,8 +12,9 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     public Task A_token_for_one_folder_works_there_and_is_told_why_not_elsewhere() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("");
-        await SignInAsync(person, TeamOne);
+        await person.SignInAsync(TeamOne);
         await person.SeeAsync("team one");
+        await person.SeeAsync("Nothing fails that your token may read");
         foreach (string item in new[] { "Services", "Nodes", "Locks", "Events", "Operator", "Agent", "API", "Access", "Key/Value" })
         {
             await person.ClickAsync(item);
@@ -40,7 +41,7 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     {
         Person other = await person.NewTabAsync();
         await person.OpenAsync("dc1/services");
-        await SignInAsync(person, "99999999-2222-2222-2222-222222222222");
+        await person.SignInAsync("99999999-2222-2222-2222-222222222222");
         await person.SeeAsync("There is no such token");
         await person.FillAsync("Token", Reader);
         await person.PressAsync("Enter");
@@ -62,22 +63,41 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     {
         using JsonDocument made = JsonDocument.Parse(await agent.PutAsync("acl/token", "{\"Description\": \"short-lived\", \"Policies\": [{\"Name\": \"readers\"}]}"));
         await person.OpenAsync("dc1/services");
-        await SignInAsync(person, made.RootElement.GetProperty("SecretID").GetString()!);
+        await person.SignInAsync(made.RootElement.GetProperty("SecretID").GetString()!);
         await person.SeeAsync("short-lived");
         await agent.DeleteAsync($"acl/token/{made.RootElement.GetProperty("AccessorID").GetString()}");
-        await person.ClickAsync("Key/Value");
         await person.SeeAsync("does not exist any longer");
         await person.FillAsync("Token", Reader);
         await person.PressAsync("Enter");
         await person.SeeAsync("anna");
-        await person.SeeHeadingAsync("Key/Value");
+        await person.SeeHeadingAsync("Services");
     });
 
-    private static async Task SignInAsync(Person person, string secret)
+    [Fact]
+    public Task A_token_warns_of_its_end_and_is_refused_after_it() => chromium.WalkAsync(agent.Ui, async person =>
     {
-        await person.ClickAsync("Sign in");
-        await person.FillAsync("Token", secret);
-        await person.PressAsync("Enter");
+        string secret = Guid.NewGuid().ToString();
+        await person.OpenAsync("dc1/services");
+        await agent.PutAsync("acl/token", $$"""{"SecretID": "{{secret}}", "ExpirationTTL": "61s"}""");
+        await person.SignInAsync(secret);
+        await person.SeeAsync("ends in");
+        // No token lives less than a minute, and one wait does not last that long.
+        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("/ends in [1-3]?\\d s|has ended/.test(document.body.innerText)"), "half of its time");
+        await person.SeeAsync("does not exist any longer");
+    });
+
+    [Fact]
+    public async Task Signing_in_works_at_an_address_that_browsers_do_not_trust_24()
+    {
+        await using PrefixProxy proxy = await PrefixProxy.StartAsync(new Uri(agent.Ui));
+        await chromium.WalkAsync(proxy.Ui.Replace("127.0.0.1", Chromium.UnsafeHost, StringComparison.Ordinal), async person =>
+        {
+            await person.OpenAsync("dc1/services");
+            await person.SignInAsync(Reader);
+            await person.SeeAsync("consul");
+            await agent.RegisterAsync("m1", "late", "passing", "");
+            await person.SeeAsync("late");
+        });
     }
 
     /// <summary>An agent that denies what no token allows.</summary>

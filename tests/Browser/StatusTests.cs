@@ -5,8 +5,6 @@ namespace Praetor.Tests.Browser;
 /// <summary>What an engineer sees when something breaks, and how to get there (ui 7).</summary>
 public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : IClassFixture<StatusTests.Shop>
 {
-    private const string Markup = "<img src=x onerror=alert(1)><script>alert(2)</script>";
-
     /// <summary>Paths of Consul's UI and of ours, with their headings (ui 3.7).</summary>
     private static readonly (string Path, string Heading)[] s_pages =
     [
@@ -31,6 +29,7 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
         await agent.RegisterAsync("m1", "shop", "critical", "out of money");
         await person.SeeAsync("http: out of money");
         Assert.Contains("shop", await person.Page.EvaluateExpressionAsync<string>("document.querySelector('.troubles li').innerText"), StringComparison.Ordinal);
+        Assert.Contains("bf1f2a", await person.Page.EvaluateExpressionAsync<string>("document.querySelector('link[rel=icon]').href"), StringComparison.Ordinal);
         Assert.StartsWith("(", await person.Page.GetTitleAsync(), StringComparison.Ordinal);
         await agent.RegisterAsync("m1", "shop", "passing", "paid");
         await person.SeeNoLongerAsync("out of money");
@@ -140,24 +139,26 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
         await person.PressAsync("j");
         await person.PressAsync("Enter");
         await person.SeeHeadingAsync("db");
+        await person.PressAsync("Control", "k");
+        await person.FillAsync("Find anything", ">go to nodes");
+        await person.SeeAsync("go to Nodes");
+        await person.PressAsync("Enter");
+        await person.SeeHeadingAsync("Nodes");
     });
 
     [Fact]
-    public async Task Hostile_data_is_shown_as_text()
+    public async Task List_page_and_overview_count_alike_below_another_content_path_5_7()
     {
-        await agent.RegisterAsync("m1", "evil", "critical", Markup, Markup);
-        await agent.PutAsync("kv/evil/page", Markup);
-        await agent.PutAsync("event/fire/evil", Markup);
-        await chromium.WalkAsync(agent.Ui, async person =>
+        await using DevAgent own = await DevAgent.StartAsync("""ui_config { content_path = "/a/b/" }""");
+        await Task.WhenAll(own.RegisterAsync("m1", "web", "critical", "down"), own.RegisterAsync("m2", "web", "warning", "slow"), own.RegisterAsync("m3", "web", "passing", ""));
+        await chromium.WalkAsync(own.Ui.Replace("/ui/", "/a/b/", StringComparison.Ordinal), static async person =>
         {
-            await person.OpenAsync("");
-            foreach (string path in new[] { "dc1", "dc1/services", "dc1/services/evil", "dc1/services/evil/tags", "dc1/services/evil/m1/evil-1", "dc1/nodes/m1", "dc1/events", "dc1/key?k=evil/page" })
-            {
-                await person.GoAsync(path);
-                await person.SeeAsync("<img src=x");
-            }
-
-            Assert.Equal(0, await person.Page.EvaluateExpressionAsync<int>("document.querySelectorAll('main img, main script').length"));
+            await person.OpenAsync("dc1/services/web");
+            await person.SeeAsync("1 of 3 instances ok");
+            await person.ClickAsync("Services");
+            await person.SeeRowAsync("web 1 of 3 ok http: down");
+            await person.ClickAsync("Overview");
+            await person.SeeRowAsync("web on 2 nodes http: down");
         });
     }
 

@@ -12,6 +12,9 @@ internal sealed class ServiceSummary(CatalogTables catalog, string name, IReadOn
     /// <summary>Key of the metadata that names the program that made an object.</summary>
     public const string ExternalSource = "external-source";
 
+    /// <summary>Name of the service.</summary>
+    public string Name => name;
+
     /// <summary>Datacenter of a service without instances.</summary>
     public string Datacenter { get; init; } = "";
 
@@ -75,6 +78,7 @@ internal sealed class ServiceSummary(CatalogTables catalog, string name, IReadOn
         json.EndObject();
         json.Member("TransparentProxy"u8, IsTransparent(proxies));
         json.Member("ConnectNative"u8, instances.Any(static instance => instance.Service.ConnectNative));
+        json.MemberIfNotEmpty("PeerName"u8, instances.Count == 0 ? "" : instances[0].Service.PeerName);
         if (more is not null)
         {
             more(json);

@@ -11,7 +11,7 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Ui;
 
 /// <summary>
-/// The endpoints under <c>/v1/internal/ui</c> (http-agent 8), as far as they look at the catalog and at config entries; peers have no data. Thread-safe.
+/// The endpoints under <c>/v1/internal/ui</c> (http-agent 8), as far as they look at the catalog and at config entries. Thread-safe.
 /// </summary>
 public static class UiEndpoints
 {
@@ -37,23 +37,24 @@ public static class UiEndpoints
         CheckEndpoint.Map(routes);
     }
 
-    private static void MapRead(RouteTable routes, string path, QueryMaker make) => routes.Map("GET", path, new ReadEndpoint(make).HandleAsync, RouteRules.Read);
+    private static void MapRead(RouteTable routes, string path, QueryMaker make) =>
+        routes.Map("GET", path, request => make(request, out BlockingQuery? query, out Refusal refusal) ? query.AnswerAsync(request) : request.RefuseAsync(refusal), RouteRules.Read);
 
     private static bool TryMakeNodes(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
     {
-        query = RowFilters.TryRead(request.Query, CatalogSelectors.NodeInfo, out Filter<NodeView>? filter, out refusal) ? new UiNodesQuery(filter) : null;
+        query = RowFilters.TryRead(request.Query, CatalogSelectors.NodeInfo, out Filter<NodeView>? filter, out refusal) ? new UiNodesQuery(filter) { Peer = request.Query.Get("peer") } : null;
         return query is not null;
     }
 
     private static bool TryMakeNode(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
     {
-        query = CatalogEndpoints.TryReadName(request, "Missing node name", out string node, out refusal) ? new UiNodeQuery(node) : null;
+        query = CatalogEndpoints.TryReadName(request, "Missing node name", out string node, out refusal) ? new UiNodeQuery(node) { Peer = request.Query.Get("peer") } : null;
         return query is not null;
     }
 
     private static bool TryMakeServices(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
     {
-        query = RowFilters.TryRead(request.Query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal) ? new UiServicesQuery(filter) : null;
+        query = RowFilters.TryRead(request.Query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal) ? new UiServicesQuery(filter) { Peer = request.Query.Get("peer") } : null;
         return query is not null;
     }
 
@@ -81,7 +82,7 @@ public static class UiEndpoints
     {
         bool hasPeer = request.Query.HasValue("peer");
         refusal = hasPeer ? default : new Refusal(500, "must provide PeerName");
-        query = hasPeer ? new NoRowsQuery() : null;
+        query = hasPeer ? new UiExportedQuery(request.Options.Datacenter) { Peer = request.Query.Get("peer") } : null;
         return hasPeer;
     }
 }

@@ -3,6 +3,7 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -13,11 +14,16 @@ internal abstract class UiRead : BlockingQuery
 {
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 
-    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => [WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Checks)];
+    public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => AllCatalogs.FurtherWatches;
 
     public override bool EffectiveConsistencyHeader => false;
 
-    public override long IndexOf(StateRoot root) => Math.Max(root.Catalog.ServicesIndex, Math.Max(root.Catalog.NodesIndex, root.Catalog.ChecksIndex));
+    public override long IndexOf(StateRoot root) => AllCatalogs.IndexOf(root);
+
+    /// <summary>The peer whose catalog is read. If it is empty, lists have the local catalog and those of all peers.</summary>
+    public string Peer { get; init; } = "";
+
+    protected IEnumerable<StateRoot> Catalogs(StateRoot root) => (Peer.Length > 0 ? [Peer] : AllCatalogs.Names(root)).Select(root.OfPeer);
 
     protected static NodeView ViewOf(StateRoot root, NodeRecord node) => new(node, [.. root.Catalog.ServicesOfNode(node.Name)], [.. root.Catalog.ChecksOfNode(node.Name)]);
 
@@ -26,6 +32,7 @@ internal abstract class UiRead : BlockingQuery
         json.BeginObject();
         json.Member("ID"u8, view.Node.Id);
         json.Member("Node"u8, view.Node.Name);
+        json.MemberIfNotEmpty("PeerName"u8, view.Node.PeerName);
         json.Member("Address"u8, view.Node.Address);
         json.Name("TaggedAddresses"u8);
         json.StringMap(view.Node.TaggedAddresses);
@@ -59,7 +66,7 @@ internal sealed class UiNodesQuery(Filter<NodeView> filter) : UiRead
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         json.BeginArray();
-        foreach (NodeView view in root.Catalog.Nodes().Select(node => ViewOf(root, node)).Where(filter.Matches))
+        foreach (NodeView view in Catalogs(root).SelectMany(static each => each.Catalog.Nodes().Select(node => ViewOf(each, node))).Where(filter.Matches))
             WriteNode(json, view);
         json.EndArray();
         return ReadOutcome.Found;
@@ -71,6 +78,7 @@ internal sealed class UiNodeQuery(string name) : UiRead
 {
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
+        root = root.OfPeer(Peer);
         if (root.Catalog.FindNode(name) is not { } node)
             return ReadOutcome.NotFoundEmpty;
         WriteNode(json, ViewOf(root, node));
@@ -84,12 +92,39 @@ internal sealed class UiServicesQuery(Filter<ServiceInstance> filter) : UiMeshRe
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         var gateways = GatewayCounts.Of(root);
-        json.BeginArray();
-        foreach (string name in root.Catalog.ServiceNames().Order(StringComparer.Ordinal))
+        var summaries = new List<ServiceSummary>();
+        foreach (CatalogTables catalog in Catalogs(root).Select(static each => each.Catalog))
         {
-            List<ServiceInstance> instances = [.. root.Catalog.Service(name).Instances.Where(filter.Matches)];
-            if (instances.Count > 0)
-                new ServiceSummary(root.Catalog, name, instances) { AssociatedServices = gateways.ServicesOf(name), HasGateway = gateways.LeadTo(name) }.Write(json);
+            bool isLocal = ReferenceEquals(catalog, root.Catalog);
+            foreach (string name in catalog.ServiceNames())
+            {
+                List<ServiceInstance> instances = [.. catalog.Service(name).Instances.Where(filter.Matches)];
+                if (instances.Count > 0)
+                    summaries.Add(new ServiceSummary(catalog, name, instances) { AssociatedServices = isLocal ? gateways.ServicesOf(name) : 0, HasGateway = isLocal && gateways.LeadTo(name) });
+            }
+        }
+
+        json.BeginArray();
+        foreach (ServiceSummary summary in summaries.OrderBy(static each => each.Name, StringComparer.Ordinal))
+            summary.Write(json);
+        json.EndArray();
+        return ReadOutcome.Found;
+    }
+}
+
+/// <summary>internal/ui/exported-services: the names that a peer gets. <c>mesh:write</c> shows all of them (acl 7).</summary>
+internal sealed class UiExportedQuery(string datacenter) : UiMeshRead
+{
+    public override ValueTask<StateRoot> VisibleAsync(StateRoot root, ApiRequest request) =>
+        request.Caller.Authorizer.Allows(new AclRight(AclResource.Mesh, AclLevel.Write)) ? new(root) : new(root.VisibleTo(request.Caller.Authorizer) with { Catalog = root.Catalog });
+
+    public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
+    {
+        json.BeginArray();
+        foreach (string name in root.Peerings.Find(Peer) is { HasEnded: false } peering ? PeerExports.NamesFor(root, peering.Name) : [])
+        {
+            if (root.Viewer?.SeesName(name) != false)
+                new ServiceSummary(CatalogTables.Empty, name, []) { Datacenter = datacenter }.Write(json);
         }
 
         json.EndArray();

@@ -1,15 +1,16 @@
 // The shell around the pages: header, menu, one page at a time.
-import { datacenter, facts, get, reads, token } from './core/api.js';
+import { datacenter, facts, get, local, token } from './core/api.js';
+import { banners, isTroubled } from './core/banners.js';
 import { span } from './core/format.js';
 import { html, render } from './core/html.js';
 import { rank } from './core/icons.js';
 import { bind, listed, options as keyOptions } from './core/keys.js';
 import { palette } from './core/palette.js';
-import { current, go, link, route, start } from './core/router.js';
+import { all, current, go, pagesOfAll, route, start, toPage } from './core/router.js';
 import { copy, say, show } from './core/dialog.js';
 import { apply as applySettings, settings } from './core/settings.js';
 import { signIn } from './core/signin.js';
-import { connection, need, open, pause, topic } from './core/store.js';
+import { connection, display, need, open, pause, topic } from './core/store.js';
 
 // path below the datacenter, file in pages/. Consul's addresses come first in each group.
 route('', 'overview');
@@ -45,8 +46,8 @@ route('config/:kind', 'config');
 route('routing-config/:service', 'config');
 route('gateways', 'gateways');
 route('peers', 'peers');
-route('peers/:name', 'peers');
-route('peers/:name/:tab', 'peers');
+route('peers/:name', 'peer');
+route('peers/:name/:tab', 'peer');
 route('acls', 'access');
 route('acls/explain', 'explain');
 route('acls/:list', 'access');
@@ -61,7 +62,7 @@ route('api', 'explorer');
 
 const menu = [
   { name: 'state', items: [['Overview', '', 'o'], ['Services', 'services', 's'], ['Nodes', 'nodes', 'n'], ['Key/Value', 'kv', 'k'], ['Locks', 'locks', 'l'], ['Events', 'events', 'e']] },
-  { name: 'mesh', items: [...facts.connectEnabled ? [['Intentions', 'intentions', 'i'], ['Config entries', 'config', 'c'], ['Gateways', 'gateways', '']] : [], ...facts.connectEnabled || facts.peeringEnabled ? [['Peers', 'peers', 'p']] : []] },
+  { name: 'mesh', items: [...facts.connectEnabled ? [['Intentions', 'intentions', 'i'], ['Config entries', 'config', 'c'], ['Gateways', 'gateways', '']] : [], ['Peers', 'peers', 'p']] },
   { name: 'rest', items: [...facts.aclsEnabled ? [['Access', 'acls', 'a']] : [], ['Operator', 'operator', 'r'], ['Agent', 'agent', ''], ['API', 'api', ''], ['Settings', '../settings', '']] },
 ].filter(group => group.items.length);
 
@@ -69,42 +70,51 @@ const main = document.getElementById('main');
 /** Pages that the menu does not show belong to one that it shows. */
 const owners = { key: 'kv', changes: '', overview: '', queries: 'api', 'routing-config': 'config' };
 
-let datacenters = [facts.datacenter];
 let identity = null;
 let place = {};
 let page = null;
 let unbind = () => {};
 /** Aborted when the page is left: its requests end. */
 let leaving = new AbortController();
-/** Since when this tab has seen no leader; 0 while there is one. */
-let leaderless = 0;
 /** What was last said to readers of the screen, and when. */
 let spoken = { bad: 0, at: 0 };
 
-const liveText = () => {
-  if (connection.isPaused) return 'paused';
-  if (connection.state === 'live') return 'live';
-  return `${connection.state === 'denied' ? 'no rows' : connection.state}, data is ${span((Date.now() - connection.since) / 1000)} old`;
+const liveText = ({ state, since }) => {
+  if (display.isPaused) return 'paused';
+  return state === 'live' || !topic('cluster').isKnown ? state : `${state}, data is ${span((Date.now() - since) / 1000)} old`;
 };
+
+/** Another datacenter keeps the page and its filter. */
+function choose(name) {
+  const { rest = '', query } = place, [list] = rest.split('/');
+  const path = name !== all && !place.values.peer ? rest : pagesOfAll.includes(list) ? list : '';
+  go(`${encodeURIComponent(name)}/${path}${path === rest && query.size ? `?${query}` : ''}`);
+}
+
+/** Warns ten minutes before the token ends. */
+function expiry() {
+  const left = (Date.parse(identity?.ExpirationTime) - Date.now()) / 1000;
+  return left < 600 ? html` <b class="warn">${left > 0 ? `ends in ${span(left)}` : 'has ended'}</b>` : '';
+}
 
 function drawHeader() {
   render(html`
     <button type="button" class="plain" aria-label="Menu" title="Menu  [" @click=${fold}>&#9776;</button>
-    <a class="brand" href=${link('')}><svg viewBox="0 0 16 16" aria-hidden="true"><rect width="16" height="16" rx="3" fill="currentColor"/><path d="M5 13V3h4a3 3 0 0 1 0 6.500H5" fill="none" stroke="var(--bg)" stroke-width="2"/></svg> praetor</a>
-    ${datacenters.length > 1
-    ? html`<select aria-label="Datacenter" @change=${event => { const rest = location.pathname.split('/').slice(new URL(document.baseURI).pathname.split('/').length); go([event.target.value, ...rest].join('/')); }}>
-        ${datacenters.map(name => html`<option ?selected=${name === datacenter.name} value=${name}>${name}</option>`)}</select>`
+    <a class="brand" href=${toPage('')}><svg viewBox="0 0 16 16" aria-hidden="true"><rect width="16" height="16" rx="3" fill="currentColor"/><path d="M5 13V3h4a3 3 0 0 1 0 6.500H5" fill="none" stroke="var(--bg)" stroke-width="2"/></svg> praetor</a>
+    ${datacenter.known.length > 1
+    ? html`<select aria-label="Datacenter" @change=${event => choose(event.target.value)}>
+        ${[...datacenter.known, all].map(name => html`<option .selected=${name === (datacenter.isAll ? all : datacenter.name)} value=${name}>${name === all ? 'All datacenters' : name}</option>`)}</select>`
     : html`<span class="dim">${datacenter.name}</span>`}
     <button type="button" class="find" @click=${() => palette()}><span>Find anything</span><kbd>Ctrl K</kbd></button>
-    <button type="button" class=${`plain live ${connection.isPaused ? 'paused' : connection.state}`} title="Pause or go on  ." @click=${() => pause()}>${liveText()} <span class="dim long">#${connection.index || '-'}</span></button>
-    ${facts.aclsEnabled ? html`<button type="button" class="plain" @click=${() => signIn(identity)}>${identity ? identity.Description || identity.AccessorID.slice(0, 8) : 'Sign in'}</button>` : ''}`,
+    <button type="button" class=${`plain live ${display.isPaused ? 'paused' : connection().state}`} title="Pause or go on  ." @click=${() => pause()}>${liveText(connection())} <span class="dim long">${datacenter.isAll || !topic('cluster').value ? '' : `#${topic('cluster').value.index}`}</span></button>
+    ${facts.aclsEnabled ? html`<button type="button" class="plain" @click=${() => signIn(identity)}>${identity ? identity.Description || identity.AccessorID.slice(0, 8) : 'Sign in'}${expiry()}</button>` : ''}`,
   document.querySelector('header.top'));
 }
 
 function drawMenu() {
-  const part = location.pathname.slice(new URL(document.baseURI).pathname.length).split('/')[1] ?? '', here = place.file === 'settings' ? '../settings' : owners[part] ?? part;
+  const part = place.rest?.split('/')[0], here = place.file === 'settings' ? '../settings' : owners[part] ?? part;
   render(menu.map((group, i) => html`${i ? html`<hr>` : ''}${group.items.map(([title, path, key]) =>
-    html`<a href=${path === '../settings' ? 'settings' : link(path)} aria-current=${here === path && 'page'} title=${key ? `g ${key}` : null}>${title}</a>`)}`), document.querySelector('nav.menu'));
+    html`<a href=${path === '../settings' ? 'settings' : toPage(path)} aria-current=${here === path && 'page'} title=${key ? `g ${key}` : null}>${title}</a>`)}`), document.querySelector('nav.menu'));
 }
 
 function fold() {
@@ -118,7 +128,7 @@ function drawTitle() {
     spoken = { bad, at: Date.now() };
     document.getElementById('summary').textContent = `${name || 'Overview'}: ${bad ? `${bad} critical` : 'nothing is critical'}`;
   }
-  document.title = `${bad ? `(${bad}) ` : ''}${[name, datacenter.name, 'praetor'].filter(Boolean).join(' - ')}`;
+  document.title = `${bad ? `(${bad}) ` : ''}${[name, datacenter.isAll ? 'all' : datacenter.name, 'praetor'].filter(Boolean).join(' - ')}`;
   const colour = rank(status) <= rank('critical') ? '#bf1f2a' : status === 'warning' ? '#8a5600' : '#0a58ca';
   const icon = document.querySelector('link[rel=icon]');
   const drawn = `data:image/svg+xml,${encodeURIComponent(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16"><rect width="16" height="16" rx="3" fill="${colour}"/><path d="M5 13V3h4a3 3 0 0 1 0 6.5H5" fill="none" stroke="#fff" stroke-width="2"/></svg>`)}`;
@@ -133,41 +143,37 @@ function draw() {
   drawHeader();
   drawTitle();
   try {
-    render(html`<div class=${page.isFull ? 'page full' : 'page'}>${leaderBanner()}${page.view(view())}</div>`, main);
+    render(html`<div class=${page.isFull ? 'page full' : 'page'}>${banners()}${page.view(view())}</div>`, main);
   } catch (failure) {
     console.error(failure);
     render(html`<div class="page"><h1>This page failed</h1><pre class="output">${failure.stack ?? failure}</pre></div>`, main);
   }
 }
 
-const leaderBanner = () => {
-  const cluster = topic('cluster').value;
-  leaderless = cluster && !cluster.leader ? leaderless || Date.now() : 0;
-  reads.areStale = leaderless > 0;
-  return leaderless
-    ? html`<div class="banner bad" role="alert">No leader for ${span((Date.now() - leaderless) / 1000)}. Reading from ${facts.node}, as of index ${cluster.index}. Writes wait. <a href=${link('operator')}>Which servers are missing?</a></div>`
-    : '';
-};
-
 /** A datacenter that this one does not know has no pages. */
 async function find() {
   const found = current();
-  if (datacenter.name === facts.datacenter) return found;
-  datacenters = await known;
-  if (datacenters.includes(datacenter.name)) return found;
+  if (!datacenter.isAll && datacenter.known.includes(datacenter.name)) return found;
+  await learn();
+  if (datacenter.known.includes(datacenter.name)) return found;
   const { name } = datacenter;
   datacenter.name = facts.datacenter;
-  return { file: 'missing', values: { why: 'datacenter', name, known: datacenters }, query: found.query };
+  return { file: 'missing', values: { why: 'datacenter', name, known: datacenter.known }, query: found.query };
 }
 
 async function move() {
-  const isFirst = !page;
+  const isFirst = !place.file;
+  // The old page must not be drawn with the address of the new one.
+  page = null;
+  unbind();
   main.setAttribute('aria-busy', 'true');
-  place = await find();
   leaving.abort();
   leaving = new AbortController();
   document.body.classList.remove('unfolded');
   const { signal } = leaving;
+  const found = await find();
+  if (signal.aborted) return;
+  place = found;
   drawMenu();
   let loaded;
   try {
@@ -179,10 +185,9 @@ async function move() {
     return render(html`<div class="page"><h1>This page could not be loaded</h1><p>The agent does not answer, or is another version than before.</p><p><button type="button" @click=${() => location.reload()}>Load it again</button></p></div>`, main);
   }
   if (signal.aborted) return;
-  unbind();
   page = loaded.page;
   unbind = page.keys ? bind('page', page.keys(view())) : () => {};
-  need(['cluster', ...page.topics?.(view()) ?? []]);
+  subscribe();
   main.scrollTop = 0;
   page.enter?.(view());
   draw();
@@ -191,8 +196,18 @@ async function move() {
   if (!isFirst) (main.querySelector('[autofocus]') ?? main).focus({ preventScroll: true });
 }
 
+const subscribe = () => page && need(['cluster', ...page.topics?.(view()) ?? []]);
+
+/** Datacenters come and go while a page is open. Their order stays, so that the page does not jump. */
+async function learn() {
+  const names = await get('catalog/datacenters').catch(() => datacenter.known);
+  datacenter.known = [...new Set([...datacenter.known.filter(name => names.includes(name) || name === datacenter.name), ...names])];
+  subscribe();
+  drawHeader();
+}
+
 async function identify() {
-  identity = token.secret ? await get('acl/token/self').catch(() => null) : null;
+  identity = token.secret ? await get(local('acl/token/self')).catch(() => null) : null;
   drawHeader();
 }
 
@@ -213,17 +228,19 @@ bind('everywhere', {
   '.': ['pause or go on', () => { pause(); draw(); }],
   'j': ['next row', toRows],
   'k': ['row before', toRows],
-  'c': ['copy the name of what is shown', async () => { const { name } = page.title(place, view()); if (name) { await copy(name); say(`Copied: ${name}`); } }],
+  'c': ['copy the name of what is shown', async () => { const name = page?.title(place, view()).name; if (name) { await copy(name); say(`Copied: ${name}`); } }],
   'u': ['one level up', () => go(`${location.pathname.replace(/[^/]+\/?$/, '')}`)],
   '?': ['show all keys', () => show('Keys', close => html`<div class="scroll"><table class="plain-table">${listed().map(({ keys, text }) => html`<tr><td><kbd>${keys}</kbd></td><td>${text}</td></tr>`)}</table></div>
     <footer><button type="button" autofocus @click=${() => close()}>Close</button></footer>`)],
-  ...Object.fromEntries(menu.flatMap(group => group.items).filter(item => item[2]).map(([title, path, key]) => [`g ${key}`, [`go to ${title}`, () => go(link(path))]])),
+  ...Object.fromEntries(menu.flatMap(group => group.items).filter(item => item[2]).map(([title, path, key]) => [`g ${key}`, [`go to ${title}`, () => go(toPage(path))]])),
 });
-/** Asked before an address names another datacenter. */
-const known = get('catalog/datacenters').catch(() => [facts.datacenter]);
 open(draw);
 token.onChange(() => { identify(); move(); });
+if (settings.start && location.href === document.baseURI) go(toPage(settings.start), { isReplaced: true });
 start(move);
 identify();
-known.then(names => { datacenters = names; drawHeader(); });
-setInterval(() => { if (connection.state !== 'live' || leaderless) draw(); }, 1000);
+learn();
+setInterval(learn, 60_000);
+setInterval(() => { if (isTroubled()) draw(); }, 1000);
+// Ages go on while nothing changes.
+setInterval(() => { if (!document.hidden) draw(); }, 10_000);

@@ -53,7 +53,10 @@ public sealed class Visibility(Authorizer rights)
     public bool Sees(Intention intention) => Note(SeesIntentionsOf(intention.DestinationName) || (intention.SourcePeer.Length == 0 && SeesIntentionsOf(intention.SourceName)));
 
     /// <summary>A service that a gateway leads to. Its name is enough to see it.</summary>
-    public bool Sees(GatewayService row) => Note(SeesService(row.Service));
+    public bool Sees(GatewayService row) => SeesName(row.Service);
+
+    /// <summary>The name of a service, without its instances.</summary>
+    public bool SeesName(string service) => Note(SeesService(service));
 
     /// <summary>The view itself if all its instances are visible: what was derived from it stays shared. Mostly one decision tells that.</summary>
     internal ServiceView Of(ServiceView view) => (Rights.NodeReadAll && view.CommonName is { } name && SeesService(name)) || Array.TrueForAll(view.Instances, Sees)

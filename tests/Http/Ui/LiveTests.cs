@@ -51,6 +51,23 @@ public sealed class LiveTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_failing_sidecar_changes_the_row_of_its_service_7()
+    {
+        using StreamReader events = await OpenAsync("topic=services");
+        await NextAsync(events, "services");
+
+        await _server.PutAsync("/v1/catalog/register", """
+            {"Node": "n1", "Address": "10.0.0.1", "Service": {"Kind": "connect-proxy", "Service": "side", "Port": 1, "Proxy": {"DestinationServiceName": "web", "DestinationServiceID": "web"}},
+             "Check": {"CheckID": "side", "Status": "critical", "ServiceID": "side"}}
+            """);
+
+        Assert.Contains("""["web","","",1,0,1,""", await NextAsync(events, "services"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_once_the_answer_ends_after_the_first_rows() => await _server.AssertAllAsync("""GET /v1/internal/ui/live?topic=services@0&once||200|"full":true""");
+
+    [Fact]
     public async Task A_failing_check_leaves_the_list_when_it_passes()
     {
         using StreamReader events = await OpenAsync("topic=failing");

@@ -4,6 +4,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Server;
 
@@ -14,7 +15,8 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <param name="diskTimeOf">How long a server's disk takes, by node id; null if unknown.</param>
 internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?> diskTimeOf) : LiveTopic
 {
-    public override IReadOnlyList<WatchTopic> Watches { get; } = [WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.Sessions)];
+    public override IReadOnlyList<WatchTopic> Watches { get; } =
+        [WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.Sessions), WatchTopic.Table(WatchTable.Peerings)];
 
     public override string[] Columns { get; } = [];
 
@@ -49,6 +51,9 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
         }
 
         json.EndArray();
+        json.Member("seesAll"u8, root.Viewer?.Rights is null or { NodeReadAll: true, ServiceReadAll: true });
+        if (root.Viewer?.Rights.Allows(new AclRight(AclResource.Peering, AclLevel.Read)) != false)
+            WritePeers(json, root);
         if (hasFigures)
         {
             json.Member("services"u8, root.Catalog.ServiceNames().Count());
@@ -59,6 +64,21 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
         }
 
         json.EndObject();
+    }
+
+    private static void WritePeers(GoJsonWriter json, StateRoot root)
+    {
+        json.Name("peers"u8);
+        json.BeginArray();
+        foreach (PeeringRecord peering in root.Peerings.All().Where(static each => !each.HasEnded))
+        {
+            json.BeginObject();
+            json.Member("name"u8, peering.Name);
+            json.Member("lost"u8, peering.LostAt?.ToUnixTimeMilliseconds() ?? 0);
+            json.EndObject();
+        }
+
+        json.EndArray();
     }
 
     private static string NameOf(StateRoot root, ServerMember member) => root.Catalog.FindNodeById(member.Id)?.Name ?? member.Address;

@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Peering;
 using Praetor.Runtime.Changes;
 
 namespace Praetor.Api.Http.Ui.Live;
@@ -28,25 +29,22 @@ internal static class InstanceStatus
     {
         CheckStatus.Passing => 0,
         CheckStatus.Warning => 1,
-        _ when IsMaintenance(check) => 2,
+        _ when check.IsMaintenance => 2,
         _ => 3,
     };
 
-    /// <summary>True for the check that stands for maintenance.</summary>
-    public static bool IsMaintenance(CheckRecord check) => check.CheckId == "_node_maintenance" || check.CheckId.StartsWith("_service_maintenance:", StringComparison.Ordinal);
-
-    /// <summary>The name of the worst check with the first line of its output; empty if all pass.</summary>
-    public static string WhyOf(CheckRecord? worst)
+    /// <summary>The name of the worst check with the first line of its output. If all pass: the last contact with a lost peer, or nothing.</summary>
+    public static string WhyOf(CheckRecord? worst, IEnumerable<CheckRecord> checks)
     {
         if (worst is null || worst.Status == CheckStatus.Passing)
-            return "";
+            return checks.FirstOrDefault(static check => check.PeerName.Length > 0 && check.CheckId == SharedInstance.ContactCheck)?.Output ?? "";
         string output = worst.Output.AsSpan().Trim().ToString().Split('\n', 2)[0];
         string text = output.Length == 0 ? worst.Name : $"{worst.Name}: {output}";
         return text.Length <= MaxWhy ? text : text[..MaxWhy];
     }
 
-    /// <summary>Since when it has its status; 0 without a check.</summary>
-    public static long SinceOf(CheckRecord? check, RecentChanges changes) => check is null ? 0 : changes.SinceOf(check);
+    /// <summary>Since when it has its status; 0 without a check, and for a peer's, which has no history.</summary>
+    public static long SinceOf(CheckRecord? check, RecentChanges changes) => check is { PeerName.Length: 0 } ? changes.SinceOf(check) : 0;
 
     /// <summary>A duration as it was given, or as Go writes it.</summary>
     public static string Duration(string text, long nanoseconds) => text.Length > 0 ? text : nanoseconds > 0 ? GoDuration.Format(nanoseconds) : "";

@@ -10,17 +10,24 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <summary>The instances of a service, or all that a node has, with their checks and full outputs.</summary>
 /// <param name="name">Name of the service or node.</param>
 /// <param name="isNode">True for a node. Its own checks come in a row without a service.</param>
-internal sealed class InstancesTopic(string name, bool isNode) : LiveTopic
+/// <param name="peer">The peer that it is imported from; empty for a local one.</param>
+internal sealed class InstancesTopic(string name, bool isNode, string peer = "") : LiveTopic
 {
-    public override IReadOnlyList<WatchTopic> Watches { get; } = isNode ? [WatchTopic.Node(name)] : [WatchTopic.Service(name), WatchTopic.Named(WatchKind.Endpoints, name)];
+    public override IReadOnlyList<WatchTopic> Watches { get; } =
+        isNode ? [WatchTopic.Node(name).OfPeer(peer)] : [WatchTopic.Service(name).OfPeer(peer), WatchTopic.Named(WatchKind.Endpoints, name).OfPeer(peer)];
 
     public override string[] Columns { get; } =
-        ["key", "id", "node", "service", "nodeAddress", "address", "port", "tags", "meta", "nodeMeta", "weights", "maintenance", "proxy", "checks"];
+        ["key", "id", "node", "service", "nodeAddress", "address", "port", "tags", "meta", "nodeMeta", "weights", "maintenance", "proxy", "peer", "checks"];
 
-    public override long IndexOf(StateRoot root) => isNode ? root.Catalog.NodeIndex(name) : Math.Max(root.Catalog.Service(name).Index, root.Catalog.EndpointsOf(name).Index);
+    public override long IndexOf(StateRoot root)
+    {
+        CatalogTables catalog = root.OfPeer(peer).Catalog;
+        return isNode ? catalog.NodeIndex(name) : Math.Max(catalog.Service(name).Index, catalog.EndpointsOf(name).Index);
+    }
 
     public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
     {
+        root = root.OfPeer(peer);
         OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
         Replace(rows, [], isNode ? OfNode(root, changes) : root.Catalog.Service(name).Instances.Select(instance => RowOf(instance.Node, instance.Service, [.. InstanceStatus.ChecksOf(instance, root)], changes)));
         return rows.Commit();
@@ -54,8 +61,9 @@ internal sealed class InstancesTopic(string name, bool isNode) : LiveTopic
             json.Number(service?.Weights.Passing ?? 1);
             json.Number(service?.Weights.Warning ?? 1);
             json.EndArray();
-            json.Bool(Array.Exists(checks, InstanceStatus.IsMaintenance));
+            json.Bool(Array.Exists(checks, static check => check.IsMaintenance));
             json.String(service?.Proxy?.DestinationServiceName ?? "");
+            json.String(node.PeerName);
             json.BeginArray();
             foreach (CheckRecord check in checks)
                 Write(json, check, changes);
@@ -69,7 +77,7 @@ internal sealed class InstancesTopic(string name, bool isNode) : LiveTopic
         json.Member("id"u8, check.CheckId);
         json.Member("name"u8, check.Name);
         json.Member("status"u8, check.Status);
-        json.Member("since"u8, changes.SinceOf(check));
+        json.Member("since"u8, InstanceStatus.SinceOf(check, changes));
         json.Member("output"u8, check.Output);
         json.Member("service"u8, check.ServiceId);
         json.Member("type"u8, check.Type);

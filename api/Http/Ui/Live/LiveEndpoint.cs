@@ -18,7 +18,9 @@ internal sealed class LiveEndpoint
     private const int MaxTopics = 64;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(15);
+
+    /// <summary>A page takes ten seconds of silence for a lost agent.</summary>
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(4);
 
     /// <summary>A lost leader changes no state that could wake the stream.</summary>
     private static readonly TimeSpan s_leaderCheck = TimeSpan.FromSeconds(1);
@@ -73,10 +75,13 @@ internal sealed class LiveEndpoint
                 // A token that is gone ends the stream: the next connection gets the refusal.
                 if (request.Services.Callers is { } callers)
                     request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
+                string leader = server.Status.LeaderAddress;
                 foreach (Reader reader in readers)
                     await SendAsync(reader, server.Root, request, events).ConfigureAwait(false);
+                if (request.Query.Has("once"))
+                    return;
                 await Task.Delay(s_pause, request.Services.Time, request.Aborted).ConfigureAwait(false);
-                if (!await HasNewsAsync(first!, server, request).ConfigureAwait(false))
+                if (!await HasNewsAsync(first!, leader, server, request).ConfigureAwait(false))
                     await events.SendCommentAsync().ConfigureAwait(false);
             }
         }
@@ -92,9 +97,8 @@ internal sealed class LiveEndpoint
     }
 
     /// <summary>Waits for a change of the state or of the leader. False if it is time for a sign of life.</summary>
-    private static async Task<bool> HasNewsAsync(WatchTicket ticket, ServerRuntime server, ApiRequest request)
+    private static async Task<bool> HasNewsAsync(WatchTicket ticket, string leader, ServerRuntime server, ApiRequest request)
     {
-        string leader = server.Status.LeaderAddress;
         for (TimeSpan waited = TimeSpan.Zero; waited < s_heartbeat; waited += s_leaderCheck)
         {
             if (await ticket.WaitAsync(s_leaderCheck, request.Aborted).ConfigureAwait(false) == WakeReason.Changed || server.Status.LeaderAddress != leader)

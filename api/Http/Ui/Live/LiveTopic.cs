@@ -44,13 +44,18 @@ internal abstract class LiveTopic
         foreach ((byte[] key, LiveRow row) in with)
         {
             gone.Remove(Convert.ToHexString(key));
-            // An equal row stays the same object, so that no reader gets it again.
-            if (!rows.TryGet(key, out LiveRow? known) || !known.Json.AsSpan().SequenceEqual(row.Json))
-                rows.Set(key, row);
+            Put(rows, key, row);
         }
 
         foreach (string key in gone)
             rows.Remove(Convert.FromHexString(key));
+    }
+
+    /// <summary>An equal row stays the same object, so that no reader gets it again.</summary>
+    protected static void Put(OrderedIndexBatch<LiveRow> rows, byte[] key, LiveRow row)
+    {
+        if (!rows.TryGet(key, out LiveRow? known) || !known.Json.AsSpan().SequenceEqual(row.Json))
+            rows.Set(key, row);
     }
 
     /// <summary>Writes the difference between two sets of rows, or all rows.</summary>

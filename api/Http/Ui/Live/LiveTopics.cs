@@ -21,28 +21,24 @@ internal static class LiveTopics
         {
             ["cluster"] => new ClusterTopic(server, services.DiskTimeOf) { Name = name },
             ["services"] => new ServicesTopic { Name = name },
-            ["nodes"] => new NodesTopic(id => RoleOf(server.Status, id)) { Name = name },
+            ["nodes"] => new NodesTopic(server) { Name = name },
             ["failing"] => new FailingTopic { Name = name },
             ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.KvPrefix([])], ["id", "name", "node", "ttl", "behavior", "checks", "keys"], static root => root.Sessions.Index, Sessions) { Name = name },
             ["changes"] => new ChangesTopic { Name = name },
             ["intentions" or "config"] => IndexOnly(name, WatchTable.ConfigEntries, static root => root.ConfigEntries.Index),
             ["acl"] => IndexOnly(name, WatchTable.AclTokens, static root => Math.Max(root.Acl.Tokens.Index, Math.Max(root.Acl.Policies.Index, root.Acl.Roles.Index))),
             ["queries"] => IndexOnly(name, WatchTable.PreparedQueries, static root => root.Queries.Index),
-            // The events of an agent are not part of the state; peers come with peering.
-            ["events" or "peers"] => new ListTopic([WatchTopic.Table(WatchTable.Nodes)], [], static _ => 1, static (_, _) => []) { Name = name },
+            ["peers"] => IndexOnly(name, WatchTable.Peerings, static root => root.Peerings.Index),
+            // The events of an agent are not part of the state.
+            ["events"] => new ListTopic([WatchTopic.Table(WatchTable.Nodes)], [], static _ => 1, static (_, _) => []) { Name = name },
             ["service", { Length: > 0 } service] => new InstancesTopic(service, isNode: false) { Name = name },
             ["node", { Length: > 0 } node] => new InstancesTopic(node, isNode: true) { Name = name },
+            ["peer", var rest] when rest.Split(Separator, 3) is [var peer, var kind and ("service" or "node"), { Length: > 0 } thing] => new InstancesTopic(thing, kind == "node", peer) { Name = name },
             ["kv", var prefix] => new ListTopic([WatchTopic.KvPrefix(Encoding.UTF8.GetBytes(prefix))], [], root => root.Kv.PrefixIndex(Encoding.UTF8.GetBytes(prefix)), static (_, _) => []) { Name = name },
             ["key", { Length: > 0 } key] => KeyOf(name, key),
             _ => null,
         };
     }
-
-    internal static string? RoleOf(ConsensusStatus status, string nodeId) =>
-        status.Servers.FirstOrDefault(server => server.Id.Equals(nodeId, StringComparison.OrdinalIgnoreCase)) is not { } server ? null
-        : server.Address == status.LeaderAddress ? "leader"
-        : server.IsVoter ? "voter"
-        : "non-voter";
 
     /// <summary>A topic without rows: the page reads again when its index has changed.</summary>
     private static ListTopic IndexOnly(string name, WatchTable table, Func<StateRoot, long> indexOf) => new([WatchTopic.Table(table)], [], indexOf, static (_, _) => []) { Name = name };
@@ -60,7 +56,7 @@ internal static class LiveTopics
     private static ListTopic KeyOf(string name, string key)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(key);
-        return new ListTopic([WatchTopic.KvKey(bytes)], ["key", "bytes", "flags", "session", "created", "index"], root => root.Kv.PrefixIndex(bytes), RowsOf) { Name = name, NeededKey = bytes };
+        return new ListTopic([WatchTopic.KvKey(bytes)], ["key", "bytes", "flags", "session", "created", "index", "since", "by"], root => root.Kv.PrefixIndex(bytes), RowsOf) { Name = name, NeededKey = bytes };
 
         IEnumerable<(byte[] Key, LiveRow Row)> RowsOf(StateRoot root, RecentChanges changes)
         {
@@ -73,6 +69,8 @@ internal static class LiveTopics
                 json.String(entry.Session ?? "");
                 json.Number(entry.CreateIndex);
                 json.Number(entry.ModifyIndex);
+                json.Number(entry.Writer.IsKnown ? new DateTimeOffset(entry.Writer.Time).ToUnixTimeMilliseconds() : 0);
+                json.String(entry.Writer.AccessorId ?? "");
             }));
         }
     }

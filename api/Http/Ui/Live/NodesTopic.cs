@@ -1,35 +1,31 @@
 using Praetor.Core.Json;
-using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Changes;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Ui.Live;
 
 /// <summary>All nodes with their worst check.</summary>
-/// <param name="roleOf">The role of a server, by its node id: leader, voter or non-voter; null for others.</param>
-internal sealed class NodesTopic(Func<string, string?> roleOf) : LiveTopic
+/// <param name="server">Knows the roles of the servers.</param>
+internal sealed class NodesTopic(ServerRuntime server) : CatalogTopic
 {
-    public override IReadOnlyList<WatchTopic> Watches { get; } = [WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Services)];
-
     public override string[] Columns { get; } = ["name", "id", "address", "role", "status", "services", "failing", "version", "peer", "index", "since", "why"];
 
-    public override long IndexOf(StateRoot root) => Math.Max(root.Catalog.NodesIndex, Math.Max(root.Catalog.ChecksIndex, root.Catalog.ServicesIndex));
+    /// <summary>Roles change with the log, not with the catalog.</summary>
+    public override long IndexOf(StateRoot root) => root.ClientIndex;
 
-    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
-    {
-        OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        foreach (string name in before is null ? root.Catalog.Nodes().Select(static node => node.Name) : root.Catalog.NodesChangedSince(before.Root.Catalog))
-        {
-            byte[] key = KeyOf(name);
-            if (root.Catalog.FindNode(name) is { } node)
-                rows.Set(key, LiveRow.Of(name, json => Write(json, node, root, changes)));
-            else
-                rows.Remove(key);
-        }
+    protected override IEnumerable<string> Changed(CatalogTables before, CatalogTables now) =>
+        now.NodesChangedSince(before).Concat(server.Status.Servers.Select(member => now.FindNodeById(member.Id)?.Name).OfType<string>());
 
-        return rows.Commit();
-    }
+    protected override Action<GoJsonWriter>? ColumnsOf(string name, StateRoot root, RecentChanges changes) =>
+        root.Catalog.FindNode(name) is { } node ? json => Write(json, node, root, changes) : null;
+
+    private static string? RoleOf(ConsensusStatus status, string nodeId) =>
+        status.Servers.FirstOrDefault(each => each.Id.Equals(nodeId, StringComparison.OrdinalIgnoreCase)) is not { } member ? null
+        : member.Address == status.LeaderAddress ? "leader"
+        : member.IsVoter ? "voter"
+        : "non-voter";
 
     private void Write(GoJsonWriter json, NodeRecord node, StateRoot root, RecentChanges changes)
     {
@@ -38,14 +34,14 @@ internal sealed class NodesTopic(Func<string, string?> roleOf) : LiveTopic
         CheckRecord? worst = checks.MaxBy(static check => (InstanceStatus.SeverityOf(check), check.ServiceId.Length == 0));
         json.String(node.Id);
         json.String(node.Address);
-        json.String(roleOf(node.Id) ?? (alive is null ? "external" : "client"));
+        json.String(node.PeerName.Length > 0 ? "imported" : RoleOf(server.Status, node.Id) ?? (alive is null ? "external" : "client"));
         json.String(alive is { Status: CheckStatus.Critical } ? "failed" : worst is null ? "unknown" : InstanceStatus.SeverityOf(worst) == 2 ? CheckStatus.Maintenance : worst.Status);
         json.Number(root.Catalog.ServicesOfNode(node.Name).Count());
         json.Number(checks.Count(static check => check.Status != CheckStatus.Passing));
         json.String(node.Meta?.GetValueOrDefault("consul-version") ?? "");
-        json.String("");
+        json.String(node.PeerName);
         json.Number(root.Catalog.NodeIndex(node.Name));
         json.Number(InstanceStatus.SinceOf(worst, changes));
-        json.String(InstanceStatus.WhyOf(worst));
+        json.String(InstanceStatus.WhyOf(worst, checks));
     }
 }

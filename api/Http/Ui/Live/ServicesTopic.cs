@@ -1,5 +1,4 @@
 using Praetor.Core.Json;
-using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Changes;
@@ -7,31 +6,31 @@ using Praetor.Runtime.Changes;
 namespace Praetor.Api.Http.Ui.Live;
 
 /// <summary>All services, each with counts of its instances and the reason of the worst failure.</summary>
-internal sealed class ServicesTopic : LiveTopic
+internal sealed class ServicesTopic : CatalogTopic
 {
     private const string ExternalSource = "external-source";
 
-    public override IReadOnlyList<WatchTopic> Watches { get; } = [WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Nodes)];
-
     public override string[] Columns { get; } = ["name", "kind", "peer", "instances", "warning", "critical", "maintenance", "tags", "nodes", "source", "flags", "index", "since", "why"];
 
-    public override long IndexOf(StateRoot root) => Math.Max(root.Catalog.ServicesIndex, Math.Max(root.Catalog.ChecksIndex, root.Catalog.NodesIndex));
-
-    public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
+    /// <summary>The checks of a sidecar count for its service.</summary>
+    protected override IEnumerable<string> Changed(CatalogTables before, CatalogTables now)
     {
-        OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        foreach (string name in before is null ? root.Catalog.ServiceNames() : root.Catalog.ServicesChangedSince(before.Root.Catalog))
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (string name in now.ServicesChangedSince(before))
         {
-            ServiceView service = root.Catalog.Service(name);
-            byte[] key = KeyOf(name);
-            if (service.Instances.Length == 0)
-                rows.Remove(key);
-            else
-                rows.Set(key, LiveRow.Of(name, json => Write(json, service, root, changes)));
+            names.Add(name);
+            foreach (ServiceInstance instance in before.Service(name).Instances.Concat(now.Service(name).Instances))
+            {
+                if (instance.Service.Proxy?.DestinationServiceName is { } destination && now.Service(destination).Instances is [var first, ..] && first.Service.Name == destination)
+                    names.Add(destination);
+            }
         }
 
-        return rows.Commit();
+        return names;
     }
+
+    protected override Action<GoJsonWriter>? ColumnsOf(string name, StateRoot root, RecentChanges changes) =>
+        root.Catalog.Service(name) is { Instances.Length: > 0 } service ? json => Write(json, service, root, changes) : null;
 
     private static void Write(GoJsonWriter json, ServiceView service, StateRoot root, RecentChanges changes)
     {
@@ -47,7 +46,7 @@ internal sealed class ServicesTopic : LiveTopic
 
         ServiceRecord first = service.Instances[0].Service;
         json.String(first.Kind);
-        json.String("");
+        json.String(first.PeerName);
         json.Number(service.Instances.Length);
         json.Number(counts[1]);
         json.Number(counts[3]);
@@ -58,7 +57,7 @@ internal sealed class ServicesTopic : LiveTopic
         json.StringListOrEmpty([.. FlagsOf(first, root)]);
         json.Number(service.Index);
         json.Number(InstanceStatus.SinceOf(worst, changes));
-        json.String(InstanceStatus.WhyOf(worst));
+        json.String(InstanceStatus.WhyOf(worst, service.Instances[0].Checks));
     }
 
     private static IEnumerable<string> FlagsOf(ServiceRecord service, StateRoot root)

@@ -3,7 +3,8 @@
 /** What the agent tells the page in the index document. */
 export const facts = JSON.parse(document.getElementById('facts').textContent);
 
-const root = new URL(`${facts.apiRoot}v1/`, document.baseURI);
+/** Where the API is. */
+export const root = new URL(`${facts.apiRoot}v1/`, document.baseURI);
 const storageKey = 'praetor-token';
 const listeners = new Set();
 let secret = sessionStorage.getItem(storageKey) ?? '';
@@ -36,8 +37,24 @@ export const token = {
   onUnknown() {},
 };
 
-/** The datacenter that the page shows. */
-export const datacenter = { name: facts.datacenter };
+/** The datacenter that the page shows, and the names of all. While it shows all at once, requests go to that of this agent. */
+export const datacenter = {
+  name: facts.datacenter, isAll: false, known: [facts.datacenter],
+  /** Endpoints below agent/ ignore the datacenter, so they act on what is shown only if this is true. */
+  get isLocal() { return this.name === facts.datacenter; },
+};
+
+/** True if a node of the shown datacenter is the agent that serves this page. */
+export const isThisAgent = node => datacenter.isLocal && node === facts.node;
+
+/** A path without a query, for the datacenter of this agent whatever the page shows. */
+export const local = path => `${path}?dc=${encodeURIComponent(facts.datacenter)}`;
+
+/** The same for the primary. A copy has other indexes, so what is written there with cas must be read there. */
+export const ofPrimary = path => `${path}?dc=${encodeURIComponent(facts.primaryDatacenter)}`;
+
+/** The newest write of this tab, as arguments of asCurl. */
+export const writes = { last: null };
 
 /** Without a leader everything stays readable, from what this server has. */
 export const reads = { areStale: false };
@@ -45,7 +62,7 @@ export const reads = { areStale: false };
 /** Builds the address of an endpoint, with the datacenter if it is another one and the path names none. */
 export function address(path) {
   const url = new URL(path, root);
-  if (datacenter.name !== facts.datacenter && !url.searchParams.has('dc')) url.searchParams.set('dc', datacenter.name);
+  if (!datacenter.isLocal && !url.searchParams.has('dc')) url.searchParams.set('dc', datacenter.name);
   return url;
 }
 
@@ -64,19 +81,30 @@ export async function ask(method, path, { body, signal, headers = {} } = {}) {
     if (failure.name === 'AbortError') throw failure;
     throw new ApiError(0, 'The agent does not answer.', path);
   }
+  if (method !== 'GET' && !/^internal\/|explain$/.test(path)) writes.last = [method, url.href, body];
   if (answer.ok) return answer;
   const text = (await answer.text()).trim();
   if (method === 'GET' && /No cluster leader/.test(text) && !url.searchParams.has('stale')) {
     return ask(method, path + (path.includes('?') ? '&stale' : '?stale'), { signal, headers });
   }
   const failure = new ApiError(answer.status, text, path, Number(answer.headers.get('X-Consul-Index')) || undefined);
-  if (failure.isUnknownToken && secret && !headers['X-Consul-Token']) token.onUnknown();
+  // A local token is unknown in other datacenters, and still valid here.
+  if (failure.isUnknownToken && secret && (url.searchParams.get('dc') ?? facts.datacenter) === facts.datacenter && !headers['X-Consul-Token']) token.onUnknown();
   throw failure;
 }
 
+/** Flags of keys have 64 bits, and those of locks use them. A number would round them. */
+const exactFlags = (name, value, context) => /^flags$/i.test(name) && value > Number.MAX_SAFE_INTEGER && context ? JSON.rawJSON(context.source) : value;
+
+/** Reads JSON. Large flags stay exact when they are written again. */
+export const parse = text => JSON.parse(text, /"flags":\s*\d{16}/i.test(text) ? exactFlags : undefined);
+
+/** The flags of a key as digits. */
+export const flagsOf = entry => JSON.stringify(entry?.Flags ?? 0);
+
 const json = async answer => {
   const text = await answer.text();
-  return text ? JSON.parse(text) : null;
+  return text ? parse(text) : null;
 };
 
 /** Reads JSON. */
@@ -88,9 +116,9 @@ export async function read(path, options) {
   return { value: await json(answer), index: Number(answer.headers.get('X-Consul-Index')), isFiltered: answer.headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true' };
 }
 
-/** Writes; an object becomes JSON, text and bytes are sent as they are. */
+/** Writes; an object becomes JSON, text and files are sent as they are. */
 const write = method => (path, body, options) =>
-  ask(method, path, { ...options, body: body === undefined || typeof body === 'string' || body instanceof Blob || ArrayBuffer.isView(body) ? body : JSON.stringify(body) }).then(json);
+  ask(method, path, { ...options, body: body === undefined || typeof body === 'string' || body instanceof Blob ? body : JSON.stringify(body) }).then(json);
 export const put = write('PUT');
 export const post = write('POST');
 export const del = write('DELETE');
@@ -98,6 +126,7 @@ export const del = write('DELETE');
 /** The same request as a command line that works when pasted. */
 export function asCurl(method, path, body) {
   const quote = text => `'${String(text).replaceAll("'", "'\\''")}'`;
-  const parts = ['curl', method === 'GET' ? '' : `-X ${method}`, facts.aclsEnabled ? '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"' : '', body === undefined ? '' : `-d ${quote(typeof body === 'string' ? body : JSON.stringify(body))}`];
+  const data = body === undefined ? '' : body instanceof Blob ? `--data-binary ${quote(`@${body.name}`)}` : `--data-raw ${quote(typeof body === 'string' ? body : JSON.stringify(body))}`;
+  const parts = ['curl', method === 'GET' ? '' : `-X ${method}`, facts.aclsEnabled ? '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"' : '', data];
   return [...parts.filter(Boolean), quote(address(path).href)].join(' ');
 }

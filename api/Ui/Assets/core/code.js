@@ -91,6 +91,9 @@ export function editor({ text, language, label, changed, save }) {
   const area = Object.assign(document.createElement('textarea'), { value: text, spellcheck: false, ariaLabel: label });
   const host = Object.assign(document.createElement('div'), { className: 'code' });
   host.append(lines, area);
+  // A textarea turns every line end into LF.
+  const hasCrLf = text.includes('\r\n') && !/(?<!\r)\n/.test(text);
+  const typed = () => hasCrLf ? area.value.replaceAll('\n', '\r\n') : area.value;
   let timer = 0, abort = new AbortController();
   const fit = () => {
     lines.textContent = numbers(area.value);
@@ -103,10 +106,10 @@ export function editor({ text, language, label, changed, save }) {
     const { signal } = abort;
     timer = setTimeout(async () => {
       const problems = await check(language, area.value, signal).catch(() => []);
-      if (!signal.aborted) changed(area.value, problems);
+      if (!signal.aborted) changed(typed(), problems);
     }, 300);
   };
-  area.addEventListener('input', () => { fit(); changed(area.value, []); examine(); });
+  area.addEventListener('input', () => { fit(); changed(typed(), []); examine(); });
   area.addEventListener('keydown', event => {
     if (event.key === 'Tab' && !event.shiftKey) {
       event.preventDefault();

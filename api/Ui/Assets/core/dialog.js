@@ -1,5 +1,5 @@
 // Questions, messages and the command that does the same.
-import { asCurl } from './api.js';
+import { asCurl, writes } from './api.js';
 import { html, render } from './html.js';
 import { explanation } from './router.js';
 
@@ -70,12 +70,13 @@ export const copyButton = (text, title = 'Copy', size = 'small') => html`<button
 
 const messages = [];
 
-/** Says that something was done, or was not. `undo` is optional. */
-export function say(text, { isError = false, undo } = {}) {
-  const message = { text, isError, undo };
+/** Says that something was done, or was not. `undo` and `request`, which is offered as a command, are optional. */
+export function say(text, { isError = false, undo, request } = {}) {
+  const message = { text, isError, undo, line: request && asCurl(...request) };
   const host = document.getElementById('messages');
   const draw = () => render(messages.map(each => html`<p class=${each.isError ? 'bad' : ''}>${each.text}
     ${each.isError && explanation(each.text) ? html`<a href=${explanation(each.text)}>Why?</a>` : ''}
+    ${each.line ? copyButton(each.line, 'Copy as command') : ''}
     ${each.undo ? html`<button type="button" class="small" @click=${() => { drop(each); each.undo(); }}>Undo</button>` : ''}
     <button type="button" class="plain" aria-label="Close" @click=${() => drop(each)}>x</button></p>`), host);
   const drop = each => { messages.splice(messages.indexOf(each), 1); draw(); };
@@ -87,8 +88,11 @@ export function say(text, { isError = false, undo } = {}) {
 /** Runs a write and says what came of it. Returns undefined if it failed. */
 export async function attempt(action, done, options) {
   try {
+    writes.last = null;
     const result = await action();
-    if (done) say(done, options);
+    // The answer to a write with cas that lost.
+    if (done && result === false) throw new Error('Somebody else has changed it meanwhile. Nothing was written.');
+    if (done) say(done, { request: writes.last, ...options });
     return result ?? true;
   } catch (failure) {
     say(failure.message, { isError: true });

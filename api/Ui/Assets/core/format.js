@@ -39,7 +39,7 @@ export const number = value => Number.isInteger(value) ? String(value).replace(/
 /** 1 service, 2 services. */
 export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
 
-const decoder = new TextDecoder('utf-8', { fatal: true });
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** The text of base64; null if it is no UTF-8. */
 export function textOf(base64) {

@@ -14,7 +14,7 @@ export function bind(scope, table) {
 }
 
 /** All keys that work now, for the list behind '?'. */
-export const listed = () => [...bindings].map(([keys, { text, scope }]) => ({ keys, text, scope }));
+export const listed = () => [...bindings].map(([keys, binding]) => ({ keys, ...binding }));
 
 /** Single letters can be turned off. */
 export const options = { hasLetters: true };

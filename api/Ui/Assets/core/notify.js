@@ -7,14 +7,16 @@ export const isPossible = () => isSecureContext && 'Notification' in globalThis;
 /** Topics that this needs, whatever page is open. */
 export const topics = () => settings.notifies && isPossible() ? ['failing'] : [];
 
-let known = null;
+/** What failed at the last look, by datacenter. */
+const seen = new Map();
 
 /** Looks at the failing checks after each change. What fails already when the page opens is no news. */
-export function look(checks) {
-  if (!topics().length) { known = null; return; }
+export function look(dc, checks) {
+  if (!topics().length) return seen.clear();
+  const known = seen.get(dc);
   const failing = new Map(checks.filter(each => each.status === 'critical' && (settings.notifies === '*' || each.service === settings.notifies)).map(each => [each.service || each.node, each]));
   if (known && Notification.permission === 'granted') {
-    for (const [name, { output }] of failing) if (!known.has(name)) new Notification(`${name} is critical`, { body: output, tag: name });
+    for (const [name, { output }] of failing) if (!known.has(name)) new Notification(`${name} is critical in ${dc}`, { body: output, tag: `${dc}/${name}` });
   }
-  known = new Set(failing.keys());
+  seen.set(dc, new Set(failing.keys()));
 }

@@ -1,11 +1,12 @@
 // Parts that several pages share.
-import { ApiError, facts } from './api.js';
+import { ApiError, datacenter, facts } from './api.js';
 import { copyButton } from './dialog.js';
 import { clock, exact, number, since } from './format.js';
 import { html } from './html.js';
 import { rank, status } from './icons.js';
-import { explanation, keep, link, linkWith } from './router.js';
+import { explanation, keep, linkIn, linkWith } from './router.js';
 import { settings } from './settings.js';
+import { connection } from './store.js';
 
 /** The worst of some statuses. */
 export const worst = statuses => statuses.reduce((found, each) => rank(each) < rank(found) ? each : found, 'passing');
@@ -49,7 +50,8 @@ export const empty = (why, command = '', resource = '') => html`<div class="empt
 /** Shows what a topic has, or why it has nothing. */
 export function shown(known, what, view) {
   if (known.error) return failed(new Error(known.error));
-  return known.isKnown ? view(known) : waiting(what);
+  if (known.isKnown) return view(known);
+  return /^(live|connecting)$/.test(connection().state) ? waiting(what) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page fills itself as soon as ${datacenter.name} answers.</p></div>`;
 }
 
 /** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer. */
@@ -60,6 +62,20 @@ export class Reading {
     try { this.value = await this.read(); this.failure = null; } catch (failure) { if (failure.name === 'AbortError') return; this.failure = failure; }
     this.isDone = true;
     this.redraw();
+  }
+
+  /** Reads again at an interval until the signal ends: for what changes without an event. */
+  every(ms, signal) {
+    const next = () => setTimeout(async () => { if (signal.aborted) return; if (!document.hidden && this.isDone) await this.start(); next(); }, ms);
+    next();
+    return this;
+  }
+
+  /** Reads again when the index of a topic has changed. */
+  follow({ index }) {
+    if (index && this.seen && index !== this.seen) this.start();
+    this.seen = index || this.seen;
+    return this;
   }
 
   view(what, show) {
@@ -101,14 +117,40 @@ export function output(text) {
 /** How a check with this status is said in a sentence. */
 export const lasts = each => each.since ? html`${each.status} for ${ago(each.since)}` : each.status;
 
+/** What a check does, and how often. */
+export const schedule = each => html`<p class="dim">${[each.type && `type ${each.type}`, each.interval && `every ${each.interval}`, each.timeout && `timeout ${each.timeout}`, each.notes].filter(Boolean).join(', ')}</p>`;
+
 /** One check with what it does and what it said. `about` tells what it belongs to, where that is not clear. */
 export const check = (each, { isOpen = each.status !== 'passing', about = each.service ? '' : html`<span class="tag">node</span>` } = {}) => html`<details class="card" ?open=${isOpen}>
   <summary>${status(each.status)} <b>${each.name || each.id}</b> ${about} <span class="dim">${lasts(each)}</span></summary>
   ${output(each.output)}
-  <p class="dim">${[each.type && `type ${each.type}`, each.interval && `every ${each.interval}`, each.timeout && `timeout ${each.timeout}`, each.notes].filter(Boolean).join(', ')}</p></details>`;
+  ${schedule(each)}</details>`;
 
-/** Where a thing of the catalog is found. */
-export const toService = (name, text = name) => html`<a href=${link('services', name)}>${text}</a>`;
-export const toNode = (name, text = name) => html`<a href=${link('nodes', name)}>${text}</a>`;
+/** A table that is short enough to be drawn whole. An empty title is a column of shapes or buttons. */
+export const plainTable = (titles, rows) => html`<div class="scroll"><table class="plain-table"><thead><tr>${titles.map(title => title ? html`<th>${title}</th>` : html`<td></td>`)}</tr></thead><tbody>${rows}</tbody></table></div>`;
+
+/** Marks a row from a peer, or from one of several datacenters. */
+export const origin = ({ dc, peer }) => html`${datacenter.isAll ? html` <span class="tag">${dc}</span>` : ''}${peer ? html` <span class="tag peer">peer ${peer}</span>` : ''}`;
+
+/** The topic of one service or node, which can be a peer's. */
+export const topicOf = (kind, { peer, name }) => `${peer ? `peer:${peer}:` : ''}${kind}:${name}`;
+
+/** Imported instances stay as they were when the contact is lost, and get a check that says since when (datacenters 6.5). */
+export function lostContact(rows) {
+  const lost = rows[0]?.checks.find(each => each.id === 'peerHealth');
+  return lost ? html`<p class="banner">This may be out of date: ${lost.output}</p>` : '';
+}
+
+/** Links to the operator's dashboards (ui 5). `values` fills the placeholders. */
+export const dashboards = (kind, values, meta) => Object.entries(facts.dashboards ?? {}).filter(([title, template]) => (title === 'node') === (kind === 'node') && /^https?:/.test(template)).map(([title, template]) => {
+  const to = template.replaceAll(/\{\{([\w.-]+)\}\}/g, (_, name) => encodeURIComponent({ Datacenter: datacenter.name, ...values }[name] ?? meta?.[name.replace(/^\w+\.Meta\./, '')] ?? ''));
+  return html`<a class="button" href=${to} target="_blank" rel="noopener noreferrer">${title === kind ? 'Dashboard' : title}</a>`;
+});
+
+/** Where a thing of the catalog is found. `where` is a row, for its datacenter and peer. */
+export const toService = (name, where = {}) => html`<a href=${linkIn(where, 'services', name)}>${name}</a>`;
+export const toNode = (name, where = {}) => html`<a href=${linkIn(where, 'nodes', name)}>${name}</a>`;
+export const toInstance = row => html`<a href=${linkIn(row, 'services', row.service, 'instances', row.node, row.id)}>${row.id}</a>`;
+export const writer = accessor => accessor ? html`by <a href=${linkIn({}, 'acls', 'tokens', accessor)}>${accessor.slice(0, 8)}</a>` : '';
 export const toKey = key => html`<a href=${linkWith({ k: key }, 'key')}>${key}</a>`;
 

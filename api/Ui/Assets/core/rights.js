@@ -1,5 +1,5 @@
 // May the token do this? Questions of one moment travel together. Nothing is hidden for lack of a right: the page says what is missing.
-import { facts, post, token } from './api.js';
+import { datacenter, facts, post, token } from './api.js';
 
 const most = 64;
 /** @type {Map<string, Promise<boolean>>} */
@@ -25,7 +25,7 @@ async function send() {
 /** can('key', 'write', 'app/x') */
 export function can(Resource, Access, Segment = '') {
   if (!facts.aclsEnabled) return Promise.resolve(true);
-  const key = `${Resource}\n${Access}\n${Segment}`;
+  const key = `${datacenter.name}\n${Resource}\n${Access}\n${Segment}`;
   if (!answers.has(key)) {
     answers.set(key, new Promise(done => {
       if (!waiting.length) queueMicrotask(send);

@@ -17,8 +17,17 @@ export function route(path, file, extra = {}) {
   routes.push({ pattern: new RegExp(`^${source}/?$`), names, file, ...extra });
 }
 
-/** The address of a page of this datacenter: link('services', name). Each part is encoded by itself. */
-export const link = (...parts) => [datacenter.name, ...parts].map(encodeURIComponent).join('/');
+/** The address of a page of a datacenter, or of what it imports from a peer. Each part is encoded by itself. */
+export const linkIn = ({ dc = datacenter.name, peer }, ...parts) => (peer ? `./:${encodeURIComponent(peer)}/` : '') + [dc, ...parts].map(encodeURIComponent).join('/');
+
+/** The same for the shown datacenter: link('services', name). */
+export const link = (...parts) => linkIn({}, ...parts);
+
+/** Stands in addresses for all datacenters at once. Only some pages can show that. */
+export const all = '*', pagesOfAll = ['', 'services', 'nodes'];
+
+/** The address of a page of the menu. All datacenters stay chosen where that is possible. */
+export const toPage = path => linkIn(datacenter.isAll && pagesOfAll.includes(path) ? { dc: all } : {}, path);
 
 /** The address of a page with words for its filter. */
 export const linkWith = (query, ...parts) => `${link(...parts)}?${new URLSearchParams(query)}`;
@@ -47,13 +56,13 @@ export function current() {
   if (foreign) return { file: 'missing', values: { why: 'scope', name: foreign.slice(1) }, query };
   const peer = scopes.find(scope => scope[0] === ':')?.slice(1);
   if (parts[0] === 'settings' || parts[0] === 'setting') return { file: 'settings', values: {}, query };
-  datacenter.name = parts[0] ? decode(parts[0]) : facts.datacenter;
-  const rest = parts.slice(1).join('/');
+  const rest = parts.slice(1).join('/'), name = decode(parts[0] ?? '');
+  Object.assign(datacenter, { name: name && name !== all ? name : facts.datacenter, isAll: name === all && pagesOfAll.includes(rest) });
   for (const { pattern, names, file, ...extra } of routes) {
     const match = pattern.exec(rest);
     if (!match) continue;
     const values = Object.fromEntries(names.map((name, i) => [name, match[i + 1].split('/').map(decode).join('/')]));
-    return { ...extra, file, values: { ...values, ...peer ? { peer } : {} }, query };
+    return { ...extra, file, rest, values: { ...values, ...peer ? { peer } : {} }, query };
   }
   return { file: 'missing', values: { why: 'address', name: decode(parts.at(-1) || parts.at(-2) || '') }, query };
 }

@@ -1,5 +1,5 @@
 // Sign in and out. The page stays as it is behind the dialog.
-import { facts, get, post, put, token } from './api.js';
+import { facts, get, local, post, put, token } from './api.js';
 import { attempt, copyButton, show } from './dialog.js';
 import { exact, span } from './format.js';
 import { html } from './html.js';
@@ -27,17 +27,17 @@ export async function signIn(identity, why = '') {
       const { secret, method, bearer } = Object.fromEntries(new FormData(event.target.closest('form')));
       if (secret) {
         // Tried first: a wrong one must not end the work of the other tabs.
-        try { await get('acl/token/self', { headers: { 'X-Consul-Token': secret.trim() } }); } catch (failure) { why = failure.isUnknownToken ? 'There is no such token.' : failure.message; return draw(); }
+        try { await get(local('acl/token/self'), { headers: { 'X-Consul-Token': secret.trim() } }); } catch (failure) { why = failure.isUnknownToken ? 'There is no such token.' : failure.message; return draw(); }
         token.use(secret.trim(), settings.keepsToken);
         return close();
       }
-      const made = method && bearer && await attempt(() => post('acl/login', { AuthMethod: method, BearerToken: bearer.trim() }));
+      const made = method && bearer && await attempt(() => post(local('acl/login'), { AuthMethod: method, BearerToken: bearer.trim() }));
       if (made) { token.use(made.SecretID, settings.keepsToken); close(); }
       draw();
     };
     const signOut = async () => {
       // Tokens of a login end with it; others stay as they are.
-      if (identity.AuthMethod) await attempt(() => post('acl/logout'));
+      if (identity.AuthMethod) await attempt(() => post(local('acl/logout')));
       token.use('');
       close();
     };

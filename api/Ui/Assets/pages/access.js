@@ -1,14 +1,14 @@
 // Tokens, policies, roles and auth methods.
-import { get } from '../core/api.js';
+import { datacenter, facts, get } from '../core/api.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { ago, empty, filterBox, Reading, tabs } from '../core/parts.js';
 import { link } from '../core/router.js';
+import { replication } from './datacenters.js';
 
 const lists = [['tokens', 'Tokens'], ['policies', 'Policies'], ['roles', 'Roles'], ['auth-methods', 'Auth methods'], ['binding-rules', 'Binding rules'], ['templated-policies', 'Templates']];
-let list;
+let list, copies;
 let open = '';
-let seen = 0;
 
 /** What a token or role grants, in one line. */
 export const grants = each => [
@@ -35,18 +35,18 @@ const rows = {
 
 const load = ({ signal, redraw }, name) => {
   open = name;
+  copies = facts.aclsEnabled && datacenter.name !== facts.primaryDatacenter ? new Reading(() => get('acl/replication', { signal }), redraw).every(5000, signal) : null;
   list = new Reading(() => get(name === 'templated-policies' ? 'acl/templated-policies' : `acl/${name}`, { signal }), redraw);
 };
 
 export const page = {
   topics: () => ['acl'],
   title: () => ({ name: 'Access' }),
-  enter: place => { seen = 0; load(place, place.values.list ?? 'tokens'); },
+  enter: place => { load(place, place.values.list ?? 'tokens'); },
   view: place => {
-    const { index } = place.topic('acl');
-    if (seen && index > seen) list.start();
-    if (index) seen = index;
+    list.follow(place.topic('acl'));
     return html`<div class="title"><h1>Access</h1><a class="button" href=${link('acls', 'explain')}>Why is something denied?</a><span class="gap"></span>${open in idOf ? html`<a class="button main" href=${link('acls', open, 'create')}>New</a>` : ''}</div>
+      ${copies?.value ? html`<p>Policies, roles and global tokens are written in ${facts.primaryDatacenter}. ${datacenter.name} ${replication(copies.value)}</p>` : ''}
       ${tabs(lists, open, link('acls'))}<div class="title">${filterBox(place, { hint: 'words' })}</div>
       ${list.view(open, found => {
         if (open === 'templated-policies') return Object.entries(found).map(([name, each]) => html`<details class="card"><summary>${name}</summary><pre class="output" tabindex="0">${each.Template}</pre></details>`);

@@ -10,7 +10,7 @@ const mostLines = 5000;
 let readings = {};
 let lines = [];
 let log = null;
-let wanted = { level: 'info', filter: '', settings: '' };
+let wanted = { level: 'info', log: '', filter: '', settings: '' };
 
 /** Follows the agent's log until the page is left or another level is chosen. */
 async function follow(place) {
@@ -60,20 +60,20 @@ const settings = object => {
   return html`<p class="dim">${count(found.length, 'setting')}</p><dl class="facts">${found.slice(0, 300).map(([name, value]) => html`<dt>${name}</dt><dd class="mono">${value}</dd>`)}</dl>`;
 };
 
-const box = (place, name, label) => html`<input type="search" aria-label=${label} placeholder=${label} @input=${event => { wanted[name] = event.target.value.toLowerCase(); place.redraw(); }}>`;
+const box = (place, name, label) => html`<input type="search" aria-label=${label} placeholder=${label} .value=${wanted[name]} @input=${event => { wanted[name] = event.target.value.toLowerCase(); place.redraw(); }}>`;
 
 export const page = {
   title: () => ({ name: 'Agent' }),
   enter: place => {
     const { signal, redraw } = place;
     lines = [];
-    readings = { self: new Reading(() => get('agent/self', { signal }), redraw), metrics: new Reading(() => get('agent/metrics', { signal }), redraw), charts: new Reading(() => get('internal/ui/metrics-history', { signal }), redraw) };
+    readings = { self: new Reading(() => get('agent/self', { signal }), redraw), metrics: new Reading(() => get('agent/metrics', { signal }), redraw).every(10_000, signal), charts: new Reading(() => get('internal/ui/metrics-history', { signal }), redraw).every(10_000, signal) };
     follow(place);
   },
-  view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
+  view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'} in ${facts.datacenter}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
       <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was read again.')}>Reload configuration</button></div>
-    <section class="card"><div class="title"><h2>Log</h2><select aria-label="Level" @change=${event => { wanted.level = event.target.value; lines = []; follow(place); }}>${['error', 'warn', 'info', 'debug', 'trace'].map(level => html`<option ?selected=${level === wanted.level}>${level}</option>`)}</select></div>
-      <pre class="output log" tabindex="0">${lines.slice(-200).join('\n') || 'Waiting for the next line.'}</pre></section>
+    <section class="card"><div class="title"><h2>Log</h2><select aria-label="Level" @change=${event => { wanted.level = event.target.value; lines = []; follow(place); }}>${['error', 'warn', 'info', 'debug', 'trace'].map(level => html`<option ?selected=${level === wanted.level}>${level}</option>`)}</select>${box(place, 'log', 'Words in the log')}</div>
+      <pre class="output log" tabindex="0">${lines.filter(each => each.toLowerCase().includes(wanted.log)).slice(-200).join('\n') || 'Waiting for the next line.'}</pre></section>
     <section class="card"><h2>The last hour</h2>${readings.charts.view('the last hour', charts)}</section>
     <section class="card"><div class="title"><h2>Metrics</h2>${box(place, 'filter', 'Name')}</div>${readings.metrics.view('metrics', metrics)}</section>
     <section class="card"><div class="title"><h2>Configuration</h2>${box(place, 'settings', 'Name or value')}</div>${readings.self.view('the configuration', found => settings(found.DebugConfig ?? found.Config))}</section>`,

@@ -8,18 +8,15 @@ import { go, link } from '../core/router.js';
 const kinds = ['service-defaults', 'proxy-defaults', 'service-router', 'service-splitter', 'service-resolver', 'service-intentions', 'mesh', 'ingress-gateway', 'terminating-gateway', 'api-gateway',
   'http-route', 'tcp-route', 'inline-certificate', 'file-system-certificate', 'jwt-provider', 'exported-services'];
 let list;
-let seen = 0;
 
 const nameOf = entry => entry.Name ?? entry.Kind;
 
 export const page = {
   topics: () => ['config'],
   title: () => ({ name: 'Config entries' }),
-  enter: ({ signal, redraw }) => { seen = 0; list = new Reading(() => get('config/', { signal }), redraw); },
+  enter: ({ signal, redraw }) => { list = new Reading(() => get('config/', { signal }), redraw); },
   view: place => {
-    const { index } = place.topic('config');
-    if (seen && index > seen) list.start();
-    if (index) seen = index;
+    list.follow(place.topic('config'));
     const { kind, service } = place.values;
     return html`<div class="title"><h1>${service ? `Config entries of ${service}` : kind ?? 'Config entries'}</h1>${filterBox(place, { hint: 'name or kind' })}<span class="gap"></span>
         <select aria-label="New entry" @change=${event => event.target.value && go(`${link('config', event.target.value, service ?? 'new')}?new=1`)}><option value="">New entry...</option>${kinds.map(each => html`<option value=${each}>${each}</option>`)}</select></div>

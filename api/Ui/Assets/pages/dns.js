@@ -1,5 +1,5 @@
 // How is a service called in DNS, and what does this agent answer now?
-import { datacenter, facts, get, read } from '../core/api.js';
+import { datacenter, facts, read } from '../core/api.js';
 import { copyButton } from '../core/dialog.js';
 import { count, span } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -20,18 +20,18 @@ function ask(place, name, type) {
   place.redraw();
 }
 
-function begin({ values: { name }, signal, redraw }) {
-  const first = { name: `${name}.service.${domain}`, type: 'SRV' };
+function begin({ values: { name, peer }, signal, redraw }) {
+  const first = { name: `${name}.service.${peer ? `${peer}.peer.` : ''}${domain}`, type: 'SRV' };
   box = {
     signal, ...first, rows: null,
     answer: new Reading(() => resolve(first.name, first.type, signal), redraw),
     virtual: facts.connectEnabled ? new Reading(() => resolve(`${name}.virtual.${domain}`, 'A', signal), redraw) : null,
-    peers: facts.peeringEnabled ? new Reading(() => get('peerings', { signal }), redraw) : null,
   };
 }
 
 /** Every name with what it stands for, and the type to ask for. */
-function namesOf(name, rows) {
+function namesOf({ name, peer }, rows) {
+  if (peer) return [[`${name}.service.${peer}.peer.${domain}`, `healthy instances of the peer ${peer}`], [`${name}.virtual.${peer}.${domain}`, 'its address in the mesh', 'A']];
   // A tag can hold what nobody writes in a name.
   const tags = [...new Set(rows.flatMap(row => row.tags ?? []))].filter(tag => /^[\w-]{1,63}$/.test(tag));
   const address = box.virtual?.value?.value.answers[0]?.split(' ').at(-1);
@@ -41,7 +41,6 @@ function namesOf(name, rows) {
     [`_${name}._tcp.service.${domain}`, 'for questions of type SRV, which tell ports, too', 'SRV'],
     ...tags.slice(0, mostTags).map(tag => [`${tag}.${name}.service.${domain}`, `those with the tag ${tag}`]),
     ...facts.connectEnabled ? [[`${name}.connect.${domain}`, 'its endpoints in the mesh'], [`${name}.virtual.${domain}`, address ? `one address for all instances: ${address}` : 'its address in the mesh; it has none yet', 'A'], [`${name}.ingress.${domain}`, 'ingress gateways that lead to it']] : [],
-    ...(box.peers?.value ?? []).map(peer => [`${name}.service.${peer.Name}.peer.${domain}`, `instances of the peer ${peer.Name}`]),
   ];
 }
 
@@ -76,9 +75,9 @@ export function dns(place, rows) {
   // The answer follows the instances.
   if (box.rows && box.rows !== rows) box.answer.start();
   box.rows = rows;
-  return html`<div class="pair"><section class="card"><h2>Names</h2><ul class="list names">${namesOf(place.values.name, rows).map(([name, what, type]) => html`<li><div class="why"><code title=${name}>${name}</code><br>${what}</div>
+  return html`<div class="pair"><section class="card"><h2>Names</h2><ul class="list names">${namesOf(place.values, rows).map(([name, what, type]) => html`<li><div class="why"><code title=${name}>${name}</code><br>${what}</div>
       <button type="button" class="small" title=${`Ask for ${name}`} @click=${() => ask(place, name, type ?? box.type)}>Ask</button>${copyButton(name)}</li>`)}</ul></section>
-    <section class="card"><h2>What this agent answers now</h2>
+    <section class="card"><h2>What ${datacenter.isLocal ? 'this agent' : `a server of ${datacenter.name}`} answers now</h2>
       <div class="title"><input class="mono" size="40" aria-label="Name" .value=${box.name} @change=${event => ask(place, event.target.value.trim(), box.type)}>
         <select aria-label="Type" @change=${event => ask(place, box.name, event.target.value)}>${types.map(type => html`<option .selected=${type === box.type}>${type}</option>`)}</select></div>
       ${box.answer.view('the answer', shownAnswer)}</section></div>`;

@@ -1,7 +1,7 @@
 // One config entry, as text. The agent checks it with all others before it is written.
-import { del, get, put } from '../core/api.js';
+import { datacenter, del, facts, get, ofPrimary, put } from '../core/api.js';
 import { code, editor } from '../core/code.js';
-import { attempt, confirm, say, show } from '../core/dialog.js';
+import { attempt, command, confirm, show } from '../core/dialog.js';
 import { difference } from '../core/diff.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
@@ -24,7 +24,8 @@ async function load(place) {
   state = {};
   const { kind, name } = place.values;
   try {
-    state.entry = await get(path(place), { signal: place.signal });
+    // While the primary is away, its copy can still be read.
+    state.entry = await get(ofPrimary(path(place)), { signal: place.signal }).catch(failure => failure.status === 404 ? Promise.reject(failure) : get(path(place), { signal: place.signal }));
   } catch (failure) {
     if (failure.name === 'AbortError') return;
     if (failure.status !== 404) state.failure = failure;
@@ -41,12 +42,10 @@ function edit(place, text = written(state.entry)) {
 }
 
 async function save(place) {
-  const before = state.entry ? written(state.entry) : '';
-  if (!await show('Write this entry?', close => html`${difference(before, state.text)}<footer><button type="button" @click=${() => close(false)}>Go on editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;
-  const isDone = await attempt(() => put(`config?cas=${state.entry?.ModifyIndex ?? 0}`, state.text));
-  if (isDone === false) say('Somebody else changed this entry. Nothing was written.', { isError: true });
-  if (!isDone) return;
-  say('The entry is in force.');
+  const before = state.entry ? written(state.entry) : '', target = `config?cas=${state.entry?.ModifyIndex ?? 0}`;
+  if (!await show('Write this entry?', close => html`${difference(before, state.text)}${command('PUT', target, state.text)}
+    ${datacenter.name === facts.primaryDatacenter ? '' : html`<p class="banner">It is written in the primary datacenter ${facts.primaryDatacenter}, and copied to all others.</p>`}<footer><button type="button" @click=${() => close(false)}>Go on editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;
+  if (!await attempt(() => put(target, state.text), 'The entry is in force.')) return;
   const { Name: name = place.values.name } = JSON.parse(state.text);
   go(link('config', place.values.kind, name));
   load(place);

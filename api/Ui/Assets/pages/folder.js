@@ -1,5 +1,5 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
-import { del, get, inPath, put } from '../core/api.js';
+import { datacenter, del, get, inPath, parse, put } from '../core/api.js';
 import { attempt, confirm, download as saveFile, say, show } from '../core/dialog.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -9,9 +9,9 @@ const pageSize = 1000;
 const mostKeys = 42, mostCharacters = 400_000;
 
 /** All entries below a folder, page by page. Keys may be deleted meanwhile. */
-async function* entriesBelow(folder, signal) {
+async function* entriesBelow(folder, dc = datacenter.name) {
   for (let after = ''; ;) {
-    const page = await get(`kv/${inPath(folder)}?recurse&limit=${pageSize}&after=${encodeURIComponent(after)}`, { signal }).catch(failure => { if (failure.status === 404) return []; throw failure; });
+    const page = await get(`kv/${inPath(folder)}?recurse&limit=${pageSize}&after=${encodeURIComponent(after)}&dc=${dc}`).catch(failure => { if (failure.status === 404) return []; throw failure; });
     yield* page;
     if (page.length < pageSize) return;
     after = page.at(-1).Key;
@@ -37,8 +37,10 @@ export async function remove(folder) {
 
 /** Sends writes in transactions that are small enough. Each happens whole or not at all. */
 async function inTransactions(writes, afterEach = () => {}) {
+  // The person can choose another datacenter meanwhile.
+  const path = `txn?dc=${datacenter.name}`;
   let batch = [], size = 0;
-  const send = async () => { if (batch.length) await put('txn', batch.flat()); afterEach(batch.length); batch = []; size = 0; };
+  const send = async () => { if (batch.length) await put(path, batch.flat()); afterEach(batch.length); batch = []; size = 0; };
   for await (const operations of writes) {
     const characters = operations.reduce((sum, { KV }) => sum + (KV.Value?.length ?? 0), 0);
     if (batch.length === mostKeys || size + characters > mostCharacters) await send();
@@ -50,14 +52,15 @@ async function inTransactions(writes, afterEach = () => {}) {
 
 /** Reads a file of "kv export" and shows what it would change before it writes. */
 export async function upload(folder, file) {
-  const entries = await attempt(async () => JSON.parse(await file.text()));
+  const entries = await attempt(async () => parse(await file.text()));
   if (!Array.isArray(entries)) return;
   const known = new Map();
   for await (const each of entriesBelow(folder)) known.set(each.Key, each);
   const fresh = entries.filter(each => !known.has(each.key)), changed = entries.filter(each => known.has(each.key) && (known.get(each.key).Value ?? '') !== each.value);
   const written = [...fresh, ...changed];
-  if (!await confirm({ title: 'Import keys?', action: `Write ${count(written.length, 'key')}`, text: `${count(fresh.length, 'new key')}, ${changed.length} changed, ${entries.length - written.length} the same.` })) return;
-  await attempt(() => inTransactions(written.map(({ key, value, flags }) => [{ KV: { Verb: 'cas', Index: known.get(key)?.ModifyIndex ?? 0, Key: key, Value: value, Flags: flags } }])), `${count(written.length, 'key')} written.`);
+  if (!await confirm({ title: 'Import keys?', action: `Write ${count(written.length, 'key')}`, text: html`<p>${count(fresh.length, 'new key')}, ${changed.length} changed, ${entries.length - written.length} the same.</p>
+    ${changed.some(each => known.get(each.key).Session) ? html`<p class="banner bad">Sessions hold some of them. Writing breaks those locks.</p>` : ''}<p class="command"><code>praetor kv import -datacenter=${datacenter.name} @${file.name}</code></p>` })) return;
+  await attempt(() => inTransactions(written.map(({ key, value, flags }) => [{ KV: { Verb: 'cas', Index: known.get(key)?.ModifyIndex ?? 0, Key: key, Value: value, Flags: flags } }])), `${count(written.length, 'key')} written.`, { request: null });
 }
 
 /** Asks for another name of a folder, and moves or copies its keys there. Keys that a session holds stay, because a move would break their locks. Returns the new name if all went well. */
@@ -82,7 +85,7 @@ export async function move(folder) {
     say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'} to ${to}${held.length ? `. Held by sessions, and therefore still here: ${held.slice(0, 10).join(', ')}${held.length > 10 ? ' ...' : ''}` : ''}`);
     return to;
   } catch (failure) {
-    say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'}, then it stopped; the others are where they were. ${failure.message}`, { isError: true });
+    say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'}, then it stopped; each of the others is in one of the two folders. Do it again for those in ${folder}. ${failure.message}`, { isError: true });
     return undefined;
   }
 }

@@ -1,10 +1,10 @@
 // One token, policy, role, auth method or binding rule. An update replaces everything, so the whole object is written.
-import { del, facts, get, put } from '../core/api.js';
+import { del, get, put } from '../core/api.js';
 import { editor } from '../core/code.js';
 import { attempt, command, confirm, copyButton, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
-import { go, link } from '../core/router.js';
+import { go, link, linkWith } from '../core/router.js';
 import { grants } from './access.js';
 import { Logins } from './login.js';
 import { isMeant } from './policy.js';
@@ -69,6 +69,14 @@ async function save(place) {
   go(link('acls', place.values.list, saved.AccessorID ?? saved.ID ?? saved.Name));
 }
 
+async function clone(place) {
+  const made = await attempt(() => put(`${path(place)}/clone`, { Description: `Clone of ${state.value.Description}` }), 'The token is cloned.');
+  if (made) go(link('acls', 'tokens', made.AccessorID));
+}
+
+/** A secret is hidden again after half a minute. */
+const hideLater = ({ target }) => { if (target.open) setTimeout(() => { target.open = false; }, 30_000); };
+
 export const page = {
   title: ({ values }) => ({ name: `${singles[values.list]} ${values.id ?? ''}` }),
   enter: load,
@@ -79,15 +87,16 @@ export const page = {
     if (state.failure) return html`${heading}${failed(state.failure, () => load(place))}`;
     state.list = list;
     return html`<div class="title">${heading}<span class="gap"></span>
-        ${list === 'tokens' && !place.isNew ? html`<a class="button" href=${`${link('acls', 'explain')}?token=${encodeURIComponent(id)}`}>What may it do?</a>` : ''}</div>
+        ${list === 'tokens' && !place.isNew ? html`<a class="button" href=${`${link('acls', 'explain')}?token=${encodeURIComponent(id)}`}>What may it do?</a><button type="button" @click=${() => clone(place)}>Clone</button>` : ''}
+        ${/^(policies|roles)$/.test(list) && !place.isNew ? html`<a class="button" href=${linkWith({ filter: state.value.Name }, 'acls', 'tokens')}>Tokens with it</a>` : ''}</div>
       ${list === 'tokens' || list === 'roles' ? html`<p>Grants ${grants(state.object)}.</p>` : ''}
-      ${state.value.SecretID && !/^<hidden>$/.test(state.value.SecretID) ? html`<details class="card"><summary>Show the secret</summary><code>${state.value.SecretID}</code> ${copyButton(state.value.SecretID)}</details>` : ''}
+      ${state.value.SecretID && !/^<hidden>$/.test(state.value.SecretID) ? html`<details class="card" @toggle=${hideLater}><summary>Show the secret</summary><code>${state.value.SecretID}</code> ${copyButton(state.value.SecretID)}</details>` : ''}
       <section class="card fields">${text('Name', 'Name')}${text('Type', 'Type', 'jwt, oidc, kubernetes, aws-iam')}${text('Description', 'Description')}${list === 'binding-rules' ? rule() : ''}${links('Policies', 'Policies')}${links('Roles', 'Roles')}${identities()}</section>
       ${state.rules ? html`<h2>Rules</h2>${state.rules}${(state.problems ?? []).map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}` : ''}
       <details ?open=${list === 'auth-methods'}><summary>All fields as JSON</summary>${state.fields}</details>
       ${command('PUT', path(place), written())}
       <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
-      ${place.isNew ? '' : html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete this ${kind}?`, text: `It ends at once in ${facts.datacenter}.`, action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'Deleted.')) go(link('acls', list)); }}>Delete</button>`}</p>
+      ${place.isNew ? '' : html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete this ${kind}?`, text: `${state.value.Name || state.value.Description || id} ends at once.`, action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'Deleted.')) go(link('acls', list)); }}>Delete</button>`}</p>
       ${state.logins?.view() ?? ''}`;
   },
 };

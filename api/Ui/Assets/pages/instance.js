@@ -1,32 +1,52 @@
 // One instance of a service: health, address, proxy, meta.
-import { facts, get, put } from '../core/api.js';
-import { attempt } from '../core/dialog.js';
+import { datacenter, get, isThisAgent, put } from '../core/api.js';
+import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { check, pairs, Reading, shown, tags, toNode, toService } from '../core/parts.js';
-import { link } from '../core/router.js';
-import { addressOf, deregister, statusOf } from './service.js';
+import { check, lostContact, origin, pairs, Reading, shown, tags, toNode, topicOf, toService } from '../core/parts.js';
+import { linkIn } from '../core/router.js';
+import { addressOf, statusOf } from './service.js';
 
 let raw;
 
 const maintain = row => attempt(() => put(`agent/service/maintenance/${encodeURIComponent(row.id)}?enable=${!row.maintenance}`), row.maintenance ? 'Maintenance has ended.' : `${row.id} is in maintenance.`);
 
+/** Deregisters where it counts: else the agent registers it again. The catalog takes the datacenter from the body only. */
+async function deregister(row) {
+  const isHere = isThisAgent(row.node), agent = row.checks.find(each => each.id === 'serfHealth');
+  const request = isHere ? ['PUT', `agent/service/deregister/${encodeURIComponent(row.id)}`] : ['PUT', 'catalog/deregister', { Datacenter: datacenter.name, Node: row.node, ServiceID: row.id }];
+  const text = isHere ? 'It is registered at this agent and goes at once.' : !agent ? 'Its node has no agent. It leaves the catalog.' : agent.status !== 'passing' ? 'Its node does not answer. It leaves the catalog.'
+    : `The agent on ${row.node} is alive and will register it again within minutes. Run there: praetor services deregister -id ${row.id}`;
+  if (await confirm({ title: `Deregister ${row.id} in ${datacenter.name}?`, action: 'Deregister', request, text })) await attempt(() => put(request[1], request[2]), `${row.id} is deregistered.`);
+}
+
+const actions = row => html`${isThisAgent(row.node) ? html`<button type="button" @click=${() => maintain(row)}>${row.maintenance ? 'End maintenance' : 'Maintenance'}</button>` : ''}
+  <button type="button" class="danger" @click=${() => deregister(row)}>Deregister</button>`;
+
+async function readFields({ name, node, id, peer }, signal) {
+  const all = peer ? (await get(`health/service/${encodeURIComponent(name)}?peer=${encodeURIComponent(peer)}`, { signal })).filter(each => each.Node.Node === node).map(each => each.Service)
+    : (await get(`catalog/node-services/${encodeURIComponent(node)}`, { signal }))?.Services;
+  return all?.find(each => each.ID === id) ?? {};
+}
+
+const proxy = ({ Mode: mode, Upstreams: upstreams, Expose: expose } = {}) => pairs(Object.fromEntries([['Mode', mode || 'direct'],
+  ...(upstreams ?? []).map(each => [`Calls ${[each.DestinationName, each.DestinationPeer || each.Datacenter].filter(Boolean).join(' in ')}`, each.LocalBindSocketPath || `${each.LocalBindAddress || '127.0.0.1'}:${each.LocalBindPort}`]),
+  ...(expose?.Paths ?? []).map(each => [`Exposes ${each.Path}`, `port ${each.ListenerPort} to ${each.LocalPathPort}`])]));
+
 export const page = {
-  topics: ({ values }) => [`service:${values.name}`],
+  topics: ({ values }) => [topicOf('service', values)],
   title: ({ values }) => ({ name: values.id }),
-  enter: ({ redraw, values, signal }) => { raw = new Reading(() => get(`catalog/node-services/${encodeURIComponent(values.node)}`, { signal }), redraw); },
-  view: ({ topic, values }) => shown(topic(`service:${values.name}`), values.id, ({ rows }) => {
+  enter: ({ redraw, values, signal }) => { raw = new Reading(() => readFields(values, signal), redraw); },
+  view: ({ topic, values }) => shown(topic(topicOf('service', values)), values.id, ({ rows }) => {
     const row = rows.find(each => each.node === values.node && each.id === values.id);
-    if (!row) return html`<h1>${values.id}</h1><p class="empty">This instance is no longer registered. ${toService(values.name, `Other instances of ${values.name}`)}</p>`;
-    const isHere = row.node === facts.node;
-    return html`<div class="title">${status(statusOf(row))}<h1>${row.id}</h1><span>${toService(row.service)} on ${toNode(row.node)}</span>${tags(row.tags)}<span class="gap"></span>
-        ${isHere ? html`<button type="button" @click=${() => maintain(row)}>${row.maintenance ? 'End maintenance' : 'Maintenance'}</button>` : ''}
-        <button type="button" class="danger" @click=${() => deregister(row, { status: 'passing' })}>Deregister</button></div>
+    if (!row) return html`<h1>${values.id}</h1><p class="empty">This instance is no longer registered. <span>Other instances: ${toService(values.name, values)}</span></p>`;
+    return html`<div class="title">${status(statusOf(row))}<h1>${row.id}</h1><span>${toService(row.service, row)} on ${toNode(row.node, row)}</span>${origin(row)}${tags(row.tags)}<span class="gap"></span>
+        ${row.peer ? '' : actions(row)}</div>${lostContact(rows)}
       <section class="stack"><h2>Health</h2>${row.checks.toSorted((a, b) => rank(a.status) - rank(b.status)).map(each => check(each))}${row.checks.length ? '' : html`<p class="dim">It has no checks.</p>`}</section>
       <section class="card"><h2>Address</h2><dl class="facts"><dt>Service</dt><dd class="mono">${addressOf(row)}</dd><dt>Node</dt><dd class="mono">${row.nodeAddress}</dd><dt>Weights</dt><dd>${row.weights.join(' / ')} (passing / warning)</dd></dl></section>
-      ${row.proxy ? html`<section class="card"><h2>Proxy</h2><p>For ${toService(row.proxy)}</p></section>` : ''}
+      ${row.proxy ? html`<section class="card"><h2>Proxy</h2><p>For ${toService(row.proxy, row)}</p>${raw.view('the proxy', found => proxy(found.Proxy))}</section>` : ''}
       <section class="card"><h2>Meta</h2>${pairs(row.meta)}</section>
-      <details class="card"><summary>All fields as JSON</summary>${raw.view('fields', found => html`<pre class="output" tabindex="0">${JSON.stringify(found?.Services?.find(each => each.ID === row.id) ?? {}, null, 2)}</pre>`)}</details>
-      <p><a href=${link('services', row.service)}>All instances</a></p>`;
+      <details class="card"><summary>All fields as JSON</summary>${raw.view('fields', found => html`<pre class="output" tabindex="0">${JSON.stringify(found, null, 2)}</pre>`)}</details>
+      <p><a href=${linkIn(row, 'services', row.service)}>All instances</a></p>`;
   }),
 };

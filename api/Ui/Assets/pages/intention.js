@@ -1,5 +1,5 @@
 // One intention. It is a part of the config entry of its destination, which is written as a whole.
-import { del, get, put } from '../core/api.js';
+import { del, get, ofPrimary, put } from '../core/api.js';
 import { attempt, command, confirm } from '../core/dialog.js';
 import { editor } from '../core/code.js';
 import { html } from '../core/html.js';
@@ -22,7 +22,7 @@ async function load(place) {
   state = { names: isNew ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '', peer: '' } : partsOf(values.id), action: 'allow', description: '', permissions: '[]', isByRequest: false };
   if (state.names.destination) {
     try {
-      state.entry = await get(path(state.names.destination), { signal: place.signal });
+      state.entry = await get(ofPrimary(path(state.names.destination)), { signal: place.signal });
       const known = (state.entry.Sources ?? []).find(each => isSame(each, state.names));
       if (known) Object.assign(state, { action: known.Action ?? '', description: known.Description ?? '', permissions: JSON.stringify(known.Permissions ?? [], null, 2), isByRequest: !!known.Permissions?.length, isKnown: true });
     } catch (failure) {
@@ -47,11 +47,16 @@ const sourceOf = () => ({
   ...state.isByRequest ? { Permissions: JSON.parse(state.permissions) } : { Action: state.action },
 });
 
-async function write(entry, text) {
-  const isLast = !entry.Sources.length, query = `?cas=${state.entry?.ModifyIndex ?? 0}`;
-  const isDone = await attempt(() => isLast ? del(path(state.names.destination) + query) : put(`config${query}`, entry));
-  if (isDone === false) return attempt(() => { throw new Error('Somebody else changed the intentions of this service. Nothing was written: look at them again.'); });
-  if (isDone) { await attempt(() => {}, text); go(link('intentions')); }
+/** Writes the source as the form has it, or removes it. */
+async function write(isKept, text) {
+  const send = async () => {
+    const { destination } = state.names;
+    // A destination that was typed can have intentions already.
+    if (state.entry?.Name !== destination) state.entry = await get(ofPrimary(path(destination))).catch(failure => failure.status === 404 ? null : Promise.reject(failure));
+    const entry = changed(isKept && sourceOf()), query = `?cas=${state.entry?.ModifyIndex ?? 0}`;
+    return entry.Sources.length ? put(`config${query}`, entry) : del(path(destination) + query);
+  };
+  if (await attempt(send, text)) go(link('intentions'));
 }
 
 export const page = {
@@ -60,15 +65,15 @@ export const page = {
   view: place => {
     if (!state.isRead) return waiting('the intention');
     if (state.failure) return failed(state.failure, () => load(place));
-    const { names } = state, name = (key, label) => html`<label>${label}<input .value=${names[key]} ?disabled=${state.isKnown} placeholder="name or *" @change=${event => { names[key] = event.target.value.trim(); }}></label>`;
+    const { names } = state, name = (key, label, hint = 'name or *') => html`<label>${label}<input .value=${names[key]} ?disabled=${state.isKnown} placeholder=${hint} @change=${event => { names[key] = event.target.value.trim(); place.redraw(); }}></label>`;
     const choice = (value, text) => html`<label><input type="radio" name="action" .checked=${(state.isByRequest ? 'request' : state.action) === value} @change=${() => { state.isByRequest = value === 'request'; if (!state.isByRequest) state.action = value; place.redraw(); }}>${text}</label>`;
     return html`<h1>${names.source || '?'} -> ${names.destination || '?'}</h1>
-      <section class="card"><div class="fields">${name('source', 'Source')}${name('destination', 'Destination')}</div>
+      <section class="card"><div class="fields">${name('source', 'Source')}${name('peer', 'Peer of the source', 'empty: this cluster')}${name('destination', 'Destination')}</div>
         <p>${choice('allow', 'Allow all calls')}${choice('deny', 'Deny all calls')}${choice('request', 'Decide by path, method, header or token')}</p>
         ${state.isByRequest ? state.editor : ''}
         <label>Description<input .value=${state.description} maxlength="512" @change=${event => { state.description = event.target.value; }}></label></section>
-      ${state.isByRequest ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
-      <p><button type="button" class="main" @click=${() => write(changed(sourceOf()), 'The intention is in force.')}>Save</button>
-        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that fits, or the default, then decides.', action: 'Delete' })) write(changed(null), 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
+      ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
+      <p><button type="button" class="main" @click=${() => write(true, 'The intention is in force.')}>Save</button>
+        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that fits, or the default, then decides.', action: 'Delete' })) write(false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
   },
 };

@@ -7,7 +7,6 @@ import { empty, failed, filterBox, Reading, toService } from '../core/parts.js';
 import { link, linkWith } from '../core/router.js';
 
 let list;
-let seen = 0;
 let asked = { source: '', destination: '' };
 let verdict = null;
 
@@ -38,11 +37,9 @@ const toIntention = each => `${link('intentions')}/${[each.SourcePeer ? 'peer' :
 export const page = {
   topics: () => ['intentions'],
   title: () => ({ name: 'Intentions' }),
-  enter: ({ signal, redraw }) => { seen = 0; list = new Reading(() => get('connect/intentions', { signal }), redraw); },
+  enter: ({ signal, redraw }) => { verdict = null; list = new Reading(() => get('connect/intentions', { signal }), redraw); },
   view: place => {
-    const { index } = place.topic('intentions');
-    if (seen && index > seen) list.start();
-    if (index) seen = index;
+    list.follow(place.topic('intentions'));
     const box = name => html`<input aria-label=${name} placeholder=${name} .value=${asked[name]} @change=${event => { asked[name] = event.target.value.trim(); ask(place); }}>`;
     return html`<div class="title"><h1>Intentions</h1><span class="gap"></span><a class="button main" href=${link('intentions', 'create')}>New intention</a></div>
       <section class="card"><h2>May one service call another?</h2><p>${box('source')} -> ${box('destination')} <button type="button" @click=${() => ask(place)}>Ask</button></p>${answer()}</section>
@@ -50,7 +47,7 @@ export const page = {
       ${list.view('intentions', all => {
         const found = all.map(each => ({ ...each, source: each.SourceName, destination: each.DestinationName, action: each.Action || 'by request' })).filter(filter(place.query.get('filter') ?? '', ['source', 'destination', 'action', 'Description']));
         return found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Source</th><td></td><th>Destination</th><th>Precedence</th><th>Description</th></tr></thead><tbody>${found.slice(0, 1000).map(each => html`<tr>
-            <td>${each.SourceName === '*' ? 'every service' : toService(each.SourceName)} ${each.SourcePeer ? html`<span class="tag">${each.SourcePeer}</span>` : ''}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}><a href=${toIntention(each)}>${each.Action || count(each.Permissions.length, 'permission')}</a></td>
+            <td>${each.SourceName === '*' ? 'every service' : toService(each.SourceName, { peer: each.SourcePeer })} ${each.SourcePeer ? html`<span class="tag">${each.SourcePeer}</span>` : ''}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}><a href=${toIntention(each)}>${each.Action || count(each.Permissions.length, 'permission')}</a></td>
             <td>${each.DestinationName === '*' ? 'every service' : toService(each.DestinationName)}</td><td>${each.Precedence}</td><td>${each.Description ?? ''}</td></tr>`)}</tbody></table></div>`
           : all.length ? html`<p class="empty">No intention fits this filter.</p>` : empty('There are no intentions: the default decides for all.', 'praetor intention create -allow web db', 'intention');
       })}`;

@@ -1,11 +1,11 @@
 // One key: reading first, editing as a step of its own, never over a newer version.
-import { ask, del, facts, get, inPath, put } from '../core/api.js';
+import { ask, datacenter, del, facts, flagsOf, get, inPath, put } from '../core/api.js';
 import { code, editor, hex, languageOf } from '../core/code.js';
-import { attempt, confirm, copyButton, download as saveFile, say, show } from '../core/dialog.js';
+import { attempt, command, confirm, copyButton, download as saveFile, say, show } from '../core/dialog.js';
 import { difference, merge } from '../core/diff.js';
 import { bytes, bytesOf, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { ago, failed, toNode, waiting } from '../core/parts.js';
+import { ago, failed, toNode, waiting, writer } from '../core/parts.js';
 import { can } from '../core/rights.js';
 import { go, link, linkWith } from '../core/router.js';
 
@@ -32,28 +32,41 @@ async function load(place) {
   place.redraw();
 }
 
-async function begin(place, text = textOf(state.entry?.Value) ?? '') {
-  if (state.entry?.Session && !await confirm({ title: 'Edit a key that is held?', action: 'Edit all the same', text: 'A session holds this key as a lock. Writing to it breaks the lock: its holder may go on as if it still held it.' })) return;
+/** Every way to write a held key asks first. */
+const mayBreakLock = verb => !state.entry?.Session
+  || confirm({ title: `${verb} a key that is held?`, action: `${verb} all the same`, text: 'A session holds this key as a lock. Writing to it breaks the lock: its holder may go on as if it still held it.' });
+
+async function begin(place, text = textOf(state.entry?.Value)) {
+  if (text === null) return say('This value is no text. Save it to a file, change that, and upload it.');
+  if (!await mayBreakLock('Edit')) return;
   const language = languageOf(keyOf(place), text);
   Object.assign(state, { base: state.entry, text, problems: [], language });
   state.editor = editor({
     text, language, label: `Value of ${keyOf(place)}`, save: () => save(place),
     changed: (next, problems) => {
       Object.assign(state, { text: next, problems });
-      if (next.length < mostDraft) sessionStorage.setItem(draftKey, JSON.stringify({ key: keyOf(place), text: next, index: state.base?.ModifyIndex ?? 0 }));
+      if (next.length < mostDraft) sessionStorage.setItem(draftKey, JSON.stringify({ dc: datacenter.name, key: keyOf(place), text: next, index: state.base?.ModifyIndex ?? 0 }));
       place.redraw();
     },
   });
   place.redraw();
-  requestAnimationFrame(() => state.editor.focusText());
+  requestAnimationFrame(() => state.editor?.focusText());
 }
 
 const end = place => { state.editor = null; sessionStorage.removeItem(draftKey); place.redraw(); };
 
 /** Writes only over the version that was read. Flags stay as they were: a write without them would reset them. */
-async function write(place, text, over = state.base) {
-  const query = `cas=${over?.ModifyIndex ?? 0}&flags=${over?.Flags ?? 0}`;
-  const isWritten = await attempt(() => put(path(keyOf(place), query), text));
+const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(state.base)}`);
+
+/** Writes a whole value without the editor. */
+async function replace(place, value) {
+  state.base = state.entry;
+  if (await mayBreakLock('Overwrite')) await write(place, value);
+}
+
+async function write(place, text) {
+  const request = ['PUT', target(place), text];
+  const isWritten = await attempt(() => put(request[1], text));
   if (isWritten === undefined) return;
   if (!isWritten) {
     say('Somebody else was faster. Nothing was written.', { isError: true });
@@ -62,7 +75,9 @@ async function write(place, text, over = state.base) {
   const before = state.base;
   end(place);
   await load(place);
-  say(`Saved at index ${state.entry?.ModifyIndex}.`, before && textOf(before.Value) !== null ? { undo: () => { state.base = state.entry; write(place, textOf(before.Value)); } } : {});
+  // Undo can be pressed on another page, and after another write.
+  const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}&dc=${datacenter.name}`), old = before && textOf(before.Value);
+  say(`Saved at index ${state.entry?.ModifyIndex}.`, { request, undo: typeof old === 'string' && (() => attempt(() => put(back, old), 'The value before is back.')) });
   if (place.isNew) go(linkWith({ k: keyOf(place) }, 'key'));
 }
 
@@ -72,15 +87,21 @@ async function save(place) {
   const isSure = await show(state.base ? 'Save these changes?' : 'Create this key?', close => html`${difference(before, state.text)}
     ${isHeld ? html`<p class="banner bad">A session holds this key. Writing to it breaks the lock: the holder's index becomes 0, and it may go on as if it still held the lock.</p>` : ''}
     ${state.problems.map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}
+    ${command('PUT', target(place), state.text)}
     <footer><button type="button" ?autofocus=${isHeld} @click=${() => close(false)}>Go on editing</button><button type="button" class=${isHeld ? 'danger' : 'main'} ?autofocus=${!isHeld} @click=${() => close(true)}>${isHeld ? 'Break the lock and save' : 'Save'}</button></footer>`, { isWide: true });
   if (isSure) await write(place, state.text);
+}
+
+function lastWrite(place) {
+  const [row] = place.topic(`key:${keyOf(place)}`).rows;
+  return row?.since ? html`, written ${ago(row.since)} ago${row.by ? ' ' : ''}${writer(row.by)}` : '';
 }
 
 /** Shown when the key changes during an edit. */
 function conflict(place) {
   const [base, theirs] = [textOf(state.base?.Value) ?? '', textOf(state.entry?.Value) ?? ''];
   const merged = merge(base, state.text, theirs);
-  return html`<section class="banner"><p><b>${keyOf(place)} changed while you edited</b>: index ${state.base?.ModifyIndex ?? 0} -> ${state.entry?.ModifyIndex ?? 'deleted'}.</p>
+  return html`<section class="banner stack"><p><b>${keyOf(place)} changed while you edited</b>: index ${state.base?.ModifyIndex ?? 0} -> ${state.entry?.ModifyIndex ?? 'deleted'}${lastWrite(place)}.</p>
     ${difference(base, theirs)}
     <p><button type="button" @click=${() => { state.base = state.entry; state.editor.replace(theirs); }}>Take theirs</button>
     ${merged === null ? html`<span class="dim">Both edits touch the same lines.</span>` : html`<button type="button" @click=${() => { state.base = state.entry; state.editor.replace(merged); }}>Merge</button>`}
@@ -98,11 +119,11 @@ async function history(place) {
   if (!answer) return;
   const versions = (await answer.json()).toReversed(), now = textOf(state.entry?.Value) ?? '';
   const chosen = await show('Versions', close => html`<p class="dim">Compared with what is stored now. The last ten are kept, and deletions.</p>
-    ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? html`by <a href=${link('acls', 'tokens', version.By)}>${version.By}</a>` : ''}</summary>
+    ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? `by ${version.By.slice(0, 8)}` : ''}</summary>
       ${version.Deleted ? '' : textOf(version.Value) === null ? html`<p>No text.</p>` : html`${difference(now, textOf(version.Value))}${version.ModifyIndex === state.entry?.ModifyIndex ? '' : html`<button type="button" @click=${() => close(version)}>Restore this version</button>`}`}</details>`)}
     <footer><button type="button" class="danger" @click=${() => close('purge')}>Delete with all versions</button> <button type="button" autofocus @click=${() => close()}>Close</button></footer>`, { isWide: true });
   if (chosen === 'purge') await purge(place);
-  else if (chosen) { state.base = state.entry; await write(place, bytesOf(chosen.Value)); }
+  else if (chosen) await replace(place, textOf(chosen.Value));
 }
 
 /** The folder of a key. */
@@ -125,8 +146,6 @@ async function download(place) {
   const answer = await attempt(() => ask('GET', path(keyOf(place), 'raw')));
   if (answer) saveFile(keyOf(place).split('/').at(-1) || 'value', await answer.blob());
 }
-
-const upload = (place, file) => { state.base = state.entry; return write(place, file); };
 
 function value(place) {
   const text = textOf(state.entry.Value), data = bytesOf(state.entry.Value);
@@ -151,7 +170,7 @@ export const page = {
     if (!keyOf(place)) return;
     await load(place);
     const draft = JSON.parse(sessionStorage.getItem(draftKey) ?? 'null');
-    if (draft?.key === keyOf(place)) state.draft = draft;
+    if (draft?.key === keyOf(place) && draft.dc === datacenter.name) state.draft = draft;
     if (place.query.get('edit') && !state.entry) begin(place);
     if (state.entry?.Session) [state.session] = await get(`session/info/${state.entry.Session}`).catch(() => []) ?? [];
     state.isReadOnly = !await can('key', 'write', keyOf(place));
@@ -162,7 +181,7 @@ export const page = {
     if (!key) return create(place);
     const { index } = place.topic(`key:${key}`);
     if (state.isRead && index > (state.seen ?? 0)) {
-      const isNews = state.seen !== undefined;
+      const isNews = state.seen !== undefined || index > (state.entry?.ModifyIndex ?? 0);
       state.seen = index;
       if (isNews) load(place);
     }
@@ -170,14 +189,14 @@ export const page = {
     return html`<div class="title"><h1><a href=${folder ? `${link('kv')}/${inPath(folder)}` : link('kv')}>${folder || 'Key/Value'}</a>${folder ? '' : ' / '}${key.slice(folder.length)}</h1><span class="gap"></span>
         ${state.entry && !state.editor ? html`<button type="button" class="main" title="e" @click=${() => begin(place)}>Edit</button><button type="button" @click=${() => history(place)}>History</button>
           ${copyButton(textOf(state.entry.Value) ?? state.entry.Value, 'Copy value', '')}<button type="button" @click=${() => download(place)}>Save to a file</button>
-          <label class="button">Upload<input type="file" class="hidden" @change=${event => upload(place, event.target.files[0])}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
+          <label class="button">Upload<input type="file" class="hidden" @change=${event => { const [file] = event.target.files; event.target.value = ''; if (file) replace(place, file); }}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${lock()}
       ${state.isReadOnly && state.entry ? html`<p class="dim">Your token may read this key, but not write it. <a href=${linkWith({ resource: 'key', access: 'write', segment: key }, 'acls', 'explain')}>Why?</a></p>` : ''}
       ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { text } = state.draft; state.draft = null; begin(place, text); }}>Go on with it</button>
         <button type="button" class="small" @click=${() => { state.draft = null; sessionStorage.removeItem(draftKey); place.redraw(); }}>Forget it</button></p>` : ''}
       ${!state.isRead && !state.editor ? waiting(key) : state.failure ? failed(state.failure, () => load(place))
         : state.editor ? editing(place)
-          : state.entry ? html`<p class="dim">${languageOf(key, textOf(state.entry.Value) ?? '') || (textOf(state.entry.Value) === null ? 'bytes' : 'text')}, ${bytes(bytesOf(state.entry.Value).length)}, flags ${state.entry.Flags}, index ${state.entry.ModifyIndex} ${ago(place.topic(`key:${key}`).byKey.get(key)?.since)}${facts.aclsEnabled ? html` <a href=${linkWith({ resource: 'key', access: 'write', segment: key, who: 1 }, 'acls', 'explain')}>Who may write it?</a>` : ''}</p>${value(place)}`
+          : state.entry ? html`<p class="dim">${languageOf(key, textOf(state.entry.Value) ?? '') || (textOf(state.entry.Value) === null ? 'bytes' : 'text')}, ${bytes(bytesOf(state.entry.Value).length)}, flags ${flagsOf(state.entry)}, index ${state.entry.ModifyIndex}${lastWrite(place)}.${facts.aclsEnabled ? html` <a href=${linkWith({ resource: 'key', access: 'write', segment: key, who: 1 }, 'acls', 'explain')}>Who may write it?</a>` : ''}</p>${value(place)}`
             : html`<div class="empty"><p>There is no key of this name.</p><p><button type="button" class="main" @click=${() => begin(place)}>Create it</button> <button type="button" @click=${() => history(place)}>Was it deleted?</button></p></div>`}`;
   },
 };

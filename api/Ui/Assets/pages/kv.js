@@ -67,7 +67,7 @@ export const page = {
   isFull: true,
   topics: place => [`kv:${folderOf(place)}`],
   title: place => ({ name: folderOf(place) || 'Key/Value' }),
-  enter: place => { found = null; load(place); },
+  enter: place => { found = null; level = { folder: null }; load(place); },
   view: place => {
     const folder = folderOf(place), { index } = place.topic(`kv:${folder}`);
     // The stream tells only that something below has changed.

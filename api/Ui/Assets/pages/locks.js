@@ -20,7 +20,7 @@ export const page = {
     return html`<div class="title"><h1>Locks and sessions</h1>${filterBox(place, { hint: 'key, node or session' })}</div>
       ${found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Keys held</th><th>Node</th><th>Name</th><th>TTL</th><th>When it ends</th><th>Session</th><td></td></tr></thead><tbody>${found.slice(0, 500).map(row => html`<tr>
           <td>${row.keys.length ? row.keys.map(key => html`${toKey(key)} `) : html`<span class="dim">none</span>`}</td><td>${toNode(row.node)}</td><td>${row.name}</td><td>${row.ttl || html`<span class="dim">no limit</span>`}</td>
-          <td>keys are ${row.behavior === 'delete' ? 'deleted' : 'released'}</td><td class="mono">${row.id} ${copyButton(row.id)}</td><td><button type="button" class="small danger" @click=${() => end(row)}>End</button></td></tr>`)}</tbody></table></div>`
+          <td>keys are ${row.behavior === 'delete' ? 'deleted' : 'released'}</td><td class="mono">${row.id} ${copyButton(row.id)}</td><td>${row.ttl ? html`<button type="button" class="small" @click=${() => attempt(() => put(`session/renew/${row.id}`), 'The session is renewed.')}>Renew</button>` : ''} <button type="button" class="small danger" @click=${() => end(row)}>End</button></td></tr>`)}</tbody></table></div>`
         : rows.length ? html`<p class="empty">No session fits this filter.</p>` : empty('Nobody holds a lock.', 'praetor lock service/web/leader ./only-one-of-us', 'session')}`;
   }),
 };

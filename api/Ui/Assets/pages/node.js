@@ -1,13 +1,16 @@
 // One node: its health, services, distance to others, sessions.
-import { facts, get, put } from '../core/api.js';
+import { datacenter, get, isThisAgent, put } from '../core/api.js';
 import { distance } from '../core/coordinates.js';
 import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { check, empty, pairs, Reading, shown, tabs, tags, toNode, toService, worst } from '../core/parts.js';
-import { link } from '../core/router.js';
+import { check, dashboards, empty, lostContact, origin, pairs, Reading, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { link, linkIn } from '../core/router.js';
+import { changeLine } from './overview.js';
 
-const parts = [['health-checks', 'Health'], ['service-instances', 'Services'], ['round-trip-time', 'Round trip'], ['lock-sessions', 'Sessions'], ['metadata', 'Meta']];
+const parts = [['health-checks', 'Health'], ['service-instances', 'Services'], ['round-trip-time', 'Round trip'], ['lock-sessions', 'Sessions'], ['metadata', 'Meta'], ['changes', 'Changes']];
+/** A peer tells only about instances. */
+const partsOfImports = parts.filter(([name]) => ['health-checks', 'service-instances', 'metadata'].includes(name));
 let readings = {};
 
 const health = (_, rows) => {
@@ -17,8 +20,8 @@ const health = (_, rows) => {
 };
 
 const services = (_, rows) => html`<div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Service</th><th>Id</th><th>Port</th><th>Tags</th></tr></thead><tbody>
-  ${rows.filter(row => row.service).map(row => html`<tr><td>${status(row.checks.length ? worst(row.checks.map(each => each.status)) : 'unknown')}</td><td>${toService(row.service)}</td>
-    <td><a href=${link('services', row.service, 'instances', row.node, row.id)}>${row.id}</a></td><td>${row.port || ''}</td><td>${tags(row.tags)}</td></tr>`)}</tbody></table></div>`;
+  ${rows.filter(row => row.service).map(row => html`<tr><td>${status(row.checks.length ? worst(row.checks.map(each => each.status)) : 'unknown')}</td><td>${toService(row.service, row)}</td>
+    <td>${toInstance(row)}</td><td>${row.port || ''}</td><td>${tags(row.tags)}</td></tr>`)}</tbody></table></div>`;
 
 function roundTrip({ values }) {
   return readings.coordinates.view('distances', found => {
@@ -38,12 +41,14 @@ const sessions = () => readings.sessions.view('sessions', found => found.length
 
 const meta = (_, rows) => pairs(rows[0]?.nodeMeta);
 
-const views = { 'health-checks': health, 'service-instances': services, 'round-trip-time': roundTrip, 'lock-sessions': sessions, metadata: meta };
+const changes = () => readings.changes.view('changes', found => found.changes.length ? html`<ul class="list">${found.changes.map(change => changeLine(change))}</ul>` : html`<p class="dim">Nothing since this server started.</p>`);
+
+const views = { 'health-checks': health, 'service-instances': services, 'round-trip-time': roundTrip, 'lock-sessions': sessions, metadata: meta, changes };
 
 async function remove(name, known) {
   const isMember = known?.role !== 'external';
-  const request = isMember ? ['PUT', `agent/force-leave/${encodeURIComponent(name)}`] : ['PUT', 'catalog/deregister', { Node: name }];
-  if (await confirm({ title: `Remove ${name}?`, action: 'Remove', typed: name, request, text: isMember ? 'It counts as left, and its services go. An agent that is still alive joins again.' : 'The node and its services leave the catalog.' }))
+  const request = isMember ? ['PUT', `agent/force-leave/${encodeURIComponent(name)}`] : ['PUT', 'catalog/deregister', { Datacenter: datacenter.name, Node: name }];
+  if (await confirm({ title: `Remove ${name} from ${datacenter.name}?`, action: 'Remove', typed: name, request, text: isMember ? 'It counts as left, and its services go. An agent that is still alive joins again.' : 'The node and its services leave the catalog.' }))
     await attempt(() => put(request[1], request[2]), `${name} is removed.`);
 }
 
@@ -53,26 +58,32 @@ function maintenance(rows) {
   return html`<button type="button" @click=${() => attempt(() => put(`agent/maintenance?enable=${!isOn}`), isOn ? 'Maintenance has ended.' : 'This node is in maintenance.')}>${isOn ? 'End maintenance' : 'Maintenance'}</button>`;
 }
 
+/** Only an agent of the same datacenter can make a member leave. */
+const action = (known, rows) => isThisAgent(known.name) ? maintenance(rows)
+  : datacenter.isLocal || known.role === 'external' ? html`<button type="button" class="danger" @click=${() => remove(known.name, known)}>Remove</button>`
+    : known.status === 'failed' ? html`<span class="dim">To remove it, run in ${datacenter.name}: <code>praetor force-leave ${known.name}</code></span>` : '';
+
 export const page = {
-  topics: ({ values }) => [`node:${values.name}`, 'nodes'],
+  topics: ({ values }) => [topicOf('node', values), 'nodes'],
   title: ({ values }, { topic }) => {
-    const checks = (topic(`node:${values.name}`).rows ?? []).flatMap(row => row.checks);
+    const checks = (topic(topicOf('node', values)).rows ?? []).flatMap(row => row.checks);
     return { name: values.name, bad: checks.filter(each => each.status === 'critical').length, status: worst(checks.map(each => each.status)) };
   },
   enter: ({ values, signal, redraw }) => {
     readings = {
       coordinates: new Reading(() => get('coordinate/nodes', { signal }), redraw),
+      changes: new Reading(() => get(`internal/ui/changes?about=${encodeURIComponent(values.name)}`, { signal }), redraw),
       sessions: new Reading(() => get(`session/node/${encodeURIComponent(values.name)}`, { signal }), redraw),
     };
   },
   view: place => {
-    const { topic, values } = place, open = values.tab ?? 'health-checks';
-    return shown(topic(`node:${values.name}`), values.name, ({ rows }) => {
-      const known = topic('nodes').byKey.get(values.name);
+    const { topic, values } = place, offered = values.peer ? partsOfImports : parts, [open] = offered.find(([name]) => name === values.tab) ?? offered[0];
+    return shown(topic(topicOf('node', values)), values.name, ({ rows }) => {
+      const known = topic('nodes').rows.find(row => row.name === values.name && row.peer === (values.peer ?? ''));
       if (!rows.length && !known) return html`<h1>${values.name}</h1>${empty(html`There is no such node. <a href=${link('nodes')}>All nodes</a>`, '', 'node')}`;
-      return html`<div class="title">${status(known?.status ?? 'unknown')}<h1>${values.name}</h1><span class="mono">${known?.address ?? ''}</span><span class="tag">${known?.role ?? ''}</span><span class="gap"></span>
-          ${values.name === facts.node ? maintenance(rows) : html`<button type="button" class="danger" @click=${() => remove(values.name, known)}>Remove</button>`}</div>
-        ${tabs(parts, open, link('nodes', values.name))}${views[open]?.(place, rows) ?? ''}`;
+      return html`<div class="title">${status(known?.status ?? 'unknown')}<h1>${values.name}</h1>${origin(values)}<span class="mono">${known?.address ?? ''}</span><span class="tag">${known?.role ?? ''}</span><span class="gap"></span>
+          ${dashboards('node', { 'Node.Name': values.name }, rows[0]?.nodeMeta)}${known && !values.peer ? action(known, rows) : ''}</div>
+        ${lostContact(rows)}${tabs(offered, open, linkIn(values, 'nodes', values.name))}${views[open](place, rows)}`;
     });
   },
 };

@@ -3,15 +3,15 @@ import { number } from '../core/format.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, empty, filterBox, shown, toNode } from '../core/parts.js';
-import { keep, link } from '../core/router.js';
+import { ago, empty, filterBox, origin, shown, toNode } from '../core/parts.js';
+import { keep, linkIn } from '../core/router.js';
 import { Table } from '../core/table.js';
 
 const table = new Table({
-  label: 'Nodes', key: 'name', onSort: sort => keep({ sort }), open: row => link('nodes', row.name),
+  label: 'Nodes', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'nodes', row.name),
   columns: [
     { name: 'status', title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
-    { name: 'name', title: 'Node', width: 'minmax(140px, 1.2fr)', view: row => toNode(row.name) },
+    { name: 'name', title: 'Node', width: 'minmax(140px, 1.2fr)', view: row => html`${toNode(row.name, row)}${origin(row)}` },
     { name: 'address', title: 'Address', width: 'minmax(100px, 1fr)' },
     { name: 'role', title: 'Role', width: '80px' },
     { name: 'services', title: 'Services', width: '72px', isNumber: true },

@@ -1,5 +1,5 @@
 // Can I lose another server?
-import { address, ask, del, get, post, put, token } from '../core/api.js';
+import { address, ask, datacenter, del, get, post, put, token } from '../core/api.js';
 import { inspect } from '../core/archive.js';
 import { attempt, confirm, download as saveFile, show } from '../core/dialog.js';
 import { bytes, count, exact, number, span } from '../core/format.js';
@@ -8,7 +8,8 @@ import { status } from '../core/icons.js';
 import { Reading, toNode } from '../core/parts.js';
 
 let readings = {};
-let membersAt = 0;
+/** The health of servers changes without an event that could tell. */
+const period = 2000;
 
 /** 429 with a body means that a server is not healthy, not that the request failed. */
 const health = signal => fetch(address('operator/autopilot/health'), { signal, headers: token.secret ? { 'X-Consul-Token': token.secret } : {} })
@@ -33,9 +34,9 @@ const slowDisk = 25;
 const disk = ms => ms === undefined ? '' : ms < slowDisk ? `${ms} ms` : html`<b class="warn">${ms} ms, slow</b>`;
 
 const servers = cluster => readings.health.view('servers', found => html`<p>${found.FailureTolerance > 0 ? `The cluster can lose ${count(found.FailureTolerance, 'more server')}.` : found.Servers.length === 1 ? 'This is the only server: while it is down, nothing can be written.' : html`<b class="warn">The cluster can lose no server.</b>`}</p>
-  <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Server</th><th>Role</th><th>Last contact</th><th>Index</th><th>Version</th><th>Stable for</th><th title="99 of 100 writes were on disk in this time, over the last minutes">Disk</th><td></td></tr></thead><tbody>${found.Servers.map(server => html`<tr><td>${status(server.Healthy ? 'passing' : 'critical')}</td><td>${toNode(server.Name)}</td>
-    <td>${server.Leader ? 'leader' : server.Voter ? 'voter' : 'no voter'}</td><td>${server.Leader ? '-' : server.LastContact}</td><td>${server.LastIndex}</td><td>${server.Version}</td><td>${server.StableSince ? span((Date.now() - Date.parse(server.StableSince)) / 1000) : ''}</td><td>${disk(cluster?.servers.find(each => each.name === server.Name)?.disk)}</td>
-    <td>${server.Leader ? '' : html`<button type="button" class="small" @click=${() => lead(server)}>Make leader</button> <button type="button" class="small danger" @click=${() => remove(server, found.Servers)}>Remove</button>`}</td></tr>`)}</tbody></table></div>`);
+  <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Server</th><th>Role</th><th>Last contact</th><th>Behind</th><th>Version</th><th>Stable for</th><th title="99 of 100 writes were on disk in this time, over the last minutes">Disk</th><td></td></tr></thead><tbody>${found.Servers.map(server => html`<tr><td>${status(server.Healthy ? 'passing' : 'critical')}</td><td>${toNode(server.Name)}</td>
+    <td>${server.Leader ? 'leader' : server.Voter ? 'voter' : 'no voter'}</td><td>${server.Leader ? '-' : server.LastContact.replace(/\.\d+/, '')}</td><td>${server.Leader ? '-' : number(Math.max(...found.Servers.map(each => each.LastIndex)) - server.LastIndex)}</td><td>${server.Version}</td><td>${server.StableSince ? span((Date.now() - Date.parse(server.StableSince)) / 1000) : ''}</td><td>${disk(cluster?.servers.find(each => each.name === server.Name)?.disk)}</td>
+    <td>${server.Leader ? '' : html`<button type="button" class="small" ?disabled=${!datacenter.isLocal || !server.Healthy} title=${datacenter.isLocal ? null : `Only at an agent of ${datacenter.name}`} @click=${() => lead(server)}>Make leader</button> <button type="button" class="small danger" @click=${() => remove(server, found.Servers)}>Remove</button>`}</td></tr>`)}</tbody></table></div>`);
 
 /** Changes the key that all nodes use, in the order in which no message is lost: the next step waits until every node has the key. */
 const rotate = () => show('Change the encryption key', close => {
@@ -58,7 +59,7 @@ async function removeKey(key) {
   readings.keyring.start();
 }
 
-const keyring = () => readings.keyring.view('encryption keys', pools => !pools.length ? html`<p class="warn">Encryption is off: gossip between nodes can be read and forged by anyone in the network.</p>` : html`${pools.map(pool => html`<p><b>${pool.WAN ? 'Between datacenters' : 'In this datacenter'}</b>: ${count(Object.keys(pool.Keys).length, 'key')}, ${count(pool.NumNodes, 'node')}</p>
+const keyring = () => readings.keyring.view('encryption keys', pools => !pools.length ? html`<p class="warn">Encryption is off: gossip between nodes can be read and forged by anyone in the network.</p>` : html`${pools.map(pool => html`<p><b>${pool.WAN ? 'Between datacenters' : `In ${pool.Datacenter}`}</b>: ${count(Object.keys(pool.Keys).length, 'key')}, ${count(pool.NumNodes, 'node')}</p>
   <ul class="list">${Object.entries(pool.Keys).map(([key, nodes]) => html`<li><code>${key.slice(0, 6)}...</code> on ${nodes} of ${pool.NumNodes}${pool.PrimaryKeys?.[key] ? html` <span class="tag">in use</span>` : html`<button type="button" class="small danger" @click=${() => removeKey(key)}>Remove this key</button>`}</li>`)}</ul>`)}
   <p><button type="button" @click=${rotate}>Change the key</button></p>`);
 
@@ -79,10 +80,10 @@ const editAutopilot = found => show('Autopilot', close => {
 });
 
 /** Without a leader only gossip tells which servers are there. */
-function leaderless() {
-  if (Date.now() - membersAt > 3000) { membersAt = Date.now(); readings.members.start(); }
+function leaderless({ signal, redraw }) {
+  readings.members ??= new Reading(() => get(datacenter.isLocal ? 'agent/members' : 'agent/members?wan=1', { signal }), redraw).every(period, signal);
   return readings.members.view('members', found => {
-    const all = found.filter(each => each.Tags?.role === 'consul'), alive = all.filter(each => each.Status === 1), needed = Math.floor(all.length / 2) + 1;
+    const all = found.filter(each => each.Tags?.role === 'consul' && each.Tags.dc === datacenter.name), alive = all.filter(each => each.Status === 1), needed = Math.floor(all.length / 2) + 1;
     return html`<p><b class="bad">${count(alive.length, 'server')} of ${all.length} can be reached; a leader needs ${needed}.</b></p>
       <ul class="list">${all.map(each => html`<li>${status(each.Status === 1 ? 'passing' : 'failed')} ${each.Name} <span class="mono dim">${each.Addr}</span> <span class="why">${each.Status === 1 ? '' : 'start its agent again; its data directory brings it back into the cluster'}</span></li>`)}</ul>`;
   });
@@ -101,19 +102,19 @@ async function restore(input, now) {
   input.value = '';
   const found = file && await attempt(() => inspect(file));
   if (!found) return;
-  const text = html`<div class="stack"><p>Everything in this datacenter is replaced by the archive: keys, services, sessions, access control.</p>
+  const text = html`<div class="stack"><p>Everything in ${datacenter.name} is replaced by the archive: keys, services, sessions, access control.</p>
     <dl class="facts"><dt>File</dt><dd>${file.name}, ${bytes(file.size)}</dd><dt>Saved</dt><dd>${found.time ? html`${exact(found.time)}, ${span((Date.now() - found.time) / 1000)} ago` : 'at an unknown time'}</dd>
       <dt>State</dt><dd>index ${number(found.index)}, term ${number(found.term)}, ${bytes(found.size)}, version ${found.version}</dd>
       <dt>Replaces</dt><dd>${now ? `index ${number(now.index)}` : 'the state of now'}${now?.keys === undefined ? '' : `: ${count(now.keys, 'key')}, ${count(now.services, 'service')}, ${count(now.nodes, 'node')}, ${count(now.sessions, 'session')}`}</dd></dl></div>`;
-  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', text })) await attempt(() => put('snapshot', file), 'The state is restored.');
+  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', request: ['PUT', 'snapshot', file], text })) await attempt(() => put('snapshot', file), 'The state is restored.');
 }
 
 export const page = {
   title: () => ({ name: 'Operator' }),
   enter: ({ signal, redraw }) => {
-    readings = { members: new Reading(() => get('agent/members', { signal }), redraw), health: new Reading(() => health(signal), redraw), keyring: new Reading(() => get('operator/keyring', { signal }).catch(failure => /Keyring is empty/.test(failure.message) ? [] : Promise.reject(failure)), redraw), autopilot: new Reading(() => get('operator/autopilot/configuration', { signal }), redraw) };
+    readings = { health: new Reading(() => health(signal), redraw).every(period, signal), keyring: new Reading(() => get('operator/keyring', { signal }).catch(failure => /Keyring is empty/.test(failure.message) ? [] : Promise.reject(failure)), redraw), autopilot: new Reading(() => get('operator/autopilot/configuration', { signal }), redraw) };
   },
-  view: ({ topic }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless() : servers(topic('cluster').value)}</section>
+  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }) : servers(topic('cluster').value)}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
     <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" @change=${event => restore(event.target, topic('cluster').value)}></label></p>

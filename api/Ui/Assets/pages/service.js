@@ -1,19 +1,20 @@
 // Why is it failing, who is hurt, how do I reach it?
-import { datacenter, facts, get, put } from '../core/api.js';
+import { facts, get } from '../core/api.js';
 import { line } from '../core/chart.js';
-import { attempt, confirm, copyButton } from '../core/dialog.js';
+import { copyButton } from '../core/dialog.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ofService } from '../core/metrics.js';
-import { ago, at, empty, lasts, output, pairs, Reading, shown, tabs, tags, toNode, toService, worst } from '../core/parts.js';
-import { link } from '../core/router.js';
+import { ago, at, dashboards, empty, lasts, lostContact, origin, output, pairs, Reading, schedule, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { link, linkIn } from '../core/router.js';
 import { dns } from './dns.js';
 import { changeLine } from './overview.js';
 import { proxyCards, reportedTraffic, reportsOf } from './proxies.js';
 
 const parts = [['instances', 'Instances'], ['checks', 'Checks'], ...facts.connectEnabled ? [['topology', 'Topology'], ['intentions', 'Intentions'], ['routing', 'Routing'], ['proxies', 'Proxies']] : [], ['dns', 'DNS'], ['tags', 'Tags and meta'], ['changes', 'Changes']];
-const topicOf = ({ values }) => `service:${values.name}`;
+/** A peer tells only about instances. */
+const partsOfImports = parts.filter(([name]) => ['instances', 'checks', 'dns', 'tags'].includes(name));
 
 /** What is read once for a part of the page; forgotten when another page opens. */
 let readings = new Map();
@@ -49,10 +50,10 @@ function failures(rows) {
 
 const instances = (_, rows) => html`
   ${failures(rows).map(each => html`<section class="card"><p>${status(each.status)} <b>${each.name}</b> ${lasts(each)} on ${count(each.places.length, 'instance')}:
-    ${each.places.slice(0, 8).map(row => html`${toNode(row.node)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>${output(each.output)}</section>`)}
+    ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>${output(each.output)}${schedule(each)}</section>`)}
   <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Node</th><th>Id</th><th>Address</th><th>Tags</th><th>Since</th><td></td></tr></thead><tbody>
-  ${rows.toSorted((a, b) => rank(statusOf(a)) - rank(statusOf(b)) || a.node.localeCompare(b.node)).slice(0, 500).map(row => html`<tr><td>${status(statusOf(row))}</td><td>${toNode(row.node)}</td>
-    <td><a href=${link('services', row.service, 'instances', row.node, row.id)}>${row.id}</a></td><td class="mono">${addressOf(row)}</td><td>${tags(row.tags)}</td><td>${statusOf(row) === 'passing' ? '' : ago(Math.max(...row.checks.map(each => each.since || 0)))}</td>
+  ${rows.toSorted((a, b) => rank(statusOf(a)) - rank(statusOf(b)) || a.node.localeCompare(b.node)).slice(0, 500).map(row => html`<tr><td>${status(statusOf(row))}</td><td>${toNode(row.node, row)}</td>
+    <td>${toInstance(row)}</td><td class="mono">${addressOf(row)}</td><td>${tags(row.tags)}</td><td>${statusOf(row) === 'passing' ? '' : ago(Math.max(...row.checks.filter(each => each.status !== 'passing').map(each => each.since)))}</td>
     <td>${copyButton(addressOf(row))}</td></tr>`)}</tbody></table></div>
   ${rows.length > 500 ? html`<p class="dim">The worst 500 of ${count(rows.length, 'instance')}.</p>` : ''}`;
 
@@ -62,7 +63,7 @@ function checks(_, rows) {
   return html`<div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Check</th><th>Fails on</th><th>What it means</th></tr></thead><tbody>${[...byName].map(([name, all]) => {
     const failing = all.filter(each => each.status !== 'passing');
     return html`<tr><td>${status(worst(all.map(each => each.status)))}</td><td>${name}</td><td>${failing.length} of ${all.length}</td>
-      <td class="dim">${failing.length === 0 ? '' : failing.length === all.length && all.length > 1 ? 'all instances: look at what they depend on' : html`${failing.slice(0, 5).map(each => html`${toNode(each.node)} `)}`}</td></tr>`;
+      <td class="dim">${failing.length === 0 ? '' : failing.length === all.length && all.length > 1 ? 'all instances: look at what they depend on' : html`${failing.slice(0, 5).map(each => html`${toNode(each.node, rows[0])} `)}`}</td></tr>`;
   })}</tbody></table></div>`;
 }
 
@@ -99,7 +100,7 @@ const routing = place => reading(place, 'routing', () => get(`discovery-chain/${
       ${node.Resolver ? html`<span class="dim">${node.Resolver.Target}${node.Resolver.Failover ? `, then ${node.Resolver.Failover.Targets.join(', ')}` : ''}</span>` : ''}
       <ul class="list">${(node.Routes ?? []).map(route => step(route.NextNode, JSON.stringify(route.Definition?.Match?.HTTP ?? {})))}${(node.Splits ?? []).map(split => step(split.NextNode, `${split.Weight} %`))}</ul></div></li>`;
   };
-  return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''}</p><ul class="list">${step(chain.StartNode)}</ul>`;
+  return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''} <a href=${link('routing-config', place.values.name)}>Its config entries</a></p><ul class="list">${step(chain.StartNode)}</ul>`;
 });
 
 const proxies = place => repeated(place, 'proxies', () => reportsOf(place.values.name, place.signal)).view('proxies', proxyCards);
@@ -118,36 +119,25 @@ const linked = place => reading(place, 'linked', () => get(`catalog/gateway-serv
 
 const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, proxies, changes, tags: (_, rows) => html`<section class="card"><h2>Tags</h2><p>${tags([...new Set(rows.flatMap(row => row.tags ?? []))], 100)}</p></section><section class="card"><h2>Meta</h2>${pairs(rows[0]?.meta)}</section>` };
 
-/** Deregisters where it counts: else the agent registers it again. */
-async function deregister(row, node) {
-  const isHere = row.node === facts.node;
-  const request = isHere ? ['PUT', `agent/service/deregister/${encodeURIComponent(row.id)}`] : ['PUT', 'catalog/deregister', { Node: row.node, ServiceID: row.id }];
-  const isSure = await confirm({
-    title: `Deregister ${row.id}?`, action: 'Deregister', request,
-    text: isHere ? 'It is registered at this agent and goes at once.' : node?.status === 'failed' || !node ? 'Its node does not answer. It leaves the catalog.' : `The agent on ${row.node} is alive and will register it again within minutes. Run there: praetor services deregister -id ${row.id}`,
-  });
-  if (isSure) await attempt(() => put(request[1], request[2]), `${row.id} is deregistered.`);
-}
-
 export const page = {
-  topics: place => [topicOf(place)],
+  topics: place => [topicOf('service', place.values)],
   enter: () => { readings = new Map(); },
   title: (place, { topic }) => {
-    const rows = topic(topicOf(place)).rows ?? [];
+    const rows = topic(topicOf('service', place.values)).rows ?? [];
     const bad = rows.filter(row => rank(statusOf(row)) <= rank('critical')).length;
     return { name: place.values.name, bad, status: worst(rows.map(statusOf)) };
   },
   view: place => {
     const { values, topic, tab = 'instances' } = place;
-    return shown(topic(topicOf(place)), values.name, ({ rows }) => {
+    return shown(topic(topicOf('service', place.values)), values.name, ({ rows }) => {
       if (!rows.length) return html`<h1>${values.name}</h1>${empty(html`No instance of this service is registered. <a href=${link('services')}>All services</a>`, '', 'service')}`;
       const passing = rows.filter(row => statusOf(row) === 'passing' || statusOf(row) === 'unknown').length;
-      const links = Object.entries(facts.dashboards ?? {}).map(([title, template]) => [title, template.replaceAll(/\{\{([\w.]+)\}\}/g, (_, name) => encodeURIComponent({ 'Service.Name': values.name, Datacenter: datacenter.name, 'Service.Namespace': 'default', 'Service.Partition': 'default' }[name] ?? rows[0].meta?.[name.replace('Service.Meta.', '')] ?? ''))]);
-      return html`<div class="title">${status(worst(rows.map(statusOf)))}<h1>${values.name}</h1><span>${passing} of ${count(rows.length, 'instance')} ok</span>${tags([...new Set(rows.flatMap(row => row.tags ?? []))])}<span class="gap"></span>
-          ${links.filter(([, to]) => /^https?:/.test(to)).map(([title, to]) => html`<a class="button" href=${to} target="_blank" rel="noopener noreferrer">${title === 'service' ? 'Dashboard' : title}</a>`)}</div>
-        ${tabs(parts, tab, link('services', values.name))}${views[tab]?.(place, rows) ?? ''}`;
+      return html`<div class="title">${status(worst(rows.map(statusOf)))}<h1>${values.name}</h1>${origin(values)}<span>${passing} of ${count(rows.length, 'instance')} ok</span>${tags([...new Set(rows.flatMap(row => row.tags ?? []))])}<span class="gap"></span>
+          ${dashboards('service', { 'Service.Name': values.name, 'Service.Namespace': 'default', 'Service.Partition': 'default' }, rows[0].meta)}</div>
+        ${lostContact(rows)}${tabs(values.peer ? partsOfImports : parts, tab, linkIn(values, 'services', values.name))}
+        ${(values.peer && !partsOfImports.some(([name]) => name === tab) ? instances : views[tab])(place, rows)}`;
     });
   },
 };
 
-export { addressOf, deregister, statusOf };
+export { addressOf, statusOf };

@@ -5,27 +5,27 @@ import { count, number } from '../core/format.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, empty, filterBox, ofCounts, output, Reading, shown, tags, toNode, toService } from '../core/parts.js';
-import { keep, link } from '../core/router.js';
+import { ago, empty, filterBox, ofCounts, origin, output, Reading, shown, tags, toNode, toService } from '../core/parts.js';
+import { keep, linkIn } from '../core/router.js';
 import { Table } from '../core/table.js';
 
 const searched = ['name', 'tags', 'why', 'kind', 'source', 'peer'];
 
 /** Shows why a service fails without leaving the list. */
 const peek = (row, isAsked) => isAsked && show(row.name, (close, draw) => {
-  peeked ??= new Reading(() => get(`health/service/${encodeURIComponent(row.name)}`), draw);
+  peeked ??= new Reading(() => get(`health/service/${encodeURIComponent(row.name)}?${new URLSearchParams({ dc: row.dc, peer: row.peer })}`), draw);
   return html`${peeked.view('instances', found => {
     const failing = found.flatMap(each => each.Checks.filter(check => check.Status !== 'passing'));
-    return html`<p>${found.length - new Set(failing.map(check => check.Node)).size} of ${count(found.length, 'instance')} ok</p>${failing.slice(0, 5).map(check => html`<section class="card"><p>${status(check.Status)} <b>${check.Name}</b> on ${toNode(check.Node)}</p>${output(check.Output)}</section>`)}`;
-  })}<footer><a class="button" href=${link('services', row.name)}>Open</a><button type="button" autofocus @click=${() => close()}>Close</button></footer>`;
+    return html`<p>${found.length - new Set(failing.map(check => check.Node)).size} of ${count(found.length, 'instance')} ok</p>${failing.slice(0, 5).map(check => html`<section class="card"><p>${status(check.Status)} <b>${check.Name}</b> on ${toNode(check.Node, row)}</p>${output(check.Output)}</section>`)}`;
+  })}<footer><a class="button" href=${linkIn(row, 'services', row.name)}>Open</a><button type="button" autofocus @click=${() => close()}>Close</button></footer>`;
 }, { isWide: true }).then(() => { peeked = null; });
 let peeked = null;
 
 const table = new Table({
-  label: 'Services', key: 'name', onSort: sort => keep({ sort }), open: row => link('services', row.name), peek,
+  label: 'Services', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'services', row.name), peek,
   columns: [
     { name: 'status', title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
-    { name: 'name', title: 'Service', width: 'minmax(140px, 1.4fr)', view: row => toService(row.name) },
+    { name: 'name', title: 'Service', width: 'minmax(140px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
     { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? `${number(row.instances - row.bad)} of ${number(row.instances)} ok` : number(row.instances) },
     { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
     { name: 'tags', title: 'Tags', width: 'minmax(0, 1fr)', view: row => tags(row.tags, 4) },
@@ -45,7 +45,7 @@ function prepare(row) {
 
 /** The list as it is shown, for a table of its own. */
 function save(rows) {
-  const names = ['name', 'status', 'instances', 'critical', 'warning', 'nodes', 'tags', 'why'], quote = value => `"${String(value).replaceAll('"', '""').replace(/^[=+@-]/, "'$&")}"`;
+  const names = ['name', 'dc', 'peer', 'status', 'instances', 'critical', 'warning', 'nodes', 'tags', 'why'], quote = value => `"${String(value).replaceAll('"', '""').replace(/^[=+@-]/, "'$&")}"`;
   download('services.csv', [names, ...rows.map(row => names.map(name => row[name]))].map(line => line.map(quote).join(',')).join('\r\n'), 'text/csv');
 }
 
@@ -61,11 +61,11 @@ export const page = {
     return shown(topic('services'), 'services', ({ rows }) => {
       const all = rows.map(prepare).filter(row => query.has('proxies') || !isSidecar(row));
       const test = filter(query.get('filter') ?? '', searched);
-      const wanted = query.get('status'), kind = query.get('kind');
+      const wanted = query.get('status'), kind = query.get('kind'), source = query.get('source');
       const counts = { critical: 0, maintenance: 0, warning: 0, unknown: 0, passing: 0 };
       for (const row of all) counts[row.status]++;
-      const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && test(row));
-      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
+      const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && (!source || row.source === source) && test(row));
+      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, dc:dc2, peer:east, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
           <span class="gap"></span><button type="button" class="small" @click=${() => save(found)}>Save as CSV</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
         ${all.length ? found.length ? table.set(found, query.get('sort') || table.sort || 'status') : html`<p class="empty">No service fits this filter.</p>`
           : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080', 'service')}`;

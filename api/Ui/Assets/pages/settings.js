@@ -21,7 +21,8 @@ export const page = {
   title: () => ({ name: 'Settings' }),
   view: ({ redraw }) => html`<h1>Settings</h1><section class="card"><div class="pair">
       ${choice('Colours', 'theme', [['', 'as the system'], ['light', 'light'], ['dark', 'dark']], redraw)}
-      ${choice('Rows', 'density', [['', 'normal'], ['compact', 'compact'], ['roomy', 'roomy']], redraw)}</div>
+      ${choice('Rows', 'density', [['', 'normal'], ['compact', 'compact'], ['roomy', 'roomy']], redraw)}
+      ${choice('Start page', 'start', [['', 'Overview'], ['services', 'Services'], ['nodes', 'Nodes'], ['kv', 'Key/Value']], redraw)}</div>
     ${flag('Times in UTC', 'isUtc', redraw)}${flag('Single letters are keys', 'hasLetters', redraw)}
     ${flag('Keep the token over a reload of this tab', 'keepsToken', redraw)}${flag('Colour values of keys', 'hasColours', redraw)}${notices(redraw)}</section>
     <p class="dim">They stay in this browser. No token and no value of a key is among them.</p>
