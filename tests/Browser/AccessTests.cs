@@ -11,6 +11,7 @@ public sealed class AccessTests(Chromium chromium, AccessTests.Staff agent) : IC
     {
         await SignInAsync(person);
         await person.GoAsync("dc1/key?k=app/color");
+        await person.SeeAsync("ago by Initial Management Token");
         await person.ClickAsync("Who may write it?");
         await person.SeeAsync("Who may write key app/color");
         await person.SeeAsync("key_prefix \"app/\" = write in policy painters, through role crew");

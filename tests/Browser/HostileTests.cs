@@ -15,18 +15,20 @@ public sealed class HostileTests(Chromium chromium, DevAgent agent) : IClassFixt
             {"Node": {{text}}, "Address": {{text}}, "NodeMeta": {"a": {{text}}}, "Service": {"Service": {{text}}, "Tags": [{{text}}], "Meta": {"a": {{text}}, "b": "javascript:alert(3)"} },
              "Check": {"CheckID": "c", "Name": {{text}}, "ServiceID": {{text}}, "Status": "critical", "Notes": {{text}}, "Output": {{DevAgent.TextOf(line)}}} }
             """);
-        await agent.PutAsync($"kv/{name}", line);
+        // Paths cannot hold the mark.
+        string key = Uri.EscapeDataString(Markup.Replace("\u202e", "", StringComparison.Ordinal));
+        await agent.PutAsync($"kv/{key}", line);
         using var broken = new ByteArrayContent([.. "<img src=x>"u8, 0xff, 0xc0]);
         (await agent.Process.Http.PutAsync("/v1/kv/broken", broken)).Dispose();
-        await agent.PutAsync("kv/two%0Alines", Markup);
         await agent.PutAsync("event/fire/evil", Markup);
         await agent.PutAsync("session/create", $$"""{"Name": {{text}}, "Node": {{text}}, "NodeChecks": []}""");
-        await agent.PutAsync("query", $$"""{"Name": "q", "Service": {"Service": {{text}}} }""");
+        using var query = new StringContent($$"""{"Name": "q", "Service": {"Service": {{text}}} }""");
+        (await agent.Process.Http.PostAsync("/v1/query", query)).Dispose();
         await agent.PutAsync("connect/intentions/exact?source=a&destination=b", $$"""{"Action": "allow", "Description": {{text}}}""");
         string[] paths =
         [
             "", "services", $"services/{name}", $"services/{name}/checks", $"services/{name}/tags", $"services/{name}/changes", $"services/{name}/{name}/{name}", "nodes", $"nodes/{name}", $"nodes/{name}/metadata",
-            "kv", $"key?k={name}", "key?k=broken", "key?k=two%0Alines", "events", "locks", "queries", "changes", "intentions", "config/service-intentions/b",
+            "kv", $"key?k={key}", "key?k=broken", "events", "locks", "queries", "changes", "intentions", "config/service-intentions/b",
         ];
         await chromium.WalkAsync(agent.Ui, async person =>
         {

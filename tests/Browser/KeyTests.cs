@@ -249,6 +249,18 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         await person.SeeAsync("Nothing was written");
     });
 
+    [Fact]
+    public Task The_value_of_the_chosen_row_stands_beside_the_list() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/side/one", "first value");
+        await person.OpenAsync("dc1/kv/side/");
+        await person.SeeRowAsync("one 11 B");
+        await person.PressAsync("j");
+        await person.SeeAsync("first value");
+        await agent.PutAsync("kv/side/one", "second value");
+        await person.SeeAsync("second value");
+    });
+
     private static async Task SaveAsync(Person person)
     {
         await person.PressAsync("Control", "s");

@@ -33,18 +33,18 @@ public sealed class ManyServicesTests(Chromium chromium, ManyServicesTests.Full 
     {
         const string Counts = "document.querySelector('.chips').innerText";
         const string Choose = "(() => { const table = document.querySelector('.table'); table.scrollTop = 6400; table.focus(); })()";
-        const string State = "(() => { const table = document.querySelector('.table'); return `${table.scrollTop} ${table.querySelector('[aria-selected=true] a')?.textContent} ${document.activeElement === table}`; })()";
-        await person.OpenAsync("dc1/services?sort=name&filter=tag:eu");
+        const string State = "(() => { const table = document.querySelector('.table'); return `${table.querySelector('[aria-selected=true]')?.getBoundingClientRect().top} ${table.querySelector('[aria-selected=true] a')?.textContent} ${document.activeElement === table}`; })()";
+        await person.OpenAsync("dc1/services?filter=tag:eu");
         await person.SeeAsync("9,000 of 10,001");
         await person.Page.EvaluateExpressionAsync(Choose);
         await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("(() => { const row = [...document.querySelectorAll('.table [role=row]')].find(each => each.getBoundingClientRect().top > 300 && each.dataset.at > 190); row?.click(); return !!row; })()"), "a row in the middle");
         await person.WaitAsync(async () => !(await person.Page.EvaluateExpressionAsync<string>(State)).Contains("undefined", StringComparison.Ordinal), "a selected row");
         string before = await person.Page.EvaluateExpressionAsync<string>(State), counts = await person.Page.EvaluateExpressionAsync<string>(Counts);
 
-        await agent.RegisterAsync("m0", "svc-5", "warning", "slow", "eu");
+        await agent.RegisterAsync("m90", "svc-9005", "warning", "slow", "eu");
         await person.WaitAsync(async () => await person.Page.EvaluateExpressionAsync<string>(Counts) != counts, "another count of services that fail");
 
-        Assert.Equal(before, await person.Page.EvaluateExpressionAsync<string>(State));
+        await person.WaitAsync(async () => await person.Page.EvaluateExpressionAsync<string>($"document.querySelector('.table').scrollTop > 6400 ? {State} : ''") == before, "selected row in its place, below one more row");
     });
 
     /// <summary>An agent with 10,000 services, 100 of which fail.</summary>

@@ -54,6 +54,49 @@ public sealed class MeshTests(Chromium chromium, MeshTests.Mesh agent) : IClassF
         await person.ClickAsync("Save");
         await person.SeeRowAsync("shop east allow db");
         await person.SeeRowAsync("api 1 permission db");
+        await person.ClickAsync("Matrix");
+        await person.SeeRowAsync("shop of east allow");
+        Assert.Empty(await person.FindingsAsync());
+    });
+
+    [Fact]
+    public Task A_denial_names_the_callers_that_it_cuts_off() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.RegisterAsync("m1", "queue", "passing", "");
+        await agent.PutAsync("agent/service/register", """{"Name": "mail", "Port": 1, "Connect": {"SidecarService": {"Proxy": {"Upstreams": [{"DestinationName": "queue", "LocalBindPort": 2}]}}}}""");
+        await person.OpenAsync("dc1/intentions/create?source=*&destination=queue");
+        await (await person.FindAsync("field", "Deny all calls")).ClickAsync();
+        await person.ClickAsync("Save");
+        await person.SeeAsync("1 of 1 current callers lose access: mail");
+    });
+
+    [Fact]
+    public Task A_request_is_tried_against_the_routes() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.RegisterAsync("m1", "db", "passing", "");
+        await agent.PutAsync("config", """{"Kind": "service-defaults", "Name": "next", "Protocol": "http"}""");
+        await agent.PutAsync("config", """{"Kind": "service-router", "Name": "db", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/v2", "Header": [{"Name": "X-New", "Exact": "1"}]}}, "Destination": {"Service": "next"}}]}""");
+        await person.OpenAsync("dc1/services/db/routing");
+        await person.FillAsync("Path", "/v2/rows");
+        await person.SeeAsync("It should go to db in dc1.");
+        await person.FillAsync("Headers", "x-new: 1");
+        await person.SeeAsync("It should go to next in dc1.");
+    });
+
+    [Fact]
+    public Task A_prepared_query_is_made_changed_run_and_deleted() => chromium.WalkAsync(agent.Ui, static async person =>
+    {
+        await person.OpenAsync("dc1/queries");
+        await person.ClickAsync("New query");
+        await person.ClickAsync("Save");
+        await person.ClickAsync("Edit");
+        await person.FillAsync("Definition", """{"Name": "web", "Service": {"Service": "consul"}}""");
+        await person.ClickAsync("Save");
+        await person.ClickAsync("Run");
+        await person.SeeAsync("\"Node\": \"n1\"");
+        await person.ClickAsync("Delete");
+        await person.ClickAsync("Delete");
+        await person.SeeAsync("There are no prepared queries");
     });
 
     /// <summary>An agent where nobody may call db, but api with some paths.</summary>

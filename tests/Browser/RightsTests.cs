@@ -15,6 +15,7 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         await person.SignInAsync(TeamOne);
         await person.SeeAsync("team one");
         await person.SeeAsync("Nothing fails that your token may read");
+        Assert.Null(await person.Page.QuerySelectorAsync("main .status.critical"));
         foreach (string item in new[] { "Services", "Nodes", "Locks", "Events", "Operator", "Agent", "API", "Access", "Key/Value" })
         {
             await person.ClickAsync(item);

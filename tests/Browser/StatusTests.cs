@@ -37,6 +37,17 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
     });
 
     [Fact]
+    public Task A_service_that_goes_leaves_its_last_state_on_its_page() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.RegisterAsync("m1", "brief", "passing", "");
+        await person.OpenAsync("dc1/services/brief");
+        await person.SeeAsync("brief-1");
+        await agent.PutAsync("catalog/deregister", """{"Node": "m1", "ServiceID": "brief-1"}""");
+        await person.SeeAsync("This service is gone");
+        await person.SeeAsync("brief-1");
+    });
+
+    [Fact]
     public Task Every_address_of_consuls_ui_has_its_page() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("");

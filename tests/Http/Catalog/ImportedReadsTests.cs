@@ -3,7 +3,9 @@ using Praetor.Api.Http.ConfigEntries;
 using Praetor.Api.Http.Health;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.PreparedQueries;
+using Praetor.Api.Http.Ui;
 using Praetor.Api.Http.Watch;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Peering;
 using Praetor.Tests.Support;
@@ -111,6 +113,19 @@ public sealed class ImportedReadsTests
         Assert.Equal("true", (await server.GetAsync("/v1/health/service/web?peer=east&token=named")).Header("X-Consul-Results-Filtered-By-ACLs"));
     }
 
+    [Theory]
+    [InlineData("services?stale")]
+    [InlineData("nodes?stale")]
+    [InlineData("live?once&topic=services&topic=nodes&topic=cluster")]
+    [InlineData("live?once&topic=peer:east:service:web&topic=peer:east:node:n1")]
+    public async Task The_web_ui_shows_imports_with_the_same_rights(string read)
+    {
+        await using TestServer server = await StartAsync(new TestServerOptions { Callers = TestPeer.Callers() });
+
+        Assert.Contains("\"east\"", (await server.GetAsync($"/v1/internal/ui/{read}&token=all")).Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("\"east\"", (await server.GetAsync($"/v1/internal/ui/{read}&token=named")).Body, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_prepared_query_fails_over_to_a_peer_and_translates_its_addresses_43()
     {
@@ -146,6 +161,7 @@ public sealed class ImportedReadsTests
                 CatalogEndpoints.Map(routes);
                 HealthEndpoints.Map(routes);
                 WatchEndpoints.Map(routes);
+                UiEndpoints.Map(routes, IntentionDecision.Default("", aclAllows: true), []);
                 ConfigEntryEndpoints.Map(routes);
                 new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
             },

@@ -29,14 +29,15 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
     private void Write(GoJsonWriter json, StateRoot root)
     {
         ConsensusStatus status = server.Status;
-        ServerMember[] servers = [.. status.Servers];
-        int voters = servers.Count(static each => each.IsVoter), healthy = servers.Count(each => each.IsVoter && IsAlive(root, each));
+        ServerMember[] servers = [.. status.Servers.OrderBy(each => NameOf(root, each), StringComparer.Ordinal)];
+        int voters = servers.Count(static each => each.IsVoter), healthy = servers.Count(each => each.IsVoter && IsAlive(root, each) == true);
         // How much there is tells about things that a caller may not see.
         bool hasFigures = root.Viewer?.Rights.Allows(new AclRight(AclResource.Operator, AclLevel.Read)) != false;
         json.BeginObject();
         json.Member("leader"u8, servers.FirstOrDefault(each => each.Address == status.LeaderAddress) is { } leader && status.LeaderAddress.Length > 0 ? NameOf(root, leader) : "");
         json.Member("index"u8, root.ClientIndex);
-        json.Member("tolerance"u8, Math.Max(0, healthy - ((voters / 2) + 1)));
+        if (Array.TrueForAll(servers, each => IsAlive(root, each) is not null))
+            json.Member("tolerance"u8, Math.Max(0, healthy - ((voters / 2) + 1)));
         json.Name("servers"u8);
         json.BeginArray();
         foreach (ServerMember each in servers)
@@ -44,7 +45,8 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
             json.BeginObject();
             json.Member("name"u8, NameOf(root, each));
             json.Member("voter"u8, each.IsVoter);
-            json.Member("healthy"u8, IsAlive(root, each));
+            if (IsAlive(root, each) is { } isAlive)
+                json.Member("healthy"u8, isAlive);
             if (hasFigures && diskTimeOf(each.Id) is { } disk)
                 json.Member("disk"u8, Math.Round(disk.TotalMilliseconds, 1));
             json.EndObject();
@@ -83,6 +85,7 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
 
     private static string NameOf(StateRoot root, ServerMember member) => root.Catalog.FindNodeById(member.Id)?.Name ?? member.Address;
 
-    private static bool IsAlive(StateRoot root, ServerMember member) =>
-        root.Catalog.FindNodeById(member.Id) is { } node && root.Catalog.FindCheck(node.Name, "serfHealth") is not { Status: not CheckStatus.Passing };
+    /// <summary>Null if the caller does not see the node.</summary>
+    private static bool? IsAlive(StateRoot root, ServerMember member) =>
+        root.Catalog.FindNodeById(member.Id) is { } node ? root.Catalog.FindCheck(node.Name, "serfHealth") is not { Status: not CheckStatus.Passing } : null;
 }

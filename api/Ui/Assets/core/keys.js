@@ -28,7 +28,7 @@ addEventListener('keydown', event => {
   if (event.isComposing || event.altKey) return;
   const name = nameOf(event);
   const isPlain = name.length === 1;
-  if (document.querySelector('dialog[open]') && name !== 'Ctrl S') return;
+  if (document.querySelector('dialog[open]')) return name === 'Ctrl S' && event.preventDefault();
   if (isTyping(event.target) && (isPlain || /^(Space|Enter|Arrow\w+|Backspace)$/.test(name))) return;
   if (isPlain && !options.hasLetters) return;
   const found = bindings.get(first ? `${first} ${name}` : name);

@@ -1,12 +1,12 @@
 // Parts that several pages share.
-import { ApiError, datacenter, facts } from './api.js';
+import { ApiError, datacenter, facts, get, token } from './api.js';
 import { copyButton } from './dialog.js';
 import { clock, exact, number, since } from './format.js';
 import { html } from './html.js';
 import { rank, status } from './icons.js';
 import { explanation, keep, linkIn, linkWith } from './router.js';
 import { settings } from './settings.js';
-import { connection } from './store.js';
+import { connection, redraw as drawAgain, topic } from './store.js';
 
 /** The worst of some statuses. */
 export const worst = statuses => statuses.reduce((found, each) => rank(each) < rank(found) ? each : found, 'passing');
@@ -21,7 +21,7 @@ export const ago = ms => ms ? html`<time datetime=${exact(ms)} title=${exact(ms)
 export const at = ms => html`<time class="mono dim" datetime=${exact(ms)} title=${exact(ms)}>${clock(ms, settings.isUtc)}</time>`;
 
 /** What is shown while something is read for the first time. */
-export const waiting = what => html`<div aria-busy="true"><p class="hidden">Reading ${what}</p>${[70, 90, 55, 80].map(width => { const line = document.createElement('div'); line.className = 'wait'; line.style.width = `${width}%`; return line; })}</div>`;
+export const waiting = what => html`<div aria-busy="true">${[70, 90, 55, 80].map(width => { const line = document.createElement('div'); line.className = 'wait'; line.style.width = `${width}%`; return line; })}<p class="dim late">Still waiting for ${what}.</p></div>`;
 
 /** What is not an error, but turned off: the answer of the agent, what the feature does, and how to turn it on. */
 const features = [
@@ -56,10 +56,14 @@ export function shown(known, what, view) {
 
 /** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer. */
 export class Reading {
-  constructor(read, redraw) { Object.assign(this, { read, redraw }); this.start(); }
+  constructor(read, redraw) { Object.assign(this, { read, redraw, started: 0, turn: 0 }); this.start(); }
 
   async start() {
-    try { this.value = await this.read(); this.failure = null; } catch (failure) { if (failure.name === 'AbortError') return; this.failure = failure; }
+    const turn = ++this.started;
+    const outcome = await this.read().then(value => ({ value, failure: null }), failure => ({ failure }));
+    // An older answer must not replace a newer one.
+    if (outcome.failure?.name === 'AbortError' || turn < this.turn) return;
+    Object.assign(this, outcome, { turn });
     this.isDone = true;
     this.redraw();
   }
@@ -71,9 +75,9 @@ export class Reading {
     return this;
   }
 
-  /** Reads again when the index of a topic has changed. */
+  /** Reads again when the index of a topic has changed. The first one counts, too: a write can come between the read and the stream. */
   follow({ index }) {
-    if (index && this.seen && index !== this.seen) this.start();
+    if (index && index !== this.seen) this.start();
     this.seen = index || this.seen;
     return this;
   }
@@ -147,10 +151,30 @@ export const dashboards = (kind, values, meta) => Object.entries(facts.dashboard
   return html`<a class="button" href=${to} target="_blank" rel="noopener noreferrer">${title === kind ? 'Dashboard' : title}</a>`;
 });
 
+/** Descriptions of tokens by accessor, as far as they may be read. */
+const descriptions = new Map();
+const mostDescriptions = 200;
+token.onChange(() => descriptions.clear());
+
+/** What people call a token. */
+export function nameOfToken(accessor) {
+  if (!descriptions.has(accessor) && descriptions.size < mostDescriptions) {
+    descriptions.set(accessor, '');
+    // With the header given here, a writer that is deleted does not count as the end of the token in use.
+    get(`acl/token/${accessor}`, { headers: { 'X-Consul-Token': token.secret } }).then(found => { descriptions.set(accessor, found.Description.slice(0, 32)); drawAgain(); }, () => {});
+  }
+  return descriptions.get(accessor) || accessor.slice(0, 8);
+}
+
+/** Who wrote something, if that is known. */
+export const writer = accessor => accessor ? html`by <a href=${linkIn({}, 'acls', 'tokens', accessor)}>${nameOfToken(accessor)}</a>` : '';
+
+/** Says below a list of the catalog that the token may not read all of it. */
+export const hiddenRows = resource => topic('cluster').value?.seesAll === false ? empty('', '', resource) : '';
+
 /** Where a thing of the catalog is found. `where` is a row, for its datacenter and peer. */
 export const toService = (name, where = {}) => html`<a href=${linkIn(where, 'services', name)}>${name}</a>`;
 export const toNode = (name, where = {}) => html`<a href=${linkIn(where, 'nodes', name)}>${name}</a>`;
 export const toInstance = row => html`<a href=${linkIn(row, 'services', row.service, 'instances', row.node, row.id)}>${row.id}</a>`;
-export const writer = accessor => accessor ? html`by <a href=${linkIn({}, 'acls', 'tokens', accessor)}>${accessor.slice(0, 8)}</a>` : '';
 export const toKey = key => html`<a href=${linkWith({ k: key }, 'key')}>${key}</a>`;
 

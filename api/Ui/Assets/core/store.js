@@ -76,6 +76,9 @@ function flush() {
   onChange();
 }
 
+/** Draws the page again, for what arrives beside the stream. */
+export const redraw = () => onChange();
+
 /** Pauses what is shown; the rows go on arriving. */
 export function pause(isPaused = !display.isPaused) {
   display.isPaused = isPaused;

@@ -16,7 +16,7 @@ const tintTime = 2000;
 export class Table {
   /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void, onSort?: (sort: string) => void, isSelectable?: boolean}} options */
   constructor(options) {
-    Object.assign(this, { rows: [], sort: '', selected: new Set(), current: undefined, top: 0, height: 600, frame: 0, isSelectable: false }, options);
+    Object.assign(this, { rows: [], sort: '', selected: new Set(), current: undefined, top: 0, size: 32, frame: 0, isSelectable: false }, options);
     this.host = document.createElement('div');
     this.host.className = 'table';
     this.host.tabIndex = 0;
@@ -34,8 +34,12 @@ export class Table {
 
   /** Shows other rows. Scroll, focus and selection stay with their keys. */
   set(rows, sort = this.sort) {
+    const first = Math.floor(this.top / this.size), anchors = first && sort === this.sort ? this.rows.slice(first, first + 3) : [];
     this.sort = sort;
     this.rows = this.sorted(rows);
+    // The rows on the screen stay there when others come or go above them. One of the three may itself have moved.
+    const [, shift] = anchors.map((anchor, i) => this.rows.findIndex(row => row[this.key] === anchor[this.key]) - first - i).sort((a, b) => a - b);
+    if (shift) this.top = this.host.scrollTop += shift * this.size;
     this.later();
     return this.host;
   }
@@ -56,6 +60,7 @@ export class Table {
     // A short list takes only the height that it needs; a long one what the page leaves.
     Object.assign(this.host.style, { flexBasis: `${needed}px`, minHeight: `${Math.min(needed, 5 * size)}px` });
     const { scrollTop, clientHeight } = this.host;
+    Object.assign(this, { top: scrollTop, size });
     const first = Math.max(0, Math.floor(scrollTop / size) - spare);
     const last = Math.min(this.rows.length, Math.ceil((scrollTop + (clientHeight || 600)) / size) + spare);
     const now = performance.now();

@@ -27,13 +27,19 @@ async function contact(name, { signal, redraw }) {
 }
 
 /** All datacenters with their servers, as far as this agent knows them: a client agent knows none, and coordinates can be off. */
-export const readDatacenters = place => new Reading(async () => {
+async function read(place) {
   const { signal } = place;
   const optional = path => get(path, { signal }).then(found => found ?? []).catch(() => []);
   const [names, pool, coordinates] = await Promise.all([get('catalog/datacenters', { signal }), optional('agent/members?wan=1'), optional('coordinate/datacenters')]);
   for (const name of names) contact(name, place);
   return names.toSorted().map(name => ({ name, servers: pool.filter(each => each.Status !== hasLeft && each.Tags.dc === name), trip: roundTrip(coordinates, name) }));
-}, place.redraw).every(period, place.signal);
+}
+
+export function readDatacenters(place) {
+  // An answer from the last visit says nothing about now.
+  for (const [name, { at }] of heard) heard.set(name, { at });
+  return new Reading(() => read(place), place.redraw).every(period, place.signal);
+}
 
 /** The time from here to the middle one of a datacenter's servers. */
 function roundTrip(coordinates, name) {
@@ -57,9 +63,9 @@ function row({ name, servers, trip }, _, all) {
   const { leader, at, failure, copies } = heard.get(name) ?? {};
   const leading = servers.find(each => `${each.Addr}:${each.Tags.port}` === leader)?.Name.replace(/\.[^.]*$/, '');
   return html`<tr><td>${failure ? status('critical', 'silent') : leader ? status('passing', 'answers') : leader === '' ? status('warning', 'no leader') : status('unknown', 'is being asked')}</td>
-    <td><a href=${linkIn({ dc: name }, '')}>${name}</a> ${name === facts.datacenter ? html`<span class="tag">this one</span>` : ''}</td><td>${servers.length ? `${servers.filter(each => each.Status === isAlive).length} of ${servers.length}` : '-'}</td>
+    <td><b><a href=${linkIn({ dc: name }, '')}>${name}</a></b> ${name === facts.datacenter ? html`<span class="tag">this one</span>` : ''}</td><td>${servers.length ? `${servers.filter(each => each.Status === isAlive).length} of ${servers.length}` : '-'}</td>
     <td>${failure ? html`<span class="bad">${failure}</span>` : leading ? toNode(leading, { dc: name }) : leader || (leader === '' ? html`<b class="warn">none</b>` : '-')}</td>
-    <td>${trip}</td><td>${at ? failure ? html`${ago(at)} ago` : 'now' : '-'}</td><td>${copies ? replication(copies) : name === facts.primaryDatacenter && all.length > 1 ? 'primary' : '-'}</td></tr>`;
+    <td>${trip}</td><td>${at ? leader === undefined ? html`${ago(at)} ago` : 'now' : '-'}</td><td>${copies ? replication(copies) : name === facts.primaryDatacenter && all.length > 1 ? 'primary' : '-'}</td></tr>`;
 }
 
 /** The part of the page of peers. */

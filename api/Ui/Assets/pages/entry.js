@@ -51,6 +51,9 @@ async function save(place) {
   load(place);
 }
 
+/** What the servers say about a gateway or a route. */
+const conditions = ({ Status: status }) => (status?.Conditions ?? []).map(each => html`<p class=${(each.Status === 'True') === (each.Type === 'Conflicted') ? 'banner' : 'dim'}>${each.Type}: ${each.Message}</p>`);
+
 export const page = {
   title: ({ values }) => ({ name: `${values.kind} ${values.name}` }),
   enter: load,
@@ -61,6 +64,6 @@ export const page = {
         <button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete ${kind} ${name}?`, text: 'Other entries may need it: then the agent refuses.', action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'The entry is deleted.')) go(link('config')); }}>Delete</button>` : ''}</div>
       ${state.failure ? failed(state.failure, () => load(place)) : !state.isRead ? waiting('the entry')
         : state.editor ? html`${state.editor}<div class="title">${state.problems.map(problem => html`<span class="warn">Line ${problem.line}: ${problem.text}</span>`)}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
-          : state.entry ? code(written(state.entry)) : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
+          : state.entry ? html`${conditions(state.entry)}${code(written(state.entry))}` : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
   },
 };

@@ -3,6 +3,7 @@ import { ask, asCurl, get } from '../core/api.js';
 import { confirm, copyButton } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { Reading } from '../core/parts.js';
+import { link } from '../core/router.js';
 
 let description;
 let state = { filter: '', method: 'GET', path: 'catalog/services', body: '', answer: null };
@@ -27,7 +28,7 @@ export const page = {
   enter: ({ signal, redraw }) => { description = new Reading(() => get('openapi.json', { signal }), redraw); },
   view: place => {
     const { method, path, body, answer } = state, line = asCurl(method, path, body || undefined);
-    return html`<h1>API</h1><section class="card"><div class="title"><select aria-label="Method" @change=${event => { state.method = event.target.value; place.redraw(); }}>${['GET', 'PUT', 'POST', 'DELETE'].map(each => html`<option ?selected=${each === method}>${each}</option>`)}</select>
+    return html`<div class="title"><h1>API</h1><span class="gap"></span><a class="button" href=${link('queries')}>Prepared queries</a></div><section class="card"><div class="title"><select aria-label="Method" @change=${event => { state.method = event.target.value; place.redraw(); }}>${['GET', 'PUT', 'POST', 'DELETE'].map(each => html`<option ?selected=${each === method}>${each}</option>`)}</select>
         <span class="mono">/v1/</span><input class="mono" size="60" aria-label="Path" .value=${path} @input=${event => { state.path = event.target.value; }} @keydown=${event => event.key === 'Enter' && run(place)}><button type="button" class="main" @click=${() => run(place)}>Send</button></div>
         ${method === 'GET' ? '' : html`<label>Body<textarea rows="4" .value=${body} @input=${event => { state.body = event.target.value; }}></textarea></label>`}
         <p><code class="dim">${line}</code> ${copyButton(line)}</p>

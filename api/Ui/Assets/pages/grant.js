@@ -1,5 +1,5 @@
 // One token, policy, role, auth method or binding rule. An update replaces everything, so the whole object is written.
-import { del, get, put } from '../core/api.js';
+import { del, get, put, token } from '../core/api.js';
 import { editor } from '../core/code.js';
 import { attempt, command, confirm, copyButton, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
@@ -96,7 +96,7 @@ export const page = {
       <details ?open=${list === 'auth-methods'}><summary>All fields as JSON</summary>${state.fields}</details>
       ${command('PUT', path(place), written())}
       <p><button type="button" class="main" @click=${() => save(place)}>Save</button>
-      ${place.isNew ? '' : html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete this ${kind}?`, text: `${state.value.Name || state.value.Description || id} ends at once.`, action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'Deleted.')) go(link('acls', list)); }}>Delete</button>`}</p>
+      ${place.isNew ? '' : [token.secret, 'anonymous'].includes(state.value.SecretID) ? html`<span class="dim">Your own token and the anonymous one cannot be deleted.</span>` : html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete this ${kind}?`, text: `${state.value.Name || state.value.Description || id} ends at once.`, action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'Deleted.')) go(link('acls', list)); }}>Delete</button>`}</p>
       ${state.logins?.view() ?? ''}`;
   },
 };

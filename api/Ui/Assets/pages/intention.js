@@ -59,6 +59,15 @@ async function write(isKept, text) {
   if (await attempt(send, text)) go(link('intentions'));
 }
 
+/** Names the callers that a denial would cut off, as far as the mesh knows them. A wildcard leaves those with an intention of their own. */
+async function save() {
+  const { source, peer, destination } = state.names;
+  const isDenial = state.action === 'deny' && !state.isByRequest && !peer;
+  const callers = (isDenial && await get(`internal/ui/service-topology/${encodeURIComponent(destination)}?kind=`).catch(() => false)).Downstreams?.filter(each => each.Intention.Allowed || each.Intention.HasPermissions) ?? [];
+  const losing = callers.filter(each => source === '*' ? !each.Intention.HasExact : each.Name === source).map(each => each.Name);
+  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(true, 'The intention is in force.');
+}
+
 export const page = {
   title: () => ({ name: 'Intention' }),
   enter: load,
@@ -73,7 +82,7 @@ export const page = {
         ${state.isByRequest ? state.editor : ''}
         <label>Description<input .value=${state.description} maxlength="512" @change=${event => { state.description = event.target.value; }}></label></section>
       ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
-      <p><button type="button" class="main" @click=${() => write(true, 'The intention is in force.')}>Save</button>
+      <p><button type="button" class="main" @click=${save}>Save</button>
         ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that fits, or the default, then decides.', action: 'Delete' })) write(false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
   },
 };

@@ -4,7 +4,7 @@ import { filter } from '../core/filter.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
 import { empty, failed, filterBox, Reading, toService } from '../core/parts.js';
-import { link, linkWith } from '../core/router.js';
+import { keep, link, linkWith } from '../core/router.js';
 
 let list;
 let asked = { source: '', destination: '' };
@@ -34,18 +34,32 @@ const answer = () => !verdict ? '' : verdict.failure ? failed(verdict.failure) :
 /** The address of one intention, as Consul's UI has it. */
 const toIntention = each => `${link('intentions')}/${[each.SourcePeer ? 'peer' : 'default', each.SourcePeer ?? '', each.SourceNS, each.SourceName, 'default', each.DestinationNS, each.DestinationName].filter((part, i) => i !== 1 || part).map(encodeURIComponent).join(':')}`;
 
+const mostInMatrix = 40;
+
+/** Sources down, destinations across. */
+function matrix(found) {
+  const sourceOf = each => each.SourcePeer ? `${each.source} of ${each.SourcePeer}` : each.source;
+  const rows = Map.groupBy(found, sourceOf), columns = [...new Set(found.map(each => each.destination))].sort();
+  if (Math.max(rows.size, columns.length) > mostInMatrix) return html`<p class="empty">The matrix shows ${mostInMatrix} services each way. Filter the list.</p>`;
+  const cell = each => each ? html`<td class=${each.Action === 'deny' ? 'bad' : 'ok'}><a href=${toIntention(each)}>${each.action}</a></td>` : html`<td></td>`;
+  return html`<div class="scroll"><table class="plain-table matrix"><thead><tr><td class="dim">from / to</td>${columns.map(name => html`<th scope="col">${name}</th>`)}</tr></thead><tbody>
+    ${[...rows.keys()].sort().map(source => html`<tr><th scope="row">${source}</th>${columns.map(name => cell(rows.get(source).find(each => each.destination === name)))}</tr>`)}</tbody></table></div>`;
+}
+
 export const page = {
   topics: () => ['intentions'],
   title: () => ({ name: 'Intentions' }),
   enter: ({ signal, redraw }) => { verdict = null; list = new Reading(() => get('connect/intentions', { signal }), redraw); },
   view: place => {
     list.follow(place.topic('intentions'));
+    const isMatrix = place.query.has('matrix');
     const box = name => html`<input aria-label=${name} placeholder=${name} .value=${asked[name]} @change=${event => { asked[name] = event.target.value.trim(); ask(place); }}>`;
     return html`<div class="title"><h1>Intentions</h1><span class="gap"></span><a class="button main" href=${link('intentions', 'create')}>New intention</a></div>
       <section class="card"><h2>May one service call another?</h2><p>${box('source')} -> ${box('destination')} <button type="button" @click=${() => ask(place)}>Ask</button></p>${answer()}</section>
-      <div class="title">${filterBox(place, { hint: 'words, action:deny' })}</div>
+      <div class="title">${filterBox(place, { hint: 'words, action:deny' })}<button type="button" class="small" aria-pressed=${String(isMatrix)} @click=${() => { keep({ matrix: isMatrix ? '' : '1' }); place.redraw(); }}>Matrix</button></div>
       ${list.view('intentions', all => {
         const found = all.map(each => ({ ...each, source: each.SourceName, destination: each.DestinationName, action: each.Action || 'by request' })).filter(filter(place.query.get('filter') ?? '', ['source', 'destination', 'action', 'Description']));
+        if (isMatrix && found.length) return matrix(found);
         return found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Source</th><td></td><th>Destination</th><th>Precedence</th><th>Description</th></tr></thead><tbody>${found.slice(0, 1000).map(each => html`<tr>
             <td>${each.SourceName === '*' ? 'every service' : toService(each.SourceName, { peer: each.SourcePeer })} ${each.SourcePeer ? html`<span class="tag">${each.SourcePeer}</span>` : ''}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}><a href=${toIntention(each)}>${each.Action || count(each.Permissions.length, 'permission')}</a></td>
             <td>${each.DestinationName === '*' ? 'every service' : toService(each.DestinationName)}</td><td>${each.Precedence}</td><td>${each.Description ?? ''}</td></tr>`)}</tbody></table></div>`

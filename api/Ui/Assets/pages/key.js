@@ -5,7 +5,7 @@ import { attempt, command, confirm, copyButton, download as saveFile, say, show 
 import { difference, merge } from '../core/diff.js';
 import { bytes, bytesOf, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { ago, failed, toNode, waiting, writer } from '../core/parts.js';
+import { ago, failed, nameOfToken, toNode, waiting, writer } from '../core/parts.js';
 import { can } from '../core/rights.js';
 import { go, link, linkWith } from '../core/router.js';
 
@@ -119,7 +119,7 @@ async function history(place) {
   if (!answer) return;
   const versions = (await answer.json()).toReversed(), now = textOf(state.entry?.Value) ?? '';
   const chosen = await show('Versions', close => html`<p class="dim">Compared with what is stored now. The last ten are kept, and deletions.</p>
-    ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? `by ${version.By.slice(0, 8)}` : ''}</summary>
+    ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? `by ${nameOfToken(version.By)}` : ''}</summary>
       ${version.Deleted ? '' : textOf(version.Value) === null ? html`<p>No text.</p>` : html`${difference(now, textOf(version.Value))}${version.ModifyIndex === state.entry?.ModifyIndex ? '' : html`<button type="button" @click=${() => close(version)}>Restore this version</button>`}`}</details>`)}
     <footer><button type="button" class="danger" @click=${() => close('purge')}>Delete with all versions</button> <button type="button" autofocus @click=${() => close()}>Close</button></footer>`, { isWide: true });
   if (chosen === 'purge') await purge(place);
@@ -153,7 +153,8 @@ function value(place) {
   return text === null ? hex(data) : code(text);
 }
 
-const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})` : ''}. <a href=${link('locks')}>Locks</a></section>` : '';
+const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})` : ''}. <a href=${link('locks')}>Locks</a>
+  ${copyButton(`${state.entry.Key} ${state.entry.LockIndex} ${state.entry.Session}`, 'Copy key, lock index and session')}</section>` : '';
 
 const create = place => {
   state.name ??= place.values.folder ? `${place.values.folder.replace(/\/$/, '')}/` : '';

@@ -1,20 +1,24 @@
 // What is the value, who changed it, can I put it back?
 import { get, inPath } from '../core/api.js';
+import { code, hex } from '../core/code.js';
 import { attempt, show } from '../core/dialog.js';
-import { bytes, number } from '../core/format.js';
+import { bytes, bytesOf, number, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, failed, toKey, waiting } from '../core/parts.js';
+import { empty, failed, Reading, toKey, waiting } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
+import { redraw } from '../core/store.js';
 import { Table } from '../core/table.js';
 import { download, move, remove, upload } from './folder.js';
 
 const step = 500;
 let level = { rows: [], more: false, failure: null, folder: null };
 let found = null;
+/** The key whose value is shown beside the list. */
+let chosen = null;
 let abort = new AbortController();
 
 const table = new Table({
-  label: 'Keys', key: 'id', open: row => toFolderOrKey(row),
+  label: 'Keys', key: 'id', open: row => toFolderOrKey(row), peek: row => choose(row),
   columns: [
     { name: 'name', title: 'Name', width: 'minmax(160px, 2fr)', view: row => html`<a href=${toFolderOrKey(row)}>${row.isFolder ? `${row.name}/` : row.name || '(this folder)'}</a>` },
     { name: 'keys', title: 'Keys', width: '72px', isNumber: true, view: row => row.isFolder ? number(row.keys) : '' },
@@ -50,6 +54,14 @@ async function search(place, words, inValues) {
   place.redraw();
 }
 
+function choose({ isFolder, folder, name }) {
+  chosen = isFolder ? null : { key: folder + name, entry: new Reading(() => get(`kv/${inPath(folder + name)}`), redraw) };
+  redraw();
+}
+
+const beside = changes => html`<section class="side" tabindex="0" aria-label="Value"><h2>${toKey(chosen.key)}</h2>
+  ${chosen.entry.follow(changes).view('the value', ([{ Value: value }]) => textOf(value) === null ? hex(bytesOf(value)) : code(textOf(value)))}</section>`;
+
 const crumbs = folder => html`<a href=${link('kv')}>Key/Value</a>${folder.split('/').filter(Boolean).map((part, i, all) => html` / <a href=${`${link('kv')}/${inPath(all.slice(0, i + 1).join('/'))}/`}>${part}</a>`)}`;
 
 const toFolder = folder => `${link('kv')}/${inPath(folder)}`;
@@ -67,7 +79,7 @@ export const page = {
   isFull: true,
   topics: place => [`kv:${folderOf(place)}`],
   title: place => ({ name: folderOf(place) || 'Key/Value' }),
-  enter: place => { found = null; level = { folder: null }; load(place); },
+  enter: place => { found = chosen = null; level = { folder: null }; load(place); },
   view: place => {
     const folder = folderOf(place), { index } = place.topic(`kv:${folder}`);
     // The stream tells only that something below has changed.
@@ -80,7 +92,7 @@ export const page = {
       ${found ? found.failure ? failed(found.failure) : html`<ul class="list">${found.matches.map(match => html`<li>${toKey(match.name)} <span class="why">${match.line ?? ''}</span></li>`)}</ul>
           ${found.matches.length ? found.more ? html`<p class="dim">There are more: add a word.</p>` : '' : html`<p class="empty">No key below ${folder || 'the root'} has these words.</p>`}`
         : level.failure ? failed(level.failure, () => load(place))
-          : level.folder !== folder ? waiting('keys') : level.rows.length ? html`${table.set(level.rows)}${level.more ? html`<p><button type="button" @click=${() => load(place, level.rows.at(-1).name)}>More than ${number(level.rows.length)}: go on</button></p>` : ''}`
+          : level.folder !== folder ? waiting('keys') : level.rows.length ? html`<div class="split"><div>${table.set(level.rows)}</div>${chosen ? beside({ index }) : ''}</div>${level.more ? html`<p><button type="button" @click=${() => load(place, level.rows.at(-1).name)}>More than ${number(level.rows.length)}: go on</button></p>` : ''}`
             : empty('There are no keys here.', `praetor kv put ${folder}name value`, 'key')}`;
   },
 };

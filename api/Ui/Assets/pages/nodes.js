@@ -3,7 +3,7 @@ import { number } from '../core/format.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, empty, filterBox, origin, shown, toNode } from '../core/parts.js';
+import { ago, empty, filterBox, hiddenRows, origin, shown, toNode } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
 import { Table } from '../core/table.js';
 
@@ -35,6 +35,6 @@ export const page = {
     for (const row of rows) counts[row.status] = (counts[row.status] ?? 0) + 1;
     const found = rows.filter(row => (!query.get('status') || row.status === query.get('status')) && test(row));
     return html`<div class="title"><h1>Nodes</h1>${filterBox(place, { counts, hint: 'words, role:leader, version:1', error: test.error })}<span class="gap"></span><span class="dim" role="status">${number(found.length)} of ${number(rows.length)}</span></div>
-      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? html`<p class="empty">No node fits this filter.</p>` : empty('No node is to be seen.', '', 'node')}`;
+      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? html`<p class="empty">No node fits this filter.</p>` : empty('No node is to be seen.')}${hiddenRows('node')}`;
   }),
 };

@@ -41,9 +41,9 @@ export const changeLine = (change, mark) => html`<li class=${change.time <= mark
   ${change.times > 1 ? html`<span class="tag">${change.times} changes</span>` : ''}</span><span class="time">${writer(change.by)}</span></li>`;
 
 const servers = cluster => html`<section class="card"><h2>Servers</h2>
-  <p>${cluster.leader ? html`${toNode(cluster.leader)} leads.` : html`<b class="bad">There is no leader.</b>`}
-  ${cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}</p>
-  <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)} <span class="dim">${server.name === cluster.leader ? 'leader' : server.voter ? 'voter' : 'no voter'}</span></li>`)}</ul></section>`;
+  <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
+  ${cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance === undefined ? '' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}</p>
+  <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${server.healthy === undefined ? html`${status('unknown', 'not known')} ${server.name}` : html`${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)}`} <span class="dim">${server.name === cluster.leader ? 'leader' : server.voter ? 'voter' : 'no voter'}</span></li>`)}</ul></section>`;
 
 const figure = (title, to, value, bad = 0) => html`<div><dt>${to === null ? title : html`<a href=${link(to)}>${title}</a>`}</dt><dd>${number(value ?? 0)}${bad ? html`<small class="bad">${number(bad)} failing</small>` : ''}</dd></div>`;
 

@@ -58,7 +58,7 @@ export async function generate({ Name = '', Meta } = {}) {
     <input placeholder="lb.example:8503" @input=${event => { body.ServerExternalAddresses = event.target.value.split(/[\s,]+/).filter(Boolean); }}></label>`);
   if (!made) return;
   await show(`The token for ${body.PeerName}`, close => html`<p>It is a secret, works once, and is shown only now. In the other cluster, choose Peers, then "Establish with a token".</p>
-    <pre class="output" tabindex="0">${made.PeeringToken}</pre><footer><button type="button" @click=${() => close()}>Close</button>${copyButton(made.PeeringToken, 'Copy the token', 'main')}</footer>`);
+    <pre class="output secret" tabindex="0">${made.PeeringToken}</pre><footer><button type="button" @click=${() => close()}>Close</button>${copyButton(made.PeeringToken, 'Copy the token', 'main')}</footer>`);
   go(link('peers', body.PeerName));
 }
 

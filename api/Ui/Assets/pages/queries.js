@@ -1,20 +1,42 @@
 // Prepared queries.
-import { get } from '../core/api.js';
+import { del, get, post, put } from '../core/api.js';
+import { editor } from '../core/code.js';
+import { attempt, confirm, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
-import { empty, Reading, toService } from '../core/parts.js';
+import { empty, plainTable, Reading, toService } from '../core/parts.js';
 
-let list;
-let result = null;
+const template = { Name: 'web', Service: { Service: 'web', Failover: { NearestN: 2 } } };
+let list, result;
 
 const failover = ({ NearestN: nearest, Datacenters: names, Targets: targets }) =>
   [...nearest ? [`the nearest ${nearest}`] : [], ...names ?? [], ...(targets ?? []).map(each => each.Peer ? `peer ${each.Peer}` : each.Datacenter)].join(', ') || '-';
+
+/** A token that this person may not read is not written back as its placeholder. */
+function edit({ ID: id, CreateIndex, ModifyIndex, ...query }) {
+  const hasHiddenToken = query.Token === '<hidden>';
+  let text = JSON.stringify(hasHiddenToken ? { ...query, Token: '' } : query, null, 2);
+  const field = editor({ text, language: 'json', label: 'Definition', changed: next => { text = next; } });
+  const save = () => attempt(() => id ? put(`query/${id}`, text) : post('query', text), 'The query is saved.');
+  return show(id ? 'Change the query' : 'New query', close => html`${hasHiddenToken ? html`<p class="banner">It has a token that you may not read. Saving removes it, unless you enter it again.</p>` : ''}${field}
+    <footer><button type="button" @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${async () => await save() && close()}>Save</button></footer>`, { isWide: true });
+}
+
+async function remove({ ID: id, Name: name }) {
+  if (await confirm({ title: `Delete ${name || id}?`, action: 'Delete', request: ['DELETE', `query/${id}`], text: 'Its name is no longer found, by HTTP and by DNS.' })) await attempt(() => del(`query/${id}`), 'The query is deleted.');
+}
+
+function row({ signal, redraw }, each) {
+  const ask = verb => () => { result = new Reading(() => get(`query/${encodeURIComponent(each.Name || each.ID)}/${verb}`, { signal }), redraw); };
+  const actions = { Run: ask('execute'), Explain: ask('explain'), Edit: () => edit(each), Delete: () => remove(each) };
+  return html`<tr><td><b>${each.Name || each.ID}</b></td><td>${toService(each.Service.Service)}</td><td>${failover(each.Service.Failover ?? {})}</td>
+    <td class="number">${Object.entries(actions).map(([title, run]) => html`<button type="button" class="small" @click=${run}>${title}</button> `)}</td></tr>`;
+}
 
 export const page = {
   topics: () => ['queries'],
   title: () => ({ name: 'Prepared queries' }),
   enter: ({ signal, redraw }) => { result = null; list = new Reading(() => get('query', { signal }), redraw); },
-  view: place => html`<h1>Prepared queries</h1>${list.follow(place.topic('queries')).view('queries', found => found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Name</th><th>Service</th><th>Elsewhere if none is healthy</th><td></td></tr></thead><tbody>${found.map(each => html`<tr><td><b>${each.Name || each.ID}</b></td><td>${toService(each.Service.Service)}</td>
-      <td>${failover(each.Service.Failover ?? {})}</td><td><button type="button" class="small" @click=${async () => { result = await get(`query/${each.ID}/execute`).catch(failure => ({ error: failure.message })); place.redraw(); }}>Run</button></td></tr>`)}</tbody></table></div>`
-      : empty('There are no prepared queries.', '', 'query'))}
-    ${result ? html`<section class="card"><h2>Answer</h2><pre class="output" tabindex="0">${JSON.stringify(result, null, 2)}</pre></section>` : ''}`,
+  view: place => html`<div class="title"><h1>Prepared queries</h1><span class="gap"></span><button type="button" class="main" @click=${() => edit(template)}>New query</button></div>
+    ${list.follow(place.topic('queries')).view('queries', found => found.length ? plainTable(['Name', 'Service', 'Elsewhere if none is healthy', ''], found.map(each => row(place, each))) : empty('There are no prepared queries.', '', 'query'))}
+    ${result ? html`<section class="card"><h2>Answer</h2>${result.view('the answer', found => html`<pre class="output" tabindex="0">${JSON.stringify(found, null, 2)}</pre>`)}</section>` : ''}`,
 };

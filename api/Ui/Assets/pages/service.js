@@ -7,10 +7,11 @@ import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ofService } from '../core/metrics.js';
 import { ago, at, dashboards, empty, lasts, lostContact, origin, output, pairs, Reading, schedule, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
-import { link, linkIn } from '../core/router.js';
+import { link, linkIn, linkWith } from '../core/router.js';
 import { dns } from './dns.js';
 import { changeLine } from './overview.js';
 import { proxyCards, reportedTraffic, reportsOf } from './proxies.js';
+import { routes } from './routing.js';
 
 const parts = [['instances', 'Instances'], ['checks', 'Checks'], ...facts.connectEnabled ? [['topology', 'Topology'], ['intentions', 'Intentions'], ['routing', 'Routing'], ['proxies', 'Proxies']] : [], ['dns', 'DNS'], ['tags', 'Tags and meta'], ['changes', 'Changes']];
 /** A peer tells only about instances. */
@@ -18,6 +19,8 @@ const partsOfImports = parts.filter(([name]) => ['instances', 'checks', 'dns', '
 
 /** What is read once for a part of the page; forgotten when another page opens. */
 let readings = new Map();
+/** The last instances that were seen, for when the service goes while its page is open. */
+let lastRows = [];
 const reading = (place, key, read) => {
   if (!readings.has(key)) readings.set(key, new Reading(read, place.redraw));
   return readings.get(key);
@@ -50,7 +53,7 @@ function failures(rows) {
 
 const instances = (_, rows) => html`
   ${failures(rows).map(each => html`<section class="card"><p>${status(each.status)} <b>${each.name}</b> ${lasts(each)} on ${count(each.places.length, 'instance')}:
-    ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>${output(each.output)}${schedule(each)}</section>`)}
+    ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}${schedule(each)}</section>`)}
   <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Node</th><th>Id</th><th>Address</th><th>Tags</th><th>Since</th><td></td></tr></thead><tbody>
   ${rows.toSorted((a, b) => rank(statusOf(a)) - rank(statusOf(b)) || a.node.localeCompare(b.node)).slice(0, 500).map(row => html`<tr><td>${status(statusOf(row))}</td><td>${toNode(row.node, row)}</td>
     <td>${toInstance(row)}</td><td class="mono">${addressOf(row)}</td><td>${tags(row.tags)}</td><td>${statusOf(row) === 'passing' ? '' : ago(Math.max(...row.checks.filter(each => each.status !== 'passing').map(each => each.since)))}</td>
@@ -92,16 +95,7 @@ const intentions = place => reading(place, 'intentions', () => get(`connect/inte
   ${(found[place.values.name] ?? []).map(each => html`<tr><td>${each.SourceName}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}>${each.Action || count(each.Permissions.length, 'permission')}</td><td>${each.DestinationName}</td><td>${each.Precedence}</td></tr>`)}
   <tr><td>everyone else</td><td colspan="3" class="dim">as the default says</td></tr></tbody></table></div>`);
 
-const routing = place => reading(place, 'routing', () => get(`discovery-chain/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('routes', ({ Chain: chain }) => {
-  const step = (id, note = '') => {
-    const node = chain.Nodes[id];
-    if (!node) return '';
-    return html`<li><div><b>${node.Type}</b> ${node.Name} <span class="dim">${note}</span>
-      ${node.Resolver ? html`<span class="dim">${node.Resolver.Target}${node.Resolver.Failover ? `, then ${node.Resolver.Failover.Targets.join(', ')}` : ''}</span>` : ''}
-      <ul class="list">${(node.Routes ?? []).map(route => step(route.NextNode, JSON.stringify(route.Definition?.Match?.HTTP ?? {})))}${(node.Splits ?? []).map(split => step(split.NextNode, `${split.Weight} %`))}</ul></div></li>`;
-  };
-  return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''} <a href=${link('routing-config', place.values.name)}>Its config entries</a></p><ul class="list">${step(chain.StartNode)}</ul>`;
-});
+const routing = place => reading(place, 'routing', () => get(`discovery-chain/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('routes', found => routes(place, found.Chain));
 
 const proxies = place => repeated(place, 'proxies', () => reportsOf(place.values.name, place.signal)).view('proxies', proxyCards);
 
@@ -121,7 +115,7 @@ const views = { instances, services: linked, upstreams: linked, checks, dns, top
 
 export const page = {
   topics: place => [topicOf('service', place.values)],
-  enter: () => { readings = new Map(); },
+  enter: () => { readings = new Map(); lastRows = []; },
   title: (place, { topic }) => {
     const rows = topic(topicOf('service', place.values)).rows ?? [];
     const bad = rows.filter(row => rank(statusOf(row)) <= rank('critical')).length;
@@ -130,7 +124,9 @@ export const page = {
   view: place => {
     const { values, topic, tab = 'instances' } = place;
     return shown(topic(topicOf('service', place.values)), values.name, ({ rows }) => {
-      if (!rows.length) return html`<h1>${values.name}</h1>${empty(html`No instance of this service is registered. <a href=${link('services')}>All services</a>`, '', 'service')}`;
+      if (rows.length) lastRows = rows;
+      else if (lastRows.length) return html`<h1>${values.name}</h1><p class="banner">This service is gone. This is its last state. <a href=${linkWith({ filter: values.name }, 'changes')}>What removed it?</a></p><div class="stack gone">${instances(place, lastRows)}</div>`;
+      else return html`<h1>${values.name}</h1>${empty(html`No instance of this service is registered. <a href=${link('services')}>All services</a>`, '', 'service')}`;
       const passing = rows.filter(row => statusOf(row) === 'passing' || statusOf(row) === 'unknown').length;
       return html`<div class="title">${status(worst(rows.map(statusOf)))}<h1>${values.name}</h1>${origin(values)}<span>${passing} of ${count(rows.length, 'instance')} ok</span>${tags([...new Set(rows.flatMap(row => row.tags ?? []))])}<span class="gap"></span>
           ${dashboards('service', { 'Service.Name': values.name, 'Service.Namespace': 'default', 'Service.Partition': 'default' }, rows[0].meta)}</div>

@@ -5,7 +5,7 @@ import { count, number } from '../core/format.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, empty, filterBox, ofCounts, origin, output, Reading, shown, tags, toNode, toService } from '../core/parts.js';
+import { ago, empty, filterBox, hiddenRows, ofCounts, origin, output, Reading, shown, tags, toNode, toService } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
 import { Table } from '../core/table.js';
 
@@ -25,9 +25,9 @@ const table = new Table({
   label: 'Services', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'services', row.name), peek,
   columns: [
     { name: 'status', title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
-    { name: 'name', title: 'Service', width: 'minmax(140px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
+    { name: 'name', title: 'Service', width: 'minmax(190px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
     { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? `${number(row.instances - row.bad)} of ${number(row.instances)} ok` : number(row.instances) },
-    { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
+    { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says')}</span>` },
     { name: 'tags', title: 'Tags', width: 'minmax(0, 1fr)', view: row => tags(row.tags, 4) },
     { name: 'nodes', title: 'Nodes', width: '60px', isNumber: true },
     { name: 'since', title: 'Since', width: '72px', isNumber: true, view: row => row.bad ? ago(row.since) : '', sort: row => -Math.abs(row.since) },
@@ -65,10 +65,10 @@ export const page = {
       const counts = { critical: 0, maintenance: 0, warning: 0, unknown: 0, passing: 0 };
       for (const row of all) counts[row.status]++;
       const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && (!source || row.source === source) && test(row));
-      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, dc:dc2, peer:east, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
+      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, peer:east, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
           <span class="gap"></span><button type="button" class="small" @click=${() => save(found)}>Save as CSV</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
         ${all.length ? found.length ? table.set(found, query.get('sort') || table.sort || 'status') : html`<p class="empty">No service fits this filter.</p>`
-          : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080', 'service')}`;
+          : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080')}${hiddenRows('service')}`;
     });
   },
 };
