@@ -76,6 +76,8 @@ public sealed class DatacenterTests(Chromium chromium, DatacenterTests.Sites sit
         await person.SeeAsync("follows dc1");
         await person.SeeAsync("cannot copy");
         Assert.Empty(await person.FindingsAsync());
+        await person.GoAsync("dc2/peers");
+        await person.SeeRowAsync("shared/ of dc1 up to date");
         await person.GoAsync("dc4/acls");
         await person.SeeAsync("dc4 cannot copy");
     });
@@ -119,7 +121,8 @@ public sealed class DatacenterTests(Chromium chromium, DatacenterTests.Sites sit
             {
                 string token = site == 1 ? $"initial_management = \"{Root}\"" : $"replication = \"{(site == Count ? Guid.NewGuid() : Root)}\"";
                 string join = site == 1 ? "" : $"retry_join_wan = [\"{this[1].Process.Address}\"]";
-                _agents.Add(await DevAgent.StartAsync($$"""datacenter = "dc{{site}}" primary_datacenter = "dc1" {{join}} acl { enabled = true default_policy = "allow" tokens { {{token}} } }"""));
+                string copies = site == 2 ? """kv_replication { prefix = "shared/" source_datacenter = "dc1" }""" : "";
+                _agents.Add(await DevAgent.StartAsync($$"""datacenter = "dc{{site}}" primary_datacenter = "dc1" {{join}} {{copies}} acl { enabled = true default_policy = "allow" tokens { {{token}} } }"""));
                 await this[site].Process.WaitAsync(async () => (await this[1].GetAsync($"catalog/nodes?dc=dc{site}")).Contains("n1", StringComparison.Ordinal), "way from the primary");
                 await this[site].RegisterAsync("m1", $"only-{site}", "passing", "");
             }

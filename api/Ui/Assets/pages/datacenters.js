@@ -1,6 +1,7 @@
 // The datacenters: whether they answer, and whether they keep up with the primary.
-import { facts, get } from '../core/api.js';
+import { datacenter, facts, get } from '../core/api.js';
 import { distance } from '../core/coordinates.js';
+import { span } from '../core/format.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
 import { ago, plainTable, Reading, toNode } from '../core/parts.js';
@@ -43,7 +44,7 @@ export function readDatacenters(place) {
 
 /** The time from here to the middle one of a datacenter's servers. */
 function roundTrip(coordinates, name) {
-  const serversOf = datacenter => coordinates.find(each => each.Datacenter === datacenter)?.Coordinates ?? [];
+  const serversOf = dc => coordinates.find(each => each.Datacenter === dc)?.Coordinates ?? [];
   const own = serversOf(facts.datacenter).find(each => each.Node === facts.node) ?? serversOf(facts.datacenter)[0];
   const times = own && name !== facts.datacenter ? serversOf(name).map(each => distance(own.Coord, each.Coord)).sort((a, b) => a - b) : [];
   return times.length ? `${times[Math.floor(times.length / 2)].toFixed(1)} ms` : '-';
@@ -67,6 +68,15 @@ function row({ name, servers, trip }, _, all) {
     <td>${failure ? html`<span class="bad">${failure}</span>` : leading ? toNode(leading, { dc: name }) : leader || (leader === '' ? html`<b class="warn">none</b>` : '-')}</td>
     <td>${trip}</td><td>${at ? leader === undefined ? html`${ago(at)} ago` : 'now' : '-'}</td><td>${copies ? replication(copies) : name === facts.primaryDatacenter && all.length > 1 ? 'primary' : '-'}</td></tr>`;
 }
+
+export const readCopiedKeys = ({ signal, redraw }) => new Reading(() => get('operator/kv-replication', { signal }), redraw).every(period, signal);
+
+const copiedPrefix = rule => html`<tr><td>${status(rule.Current ? 'passing' : 'warning')}</td><td>${rule.DestinationPrefix}</td><td>${rule.Prefix} of ${rule.SourceDatacenter}</td>
+  <td class="note">${rule.Current ? 'up to date' : `${span(rule.LagSeconds)} behind. ${rule.LastErrorMessage}`}</td></tr>`;
+
+/** The prefixes that the shown datacenter copies from others, if there are any. */
+export const copiedKeys = rules => rules.value?.length
+  ? html`<section class="card"><h2>Keys copied to ${datacenter.name}</h2>${rules.view('copied keys', found => plainTable(['', 'Prefix', 'Source', 'State'], found.map(copiedPrefix)))}</section>` : '';
 
 /** The part of the page of peers. */
 export const allDatacenters = found => html`${plainTable(['', 'Datacenter', 'Servers', 'Leader', 'Round trip', 'Last contact', 'Replication'], found.map(row))}

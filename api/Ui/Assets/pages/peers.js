@@ -6,12 +6,12 @@ import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ago, failed, plainTable, Reading, worst } from '../core/parts.js';
 import { go, link, linkIn } from '../core/router.js';
-import { allDatacenters, readDatacenters } from './datacenters.js';
+import { allDatacenters, copiedKeys, readCopiedKeys, readDatacenters } from './datacenters.js';
 
 /** The state of a stream changes without an event that could tell. */
 const period = 3000;
 const shapes = { ACTIVE: 'passing', FAILING: 'critical', PENDING: 'unknown', ESTABLISHING: 'unknown', DELETING: 'left', TERMINATED: 'left' };
-let datacenters, peers;
+let datacenters, keys, peers;
 
 /** What has to happen next. The side that was given the token knows the other one's id. */
 export const nextStep = peer => ({
@@ -79,7 +79,7 @@ const allPeers = found => html`${found.length
 export const page = {
   topics: () => ['peers'],
   title: () => titleOf('Peers and datacenters', peers.value),
-  enter: place => { [datacenters, peers] = [readDatacenters(place), readPeers(place)]; },
-  view: ({ topic }) => html`<h1>Peers and datacenters</h1><section class="card"><h2>Datacenters</h2>${datacenters.view('datacenters', allDatacenters)}</section>
+  enter: place => { [datacenters, keys, peers] = [readDatacenters(place), readCopiedKeys(place), readPeers(place)]; },
+  view: ({ topic }) => html`<h1>Peers and datacenters</h1><section class="card"><h2>Datacenters</h2>${datacenters.view('datacenters', allDatacenters)}</section>${copiedKeys(keys)}
     <section class="card"><h2>Peers</h2>${datacenter.isLocal ? peers.follow(topic('peers')).view('peers', allPeers) : elsewhere()}</section>`,
 };
