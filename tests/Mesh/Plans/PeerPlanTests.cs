@@ -153,6 +153,15 @@ public sealed class PeerPlanTests
         Assert.Contains(obstacle ?? "this datacenter has no healthy mesh gateway", Explain(mesh, sourcePeer, source, destinationPeer, destination).Obstacles);
     }
 
+    [Fact]
+    public void Of_two_peers_with_one_trust_domain_the_first_to_claim_it_is_the_caller()
+    {
+        MeshState mesh = Mesh(Export);
+        mesh.Apply(new SetPeering(new PeeringRecord { Id = "3", Name = "north", Remote = mesh.Root.Peerings.Find("east")!.Remote, OwnsTrustDomain = true }).Encode());
+
+        Assert.Equal(["north"], Inbound(mesh.Plan(Web)).Tls!.Peers);
+    }
+
     private static CallExplanation Explain(MeshState mesh, string sourcePeer, string source, string destinationPeer, string destination) => CallExplainer.Explain(
         mesh.Root, new CallQuestion(source, destination, "/", "GET", "dc1", IntentionDecision.Default("deny", aclAllows: true)) { SourcePeer = sourcePeer, DestinationPeer = destinationPeer });
 

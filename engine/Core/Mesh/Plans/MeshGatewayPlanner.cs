@@ -77,7 +77,7 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
         _entrances.Add(new ChainPlans(builder, chain, registration.Name) { IsExported = true }.Entrance() with
         {
             ServerNames = [.. peers.Select(peer => Importers.SniOf(service, peer, builder.TrustDomain))],
-            Tls = DiscoveryChain.HasRequests(chain.Protocol) ? new PlanServerTls(Certificate, RequiresClient: true, builder.Mesh?.Tls?.Incoming) { Peers = peers } : null,
+            Tls = DiscoveryChain.HasRequests(chain.Protocol) ? new PlanServerTls(Certificate, RequiresClient: true, builder.Mesh?.Tls?.Incoming) { Peers = builder.Peers.Recognized(peers) } : null,
         });
     }
 

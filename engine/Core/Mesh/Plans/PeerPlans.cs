@@ -27,8 +27,14 @@ internal sealed class PeerPlans(PlanBuilder builder)
         // A wait keeps its topics, and an export to a peer without roots does not end it. So peerings are watched from the start.
         TrustIn("");
         var importers = (Importers)builder.Ask(new ImportersRead(new ChainRequest(service, builder.Request.Datacenter, builder.TrustDomain)))!;
-        return _importers[service] = [.. importers.Peers.Where(Trusts)];
+        return _importers[service] = Recognized(importers.Peers);
     }
+
+    /// <summary>
+    /// Returns those peers whose callers a proxy can tell apart: one for each trust domain. The first to claim a domain counts, so that a later claim cannot cut its calls.
+    /// </summary>
+    public string[] Recognized(IEnumerable<string> peers) => [.. peers.Where(Trusts).GroupBy(peer => _trusted[peer].TrustDomain)
+        .Select(same => same.FirstOrDefault(peer => builder.Ask(new PeerTrustRead(peer, mustOwnDomain: true)) is not null) ?? same.First())];
 
     /// <summary>Adds the roots of a peer to the plan. False if they are not known.</summary>
     public bool Trusts(string peer)

@@ -84,9 +84,9 @@ internal class PeeringsRead : PlanRead
 }
 
 /// <summary>Trust domain and roots of a peer.</summary>
-internal sealed class PeerTrustRead(string peer) : PeeringsRead
+internal sealed class PeerTrustRead(string peer, bool mustOwnDomain = false) : PeeringsRead
 {
-    public override object? Ask(StateRoot root) => PeerService.TrustIn(root, peer);
+    public override object? Ask(StateRoot root) => mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerService.TrustIn(root, peer);
 }
 
 /// <summary>Trust domain and roots.</summary>
