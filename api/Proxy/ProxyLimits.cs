@@ -36,6 +36,9 @@ internal static class ProxyLimits
     /// <summary>A busy client sends its next request within this time. The response then announces the end, and no request meets a closed connection.</summary>
     public static readonly TimeSpan IdleWhileDraining = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>How long new HTTP/2 streams are served after a GOAWAY. Kestrel accepts them for as long as the client keeps one open.</summary>
+    public static readonly TimeSpan StreamsWhileDraining = TimeSpan.FromSeconds(15);
+
     /// <summary>How long the connections of a removed listener may go on.</summary>
     public static readonly TimeSpan RemovedListener = TimeSpan.FromMinutes(10);
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Proxy;
+using Praetor.Api.Proxy.Security;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
@@ -14,7 +15,6 @@ namespace Praetor.Api.ProxyFeed;
 /// <summary>Finds the certificates that a plan names: leaves of the mesh, and those of config entries and files.</summary>
 internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow, ProxyFence fence, TimeSpan rootChangeSpread)
 {
-    private const int MaxFileBytes = 1024 * 1024;
     private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(2);
 
     private TrustedRoots? _roots;
@@ -69,12 +69,7 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
         ? Forbidden(refusal)
-        : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{ReadFile(chain)}\0{ReadFile(key)}"));
-
-    /// <summary>Devices and pipes have no length, and reading them might never end.</summary>
-    private static string ReadFile(string path) => new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path).Length is > 0 and <= MaxFileBytes
-        ? File.ReadAllText(path)
-        : throw new IOException($"{path} is empty or too long");
+        : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{KeyFiles.Read(chain)}\0{KeyFiles.Read(key)}"));
 
     /// <summary>Throws while only one of the two files has been replaced, so that the old pair stays in use.</summary>
     private static ProxyCertificate ReadPair(ReadOnlyMemory<byte> files)

@@ -110,6 +110,22 @@ public sealed class AccessTests : ProxyTest
     }
 
     [Fact]
+    public async Task Trusted_headers_cannot_be_forged_with_underscores()
+    {
+        await RequireTokenAsync(false, ",'Forwarding':{'HeaderName':'x-claims'}");
+        Reply reply = await CallAsync("/open", "X_Claims: forged\nx_forwarded-client_cert: forged\nx_others: kept");
+        Assert.Equal((null, null, "kept"), (reply.Header("saw-x_claims"), reply.Header("saw-x_forwarded-client_cert"), reply.Header("saw-x_others")));
+    }
+
+    [Fact]
+    public async Task A_device_is_not_read_as_a_file_of_roots()
+    {
+        await StartAsync("http");
+        await ChangeAsync(Web, static plan => WithClusters(plan, static cluster => cluster with { Tls = new PlanClientTls("", "", []) { RootsFile = "/dev/null" } }));
+        Assert.EndsWith("is empty or too long", await AskAsync());
+    }
+
+    [Fact]
     public async Task The_service_sees_one_element_that_names_the_caller_31_32()
     {
         await StartAsync("http", await ServeAsync("db"));

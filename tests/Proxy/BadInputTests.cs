@@ -86,7 +86,6 @@ public sealed class BadInputTests : ProxyTest
     [InlineData(":method", "GET / HTTP/1.1", false)]
     public async Task Http_2_smuggles_nothing_into_http_1(string name, string value, bool passes)
     {
-        static string Frame(int type, int flags, int stream, string payload) => $"\0\0{(char)payload.Length}{(char)type}{(char)flags}\0\0\0{(char)stream}{payload}";
         var bodies = new List<string>();
         await StartAsync("http", await ServeAsync(async context => bodies.Add(await new StreamReader(context.Request.Body).ReadToEndAsync())));
         var headers = new Dictionary<string, string> { [":method"] = "POST", [":scheme"] = "http", [":authority"] = "db", [":path"] = "/", [name] = value };
@@ -96,6 +95,26 @@ public sealed class BadInputTests : ProxyTest
             await client.ReadToEndAsync();
         await UntilAsync(() => Web.Connections == 0);
         Assert.Equal(passes ? [Get] : [], bodies);
+    }
+
+    private static string Frame(int type, int flags, int stream, string payload) => $"\0\0{(char)payload.Length}{(char)type}{(char)flags}\0\0\0{(char)stream}{payload}";
+
+    [Fact]
+    public async Task A_client_that_ignores_GOAWAY_does_not_keep_a_removed_entrance()
+    {
+        // GET, http and / from the static table, then the authority.
+        const string Block = "\u0082\u0086\u0084\u0001\u0002db";
+        await StartAsync("http", config: "'local_request_timeout_ms':0");
+        await RouteAsync("'RequestTimeout':'1h'");
+        Wire client = await ConnectAsync(Web.Db, $"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n{Frame(4, 0, 0, "")}{Frame(1, 5, 1, Block)}");
+        await App.AcceptRequestAsync();
+        await ChangeAsync(Web, static plan => WithEntrances(plan, static _ => []));
+        await client.SendAsync(Frame(1, 5, 3, Block));
+        await App.AcceptRequestAsync();
+        Time.Advance(TimeSpan.FromSeconds(16));
+        await client.SendAsync(Frame(1, 5, 5, Block));
+        await client.ReadAsync("the connection is closing");
+        Assert.False(App.HasCaller);
     }
 
     [Fact]

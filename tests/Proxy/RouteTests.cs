@@ -53,6 +53,26 @@ public sealed class RouteTests : ProxyTest
     }
 
     [Fact]
+    public async Task No_spelling_of_a_host_leads_past_its_routes_to_those_of_a_wildcard()
+    {
+        await StartAsync("http", await ServeAsync("db"));
+        await ChangeAsync(Web, static plan => WithEntrances(plan, static entrance => [entrance with { Hosts = [new(["a.b", "*.c", "[::1]"], []), new(["*", "*.open"], entrance.Hosts![0].Routes)] }]));
+        foreach (string host in new[] { "a.b:1", "a.b:", "a.b.", "a.b.:1", "a.b:1:2", "x.c:1", "x.c:.open", "[::1]:1" })
+            Assert.StartsWith("HTTP/1.1 404", await (await ConnectAsync(Web.Db, $"GET / HTTP/1.1\r\nHost: {host}\r\n\r\n")).ReadAsync());
+        Assert.Equal("200 db", await AskAsync(header: "Host: other:1"));
+    }
+
+    [Fact]
+    public async Task A_rewrite_does_not_lead_out_of_its_new_prefix()
+    {
+        await StartAsync("http", await ServeAsync("db"));
+        await RouteAsync("'PrefixRewrite':'/public/'", "'PathPrefix':'/img'");
+        foreach (string target in new[] { "/img../key", "/img..", "/img..?q", "/img..%2fkey", "/img..;/key" })
+            Assert.Equal(400, (await CallAsync(target)).Status);
+        Assert.Equal("/public/..a", (await CallAsync("/img..a")).Header("saw-target"));
+    }
+
+    [Fact]
     public async Task Header_rules_change_headers_but_not_the_framing()
     {
         await StartAsync("http", await ServeAsync("db"));

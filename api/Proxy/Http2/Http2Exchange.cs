@@ -71,6 +71,6 @@ internal sealed class Http2Exchange(Connection connection, IFeatureCollection fe
 
         bool hasBody = features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody;
         bool isAmbiguous = Request.IsChunked || Request.Upgrade is not null || (!hasBody && Request.ContentLength > 0);
-        return ServeAsync(hasBody ? new StreamBody(received.Body, Request.ContentLength) : null, isAmbiguous ? Answer.Malformed(400) : null);
+        return ServeAsync(hasBody ? new StreamBody(received.Body, Request.ContentLength) : null, isAmbiguous ? Answer.Malformed(400) : Connection.IsOverdue ? Answer.Drained : null);
     }
 }

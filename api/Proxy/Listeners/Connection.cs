@@ -17,6 +17,7 @@ internal sealed class Connection : IDisposable
     private readonly Listener _listener;
     private volatile Entrance? _entrance;
     private Action? _onDrain;
+    private long _drainBegan;
 
     public Connection(Socket socket, Listener listener)
     {
@@ -55,6 +56,9 @@ internal sealed class Connection : IDisposable
     public Entrance? Entrance => _entrance;
 
     public bool IsDraining { get; private set; }
+
+    /// <summary>True once the client has had time to learn that the connection drains. Its rules may be out of date by then.</summary>
+    public bool IsOverdue => IsDraining && Services.Time.GetElapsedTime(Volatile.Read(ref _drainBegan)) > ProxyLimits.StreamsWhileDraining;
 
     /// <summary>Returns the task that serves the connection, so that the state of the handshake need not live as long.</summary>
     public async Task<Task> OpenAsync()
@@ -108,6 +112,8 @@ internal sealed class Connection : IDisposable
     /// <summary>Lets HTTP end after its running requests. TCP sessions go on.</summary>
     public void Drain()
     {
+        if (!IsDraining)
+            Volatile.Write(ref _drainBegan, Services.Time.GetTimestamp());
         Action? notify;
         lock (_gate)
             (IsDraining, notify) = (true, _onDrain);

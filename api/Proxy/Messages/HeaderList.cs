@@ -55,5 +55,15 @@ internal sealed class HeaderList
         }
     }
 
+    /// <summary>For headers that a service trusts. CGI and its heirs read an underscore and a hyphen as the same character.</summary>
+    public void RemoveEverySpelling(string name)
+    {
+        for (int at = _count - 1; at >= 0; at--)
+        {
+            if (_items[at].Name.Length == name.Length && _items[at].Name.Replace('_', '-').Equals(name.Replace('_', '-'), StringComparison.OrdinalIgnoreCase))
+                RemoveAt(at);
+        }
+    }
+
     public void RemoveAt(int at) => Array.Copy(_items, at + 1, _items, at, --_count - at);
 }

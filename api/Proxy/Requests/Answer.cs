@@ -16,6 +16,7 @@ internal sealed record Answer(int Status, string Text, string? Flags, string Det
     public static readonly Answer RequestIncomplete = new(408, "stream timeout", "SI", "stream_idle_timeout");
     public static readonly Answer TooLarge = new(500, "Internal Server Error", null, "response_payload_too_large");
     public static readonly Answer NoCluster = new(503, "", "NC", "cluster_not_found");
+    public static readonly Answer Drained = new(503, "the connection is closing", null, "connection_drained");
     public static readonly Answer NoInstance = new(503, "no healthy upstream", "UH", "no_healthy_upstream");
     public static readonly Answer Overflow = new(503, NoResponse + "reset reason: overflow", "UO", "overflow", new("x-envoy-overloaded", "true"));
     public static readonly Answer Idle = RequestIncomplete with { Status = 504 };

@@ -83,7 +83,7 @@ internal abstract class Exchange
     {
         (HeaderList headers, Caller? caller, AccessRules? access) = (Request.Headers, Connection.Caller, Entrance.Access);
         string? forwarded = access?.IsGateway(caller) == true ? headers.Find(Caller.Header) : null;
-        headers.Remove(Caller.Header);
+        headers.RemoveEverySpelling(Caller.Header);
         if (caller is not null && Entrance.NamesCaller)
             headers.Add(Caller.Header, forwarded is null ? caller.Description : $"{forwarded},{caller.Description}");
         if (headers.Find("x-forwarded-proto") is null)

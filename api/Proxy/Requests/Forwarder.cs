@@ -45,7 +45,8 @@ internal sealed class Forwarder(Exchange exchange)
         if (route.Draw() is not { Cluster: { } cluster } share)
             return Answer.NoCluster;
         Record.Cluster = cluster.Plan.Name;
-        route.Rewrite(Request, Record);
+        if (!route.TryRewrite(Request, Record))
+            return Answer.Malformed(400);
         share.RequestRules.Apply(Request, Record);
         ulong? hash = RequestHash.Of(route.HashPolicies, Request, exchange.Connection.Source, out string? cookie);
         try

@@ -37,9 +37,7 @@ internal sealed class HostRoutes
     /// <summary>Returns the first route of the request's host that matches; null for none.</summary>
     public Route? Find(RequestHead request)
     {
-        string host = request.Host!;
-        // Behind a port mapping, clients name a port that the plan does not know.
-        foreach (Route route in RoutesOf(host) ?? (host.LastIndexOf(':') is > 0 and int colon ? RoutesOf(host[..colon]) : null) ?? [])
+        foreach (Route route in RoutesOf(request.Host))
         {
             if (route.Match.Matches(request))
                 return route;
@@ -48,17 +46,23 @@ internal sealed class HostRoutes
         return null;
     }
 
-    private Route[]? RoutesOf(string host)
+    /// <summary>Services ignore the port and a final dot. Neither may lead past the routes of a name, and the tokens they require, to those of a wildcard.</summary>
+    private Route[] RoutesOf(ReadOnlySpan<char> host)
     {
-        if (_exact.TryGetValue(host, out Route[]? routes))
+        int end = host.StartsWith('[') ? host.IndexOf(']') + 1 : host.IndexOf(':');
+        ReadOnlySpan<char> name = (end > 0 ? host[..end] : host).TrimEnd('.');
+        if (end > 0 && host[end..].TrimStart(':').ContainsAnyExceptInRange('0', '9'))
+            host = name;
+        Dictionary<string, Route[]>.AlternateLookup<ReadOnlySpan<char>> exact = _exact.GetAlternateLookup<ReadOnlySpan<char>>();
+        if (exact.TryGetValue(host, out Route[]? routes) || exact.TryGetValue(name, out routes))
             return routes;
         foreach (Wildcard wildcard in _wildcards)
         {
-            if (Fits(host, wildcard.Domain))
+            if (Fits(host, wildcard.Domain) || Fits(name, wildcard.Domain))
                 return wildcard.Routes;
         }
 
-        return null;
+        return [];
     }
 
     private sealed record Wildcard(string Domain, Route[] Routes);

@@ -57,8 +57,8 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
     private Files ReadFiles()
     {
         var roots = new X509Certificate2Collection();
-        roots.ImportFromPemFile(plan.RootsFile);
-        return new(roots, plan.CertificateFile.Length > 0 ? new Credential(new(File.ReadAllText(plan.CertificateFile), File.ReadAllText(plan.KeyFile))) : null);
+        roots.ImportFromPem(KeyFiles.Read(plan.RootsFile));
+        return new(roots, plan.CertificateFile.Length > 0 ? new Credential(new(KeyFiles.Read(plan.CertificateFile), KeyFiles.Read(plan.KeyFile))) : null);
     }
 
     private sealed record Files(X509Certificate2Collection Roots, Credential? Credential);

@@ -22,7 +22,7 @@ internal static class ProviderKeys
             if (provider.JsonWebKeySet?.Remote is { } remote)
                 return VerificationKeys.FromKeySet(await FetchAsync(remote, time).ConfigureAwait(false));
             LocalJwtKeySet? local = provider.JsonWebKeySet?.Local;
-            using var document = JsonDocument.Parse(local is { Filename.Length: > 0 } ? File.ReadAllBytes(local.Filename) : Convert.FromBase64String(local?.Jwks ?? ""));
+            using var document = JsonDocument.Parse(local is { Filename.Length: > 0 } ? Encoding.UTF8.GetBytes(KeyFiles.Read(local.Filename)) : Convert.FromBase64String(local?.Jwks ?? ""));
             return VerificationKeys.FromKeySet(document.RootElement);
         }
         catch (Exception error) when (error is LoginRefusedException or JsonException or FormatException or OperationCanceledException || Credential.IsUnreadable(error))
@@ -37,7 +37,7 @@ internal static class ProviderKeys
         string? roots = remote.JwksCluster?.TlsCertificates?.TrustedCa switch
         {
             null => null,
-            { Filename.Length: > 0 } given => File.ReadAllText(given.Filename),
+            { Filename.Length: > 0 } given => KeyFiles.Read(given.Filename),
             { EnvironmentVariable.Length: > 0 } given => Environment.GetEnvironmentVariable(given.EnvironmentVariable) ?? "",
             var given => given.InlineString + Encoding.UTF8.GetString(Convert.FromBase64String(given.InlineBytes)),
         };

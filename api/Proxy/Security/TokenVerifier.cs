@@ -35,7 +35,7 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
 
         // The service trusts these headers, so a caller must not set them. Providers may share headers and places: all look before any changes.
         foreach (TokenVerifier verifier in verifiers)
-            request.Headers.Remove(verifier._payloadHeader);
+            request.Headers.RemoveEverySpelling(verifier._payloadHeader);
         foreach (Finding finding in found)
             finding.Verifier.Forward(finding, request);
         return [.. found.Select(static finding => finding.Token)];
