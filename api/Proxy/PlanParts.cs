@@ -6,7 +6,6 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
-using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
@@ -134,7 +133,7 @@ internal sealed class PlanParts(ProxyServices services)
     private void NoteLogFailure(IOException error)
     {
         if (_logFailures.IsDue())
-            ProxyLog.Unusable(services.Log, GoQuote.Quote("access logs"), GoQuote.Quote(error.Message));
+            ProxyLog.Unusable(services.Log, "access logs", error.Message);
     }
 
     private T? Try<T>(string part, Func<T> make) where T : class
@@ -145,7 +144,7 @@ internal sealed class PlanParts(ProxyServices services)
         }
         catch (Exception error) when (error is FormatException or JsonException || Security.Credential.IsUnreadable(error))
         {
-            ProxyLog.Unusable(services.Log, GoQuote.Quote(part), GoQuote.Quote(error.Message));
+            ProxyLog.Unusable(services.Log, part, error.Message);
             return null;
         }
     }

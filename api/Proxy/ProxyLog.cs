@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Praetor.Api.Proxy;
 
-/// <summary>Log events of the data plane. Event ids 12300 to 12399. Callers quote the names.</summary>
+/// <summary>Log events of the data plane. Event ids 12300 to 12399.</summary>
 internal static partial class ProxyLog
 {
     [LoggerMessage(12300, LogLevel.Information, "listening: listener={Listener} address={Address}")]

@@ -63,7 +63,7 @@ public sealed class TcpTests : ProxyTest
         await StartAsync("tcp");
         await IntendAsync(sources);
         await AssertRefusedAsync(ConnectAsync(Web.Db));
-        Assert.True(Log.Contains($"caller=\"{TestRoot.IdOf("web")}\""));
+        Assert.True(Log.Contains($"caller={TestRoot.IdOf("web")}"));
     }
 
     [Fact]
@@ -185,6 +185,8 @@ public sealed class TcpTests : ProxyTest
         await StartAsync("tcp");
         await ChangeAsync(Db, plan => plan with { Listeners = [plan.Listeners[0] with { Port = App.Port }] });
         Assert.Equal([new ListenerStatus($"public_listener:127.0.0.1:{App.Port}", $"127.0.0.1:{App.Port}", 0, "Address already in use")], Db.Proxy.Status.Listeners);
+        // The writer of the log adds the quotes.
+        Assert.True(Log.Contains($"listener=public_listener:127.0.0.1:{App.Port} error=Address already in use"));
     }
 
     [Fact]

@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
-using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy.Clusters;
@@ -184,7 +183,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         if (ejectedFor == TimeSpan.Zero)
             return;
         stats.Ejections.Add(1);
-        ProxyLog.Ejected(log, GoQuote.Quote(Plan.Name), GoQuote.Quote(instance.Address), (long)ejectedFor.TotalSeconds);
+        ProxyLog.Ejected(log, Plan.Name, instance.Address, (long)ejectedFor.TotalSeconds);
     }
 
     private void NoteError(string error)
@@ -192,6 +191,6 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         lock (_gate)
             (_lastError, _lastErrorAt) = (error, time.GetUtcNow());
         if (_pace.IsDue())
-            ProxyLog.UpstreamFailed(log, GoQuote.Quote(Plan.Name), GoQuote.Quote(error));
+            ProxyLog.UpstreamFailed(log, Plan.Name, error);
     }
 }

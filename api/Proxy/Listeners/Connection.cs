@@ -6,7 +6,6 @@ using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
-using Praetor.Core.Codec;
 
 namespace Praetor.Api.Proxy.Listeners;
 
@@ -149,7 +148,7 @@ internal sealed class Connection : IDisposable
     {
         Entrance!.Stats.Denied.Add(1);
         if (_listener.Denials.IsDue())
-            ProxyLog.Denied(Services.Log, _listener.QuotedName, GoQuote.Quote($"{Caller?.Id}"));
+            ProxyLog.Denied(Services.Log, _listener.Name, $"{Caller?.Id}");
     }
 
     public void Dispose()
@@ -171,7 +170,7 @@ internal sealed class Connection : IDisposable
         }
         catch (AuthenticationException error)
         {
-            ProxyLog.HandshakeFailed(Services.Log, _listener.QuotedName, $"{Source}", GoQuote.Quote(error.Message));
+            ProxyLog.HandshakeFailed(Services.Log, _listener.Name, $"{Source}", error.Message);
             return false;
         }
     }

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Praetor.Api.Proxy.Links;
-using Praetor.Core.Codec;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Proxy.Listeners;
@@ -24,7 +23,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
     public ListenerRules Rules => _rules;
 
-    public string QuotedName => GoQuote.Quote(_rules.Plan.Name);
+    public string Name => _rules.Plan.Name;
 
     public LogPace Denials { get; } = new(services.Time);
 
@@ -34,7 +33,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     /// <summary>Completes when it is closed and has no connections.</summary>
     public Task Ended => _ended.Task;
 
-    public ListenerStatus Status => new(_rules.Plan.Name, _address, Connections().Length, _error);
+    public ListenerStatus Status => new(Name, _address, Connections().Length, _error);
 
     /// <summary>Binds, unless it is open. A failure is logged once, and shown in <see cref="Status"/>.</summary>
     public void Open()
@@ -48,12 +47,12 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
         catch (Exception error) when (error is SocketException or IOException or FormatException or ArgumentException or UnauthorizedAccessException)
         {
             if (_error != error.Message)
-                ProxyLog.CannotListen(services.Log, QuotedName, GoQuote.Quote(_error = error.Message));
+                ProxyLog.CannotListen(services.Log, Name, _error = error.Message);
             return;
         }
 
         (_address, _error, _isAccepting) = ($"{_socket.LocalEndPoint}", "", true);
-        ProxyLog.Listening(services.Log, QuotedName, GoQuote.Quote(_address));
+        ProxyLog.Listening(services.Log, Name, _address);
         ThreadPool.UnsafeQueueUserWorkItem(socket => _ = AcceptAsync(socket), _socket, preferLocal: false);
     }
 

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.AuthMethods;
-using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 
 namespace Praetor.Api.Proxy.Security;
@@ -27,7 +26,7 @@ internal static class ProviderKeys
         }
         catch (Exception error) when (error is LoginRefusedException or JsonException or FormatException or OperationCanceledException || Credential.IsUnreadable(error))
         {
-            ProxyLog.Unusable(log, GoQuote.Quote($"jwt-provider/{provider.Name}"), GoQuote.Quote(error.Message));
+            ProxyLog.Unusable(log, $"jwt-provider/{provider.Name}", error.Message);
             throw new LoginRefusedException(error.Message);
         }
     }

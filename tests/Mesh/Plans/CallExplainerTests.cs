@@ -49,6 +49,22 @@ public sealed class CallExplainerTests
         Assert.Equal(obstacle, Assert.Single(explanation.Obstacles));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Without_the_token_that_an_intention_needs_the_default_decides(bool allowsByDefault)
+    {
+        MeshState mesh = Mesh(
+            Http,
+            """{"Kind":"jwt-provider","Name":"login","JSONWebKeySet":{"Remote":{"URI":"https://login.example/keys"}}}""",
+            """{"Kind":"service-intentions","Name":"api","JWT":{"Providers":[{"Name":"login"}]},"Sources":[{"Name":"web","Action":"allow"}]}""");
+
+        CallExplanation explanation = CallExplainer.Explain(mesh.Root, new CallQuestion("web", "api", "/", "GET", "dc1", IntentionDecision.Default("", allowsByDefault)));
+
+        Assert.Equal(allowsByDefault, explanation.Arrives);
+        Assert.Contains("which needs a JWT", Assert.Single(explanation.Parts).Reason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_caller_needs_a_proxy_that_leads_to_the_service()
     {

@@ -197,6 +197,8 @@ public sealed class CallExplainer
         IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(_root.ConfigEntries, service), _call.Source, _call.Otherwise, _call.SourcePeer);
         if (decision.Intention is { } intention)
             _entries.Add($"{ServiceIntentions.Description.Name}/{intention.DestinationName}");
+        if (decision.Intention?.Jwt?.Providers is { Count: > 0 } && (DiscoveryChain.HasRequests(protocol) || !_call.Otherwise.IsAllowed))
+            return (_call.Otherwise.IsAllowed, $"{decision.Reason}, which needs a JWT; without one: {_call.Otherwise.Reason}");
         if (decision.Intention?.Permissions is not { } permissions || !DiscoveryChain.HasRequests(protocol))
             return (decision.IsAllowed, decision.Reason);
         for (int i = 0; i < permissions.Count; i++)
