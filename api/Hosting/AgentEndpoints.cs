@@ -40,6 +40,7 @@ internal static class AgentEndpoints
             LeaveAsync = () => leave.RunAsync(CancellationToken.None),
             Left = leave.SetAnswered,
             ReloadAsync = reload.RunAsync,
+            PendingKeys = () => reload.PendingKeys,
         };
     }
 

@@ -7,6 +7,9 @@ namespace Praetor.Api.Hosting;
 /// <summary>Reloads the configuration and applies the settings that may change at runtime (config 4).</summary>
 internal sealed class ConfigReload(AgentContext context, AgentCertificates certificates, LocalServices services, ConfiguredWatches watches)
 {
+    /// <summary>Keys that the last reload found changed, and that only a restart applies.</summary>
+    public IReadOnlyList<string> PendingKeys { get; private set; } = [];
+
     /// <summary>Loads and applies the configuration. Returns null or the error. An error while loading changes nothing.</summary>
     public Task<string?> RunAsync(CancellationToken cancellation) => RunAsync(static config => config, cancellation);
 
@@ -29,8 +32,9 @@ internal sealed class ConfigReload(AgentContext context, AgentCertificates certi
     {
         if (certificates.Reload(config) is { } unusable)
             return unusable;
-        if (ReloadableKeys.Pending(context.Config.Keys.Root, config.Keys.Root) is { Count: > 0 } pending)
-            HostLog.NeedsRestart(context.Log, string.Join(", ", pending));
+        PendingKeys = ReloadableKeys.Pending(context.Config.Keys.Root, config.Keys.Root);
+        if (PendingKeys.Count > 0)
+            HostLog.NeedsRestart(context.Log, string.Join(", ", PendingKeys));
         context.Setup.SetLogLevel(config.Log.Level);
         await context.ApplyAsync(config).ConfigureAwait(false);
         if (await services.RedefineAsync(config, cancellation).ConfigureAwait(false) is { } refusal)

@@ -30,8 +30,11 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
             await ChooseAsync(person, archive);
             await person.SeeAsync("Replaces");
             await person.FillAsync("Type restore", "restore");
+            // The upload is too quick to be looked at.
+            await person.Page.EvaluateExpressionAsync("new MutationObserver(() => { window.sent ??= document.querySelector('progress')?.labels[0].textContent; }).observe(document.body, { childList: true, subtree: true })");
             await person.ClickAsync("Restore");
             await person.SeeAsync("The state is restored");
+            Assert.StartsWith("0 B of ", await person.Page.EvaluateExpressionAsync<string>("window.sent"), StringComparison.Ordinal);
         });
         File.Delete(archive);
         string keys = await server.Http.GetStringAsync("/v1/kv/?keys");

@@ -88,4 +88,7 @@ public sealed record AgentDependencies
 
     /// <summary>Loads the configuration again; returns null or the error.</summary>
     public required Func<CancellationToken, Task<string?>> ReloadAsync { get; init; }
+
+    /// <summary>Keys of the configuration that the last reload found changed and could not apply.</summary>
+    public Func<IReadOnlyList<string>> PendingKeys { get; init; } = static () => [];
 }

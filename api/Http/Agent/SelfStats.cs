@@ -22,6 +22,8 @@ internal sealed class SelfStats(AgentDependencies parts)
         Section(json, "consul"u8, consensus is null ? Client() : Server(consensus));
         if (consensus is not null)
             Section(json, "raft"u8, Raft(consensus));
+        if (parts.PendingKeys() is { Count: > 0 } pending)
+            Section(json, "reload"u8, new() { ["needs_restart"] = string.Join(", ", pending) });
         Section(json, "runtime"u8, Process());
         Section(json, "serf_lan"u8, Pool(parts.LanMembers(), parts.Pool(false)));
         if (parts.WanMembers() is { Count: > 0 } wan)

@@ -24,6 +24,7 @@ internal static class LiveTopics
             ["nodes"] => new NodesTopic(server) { Name = name },
             ["failing"] => new FailingTopic { Name = name },
             ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.KvPrefix([])], ["id", "name", "node", "ttl", "behavior", "checks", "keys"], static root => root.Sessions.Index, Sessions) { Name = name },
+            ["locks"] => LocksTopic.Named(name),
             ["changes"] => new ChangesTopic { Name = name },
             ["intentions" or "config"] => IndexOnly(name, WatchTable.ConfigEntries, static root => root.ConfigEntries.Index),
             ["acl"] => IndexOnly(name, WatchTable.AclTokens, static root => Math.Max(root.Acl.Tokens.Index, Math.Max(root.Acl.Policies.Index, root.Acl.Roles.Index))),

@@ -123,9 +123,11 @@ export const put = write('PUT');
 export const post = write('POST');
 export const del = write('DELETE');
 
+/** A text as one word of a shell. */
+export const quote = text => `'${String(text).replaceAll("'", "'\\''")}'`;
+
 /** The same request as a command line that works when pasted. */
 export function asCurl(method, path, body) {
-  const quote = text => `'${String(text).replaceAll("'", "'\\''")}'`;
   const data = body === undefined ? '' : body instanceof Blob ? `--data-binary ${quote(`@${body.name}`)}` : `--data-raw ${quote(typeof body === 'string' ? body : JSON.stringify(body))}`;
   const parts = ['curl', method === 'GET' ? '' : `-X ${method}`, facts.aclsEnabled ? '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"' : '', data];
   return [...parts.filter(Boolean), quote(address(path).href)].join(' ');

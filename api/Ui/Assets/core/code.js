@@ -1,5 +1,5 @@
 // Text of files: shown with line numbers and colours, and edited.
-import { html } from './html.js';
+import { html, render } from './html.js';
 import { post } from './api.js';
 
 const mostColoured = 64 * 1024;
@@ -82,6 +82,35 @@ export async function check(language, text, signal) {
   return post(`internal/ui/check?as=${language}`, text, { signal });
 }
 
+const lineHeight = 18;
+
+/** Finds text in a textarea. Enter goes to the next hit, with Shift to the one before; Escape goes on editing there. */
+function finder(area) {
+  const bar = Object.assign(document.createElement('div'), { className: 'title finder' });
+  let wanted = '', at = 0;
+  function find(step) {
+    const hits = wanted ? [...area.value.matchAll(new RegExp(wanted.replace(/\W/g, '\\$&'), 'gi'))] : [];
+    if (!hits.length) return draw(wanted && 'Not found');
+    at = (at + step + hits.length) % hits.length;
+    const start = hits[at].index, end = start + wanted.length, lines = area.value.slice(0, start).split('\n');
+    area.setSelectionRange(start, end);
+    area.closest('dialog, main').scrollBy(0, area.getBoundingClientRect().top + lines.length * lineHeight - innerHeight / 2);
+    // Browsers do not show the selection of a field without the focus.
+    return draw(html`${at + 1} of ${hits.length}, line ${lines.length}: <code>${lines.at(-1).slice(-30)}<mark>${hits[at][0]}</mark>${area.value.slice(end, end + 30).split('\n')[0]}</code>`);
+  }
+  function press(event) {
+    if (event.key === 'Enter') find(event.shiftKey ? -1 : 1);
+    else if (event.key === 'Escape') area.focus();
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+  const draw = result => render(html`<input aria-label="Find in the text" placeholder="Find (Ctrl F)" @keydown=${press} @input=${event => { wanted = event.target.value; at = 0; find(0); }}>
+    <span class="dim" role="status">${result}</span>`, bar);
+  draw('');
+  return bar;
+}
+
 /**
  * A place to edit a text. Calls `changed(text, problems)` at each key and once more when it was checked.
  * @param {{text: string, language: string, label: string, changed: (text: string, problems: {line: number, column: number, text: string}[]) => void, save?: () => void}} options
@@ -89,15 +118,15 @@ export async function check(language, text, signal) {
 export function editor({ text, language, label, changed, save }) {
   const lines = Object.assign(document.createElement('div'), { className: 'lines', ariaHidden: 'true', textContent: numbers(text) });
   const area = Object.assign(document.createElement('textarea'), { value: text, spellcheck: false, ariaLabel: label });
-  const host = Object.assign(document.createElement('div'), { className: 'code' });
-  host.append(lines, area);
+  const host = document.createElement('div'), bar = finder(area);
+  render(html`${bar}<div class="code">${lines}${area}</div>`, host);
   // A textarea turns every line end into LF.
   const hasCrLf = text.includes('\r\n') && !/(?<!\r)\n/.test(text);
   const typed = () => hasCrLf ? area.value.replaceAll('\n', '\r\n') : area.value;
   let timer = 0, abort = new AbortController();
   const fit = () => {
     lines.textContent = numbers(area.value);
-    area.style.height = `${Math.max(240, area.value.split('\n').length * 18 + 24)}px`;
+    area.style.height = `${Math.max(240, area.value.split('\n').length * lineHeight + 24)}px`;
   };
   const examine = () => {
     clearTimeout(timer);
@@ -117,6 +146,9 @@ export function editor({ text, language, label, changed, save }) {
     } else if (event.key === 's' && (event.ctrlKey || event.metaKey)) {
       event.preventDefault();
       save?.();
+    } else if (event.key === 'f' && (event.ctrlKey || event.metaKey)) {
+      event.preventDefault();
+      bar.querySelector('input').focus();
     }
   });
   fit();

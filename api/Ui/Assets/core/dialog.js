@@ -35,10 +35,10 @@ export const confirm = ({ title, text, action, typed, request }) => show(title, 
 });
 
 /** The line that does the same as a button. */
-export const command = (method, path, body) => {
-  const line = asCurl(method, path, body);
-  return html`<details class="command"><summary>The same as a command</summary><code>${line}</code>${copyButton(line)}</details>`;
-};
+export const command = (method, path, body) => commandLine(asCurl(method, path, body));
+
+/** The same for a line that is more than one request. */
+export const commandLine = line => html`<details class="command"><summary>The same as a command</summary><code>${line}</code>${copyButton(line)}</details>`;
 
 /** Copies text, also where the browser has no clipboard for this page, or refuses it. */
 export async function copy(text) {

@@ -13,7 +13,7 @@ let open = '';
 /** What a token or role grants, in one line. */
 export const grants = each => [
   ...(each.Policies ?? []).map(policy => policy.Name), ...(each.Roles ?? []).map(role => `role ${role.Name}`), ...(each.ServiceIdentities ?? []).map(identity => `service ${identity.ServiceName}`),
-  ...(each.NodeIdentities ?? []).map(identity => `node ${identity.NodeName}`), ...(each.TemplatedPolicies ?? []).map(policy => `${policy.TemplateName}${policy.TemplateVariables?.Name ? ` ${policy.TemplateVariables.Name}` : ''}`)].join(', ') || 'nothing';
+  ...(each.NodeIdentities ?? []).map(identity => `node ${identity.NodeName}`), ...(each.TemplatedPolicies ?? []).map(policy => `${policy.TemplateName} ${policy.TemplateVariables?.name ?? policy.TemplateVariables?.Name ?? ''}`.trim())].join(', ') || 'nothing';
 
 /** What a binding rule gives, or has given to a login. */
 export const binds = ({ BindType: type, BindName: name, BindVars: { name: variable = '' } = {} }) => html`${type} <code>${name}</code>${variable ? html` for <code>${variable}</code>` : ''}`;

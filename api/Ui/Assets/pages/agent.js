@@ -2,7 +2,7 @@
 import { ask, facts, get, put } from '../core/api.js';
 import { line } from '../core/chart.js';
 import { attempt } from '../core/dialog.js';
-import { bytes, count, number } from '../core/format.js';
+import { bytes, count, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
 import { Reading } from '../core/parts.js';
 
@@ -12,6 +12,8 @@ let lines = [];
 /** The lines that are shown during a pause. */
 let held = null;
 let log = null;
+/** The step that all charts point at, and the name of the large one. */
+let cursor = null, large = '';
 let wanted = { level: 'info', log: '', filter: '', settings: '' };
 
 /** Follows the agent's log until the page is left or another level is chosen. */
@@ -47,12 +49,26 @@ const titles = {
   'rpc.rate_limit.exceeded': 'Requests over the limit', 'runtime.alloc_bytes': 'Memory', 'runtime.gc_pause_ns': 'Pauses for memory', 'session_ttl.active': 'Sessions with a TTL',
 };
 
-/** Small charts of the last hour: how often, and how long at worst. */
-const charts = ({ lines: all, step }) => all.length ? html`<div class="charts">${all.map(({ name, kind, values, worst }) => {
-  const newest = values.findLast(value => value !== null), shown = name === 'runtime.alloc_bytes' ? bytes(newest) : number(Math.round(kind === 'gauge' ? newest : newest / step));
-  const slow = worst && Math.max(...worst.filter(value => value !== null)) / (name.endsWith('_ns') ? 1e6 : 1);
-  return html`<div title=${name}><p><b>${titles[name] ?? name}</b> ${shown}${kind === 'gauge' ? '' : '/s'} <span class="dim">${worst ? `at worst ${slow.toFixed(1)} ms` : ''}</span></p>${line(values, { label: `${titles[name] ?? name} in the last hour` })}</div>`;
-})}</div>` : html`<p class="dim">The first ten seconds are not over.</p>`;
+/** One chart: how often, and how long at worst. The pointer and the arrow keys move the cursor. */
+function chart({ name, kind, values, worst }, step, redraw) {
+  const title = titles[name] ?? name, last = values.length - 1, isLarge = name === large;
+  const text = value => value === null ? '-' : name === 'runtime.alloc_bytes' ? bytes(value) : kind === 'gauge' ? number(Math.round(value)) : `${number(Math.round(value / step * 10) / 10)}/s`;
+  const times = (worst ?? []).filter((value, i) => value !== null && (cursor ?? i) === i);
+  const point = at => { cursor = at === null ? null : Math.min(last, Math.max(0, Math.round(at))); redraw(); };
+  const move = ({ clientX, currentTarget }) => { const { left, width } = currentTarget.getBoundingClientRect(); point((clientX - left) / width * last); };
+  const press = ({ key }) => { if (key === 'ArrowLeft' || key === 'ArrowRight') point((cursor ?? last) + (key === 'ArrowLeft' ? -1 : 1)); };
+  return html`<div class=${isLarge && 'large'}><p><b>${title}</b> ${text((cursor === null ? values.findLast(value => value !== null) : values[cursor]) ?? null)}
+      <span class="dim">${times.length ? `at worst ${(Math.max(...times) / (name.endsWith('_ns') ? 1e6 : 1)).toFixed(1)} ms` : ''}</span></p>
+    <button type="button" class="plain" aria-label=${`Chart of ${title}`} aria-expanded=${String(isLarge)} @click=${() => { large = isLarge ? '' : name; redraw(); }}
+      @pointermove=${move} @pointerleave=${() => point(null)} @keydown=${press}>${line(values, { label: `${title} in the last hour`, cursor })}</button>
+    ${isLarge ? html`<p class="dim"><code>${name}</code> over ${span(values.length * step)}, from 0 to ${text(Math.max(...values))}</p>` : ''}</div>`;
+}
+
+const charts = ({ lines: all, step }, redraw) => !all.length ? html`<p class="dim">The first ten seconds are not over.</p>`
+  : html`<p class="dim">${cursor === null ? 'Now' : `At the cursor: ${span((all[0].values.length - 1 - cursor) * step)} ago`}</p><div class="charts">${all.map(each => chart(each, step, redraw))}</div>`;
+
+/** What the last reload could not apply. */
+const pending = keys => keys && html`<p class="banner">Changed, and waiting for a restart: <code>${keys}</code></p>`;
 
 const settings = object => {
   const rows = [];
@@ -68,16 +84,17 @@ export const page = {
   title: () => ({ name: 'Agent' }),
   enter: place => {
     const { signal, redraw } = place;
-    [lines, held] = [[], null];
+    [lines, held, cursor, large] = [[], null, null, ''];
     readings = { self: new Reading(() => get('agent/self', { signal }), redraw), metrics: new Reading(() => get('agent/metrics', { signal }), redraw).every(10_000, signal), charts: new Reading(() => get('internal/ui/metrics-history', { signal }), redraw).every(10_000, signal) };
     follow(place);
   },
   view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'} in ${facts.datacenter}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
-      <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was read again.')}>Reload configuration</button></div>
+      <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was read again.').then(() => readings.self.start())}>Reload configuration</button></div>
+    ${pending(readings.self.value?.Stats?.reload?.needs_restart)}
     <section class="card"><div class="title"><h2>Log</h2><select aria-label="Level" @change=${event => { wanted.level = event.target.value; lines = []; follow(place); }}>${['error', 'warn', 'info', 'debug', 'trace'].map(level => html`<option ?selected=${level === wanted.level}>${level}</option>`)}</select>${box(place, 'log', 'Words in the log')}
       <button type="button" aria-pressed=${String(!!held)} @click=${() => { held = held ? null : lines; place.redraw(); }}>Pause</button></div>
       <pre class="output log" tabindex="0">${(held ?? lines).filter(each => each.toLowerCase().includes(wanted.log)).slice(-200).join('\n') || 'Waiting for the next line.'}</pre></section>
-    <section class="card"><h2>The last hour</h2>${readings.charts.view('the last hour', charts)}</section>
+    <section class="card"><h2>The last hour</h2>${readings.charts.view('the last hour', found => charts(found, place.redraw))}</section>
     <section class="card"><div class="title"><h2>Metrics</h2>${box(place, 'filter', 'Name')}</div>${readings.metrics.view('metrics', metrics)}</section>
     <section class="card"><div class="title"><h2>Configuration</h2>${box(place, 'settings', 'Name or value')}</div>${readings.self.view('the configuration', found => settings(found.DebugConfig ?? found.Config))}</section>`,
 };

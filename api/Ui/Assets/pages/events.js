@@ -1,11 +1,13 @@
 // User events as this agent saw them.
-import { facts, put, read } from '../core/api.js';
+import { facts, get, put, read } from '../core/api.js';
 import { attempt, show } from '../core/dialog.js';
-import { textOf } from '../core/format.js';
+import { count, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
 import { empty, Reading } from '../core/parts.js';
 
 const mostPayload = 400;
+/** Each service costs a request. */
+const mostServices = 20;
 let events;
 
 /** Reads the events, then waits for the next one as long as the page is open. */
@@ -26,10 +28,28 @@ async function follow({ signal, redraw }) {
   }
 }
 
+/** Says how many living agents would take an event. They compare the ids of their services, and tags only together with a service. */
+async function audience({ node, service, tag }) {
+  const matching = (path, field, pattern, more = '') => get(`${path}?${new URLSearchParams({ filter: `${more}${field} matches \`${pattern || '.'}\`` })}`);
+  let nodes = await matching('health/state/passing', 'Node', node, 'CheckID == serfHealth and '), names = [];
+  if (service) {
+    names = Object.keys(await matching('catalog/services', 'ServiceID', service));
+    const instances = await Promise.all(names.slice(0, mostServices).map(name => matching(`catalog/service/${encodeURIComponent(name)}`, 'ServiceID', service)));
+    const tags = new RegExp(tag), hosts = new Set(instances.flat().filter(each => !tag || each.ServiceTags?.some(name => tags.test(name))).map(each => each.Node));
+    nodes = nodes.filter(each => hosts.has(each.Node));
+  }
+  return `${names.length > mostServices ? 'At least ' : ''}${count(nodes.length, 'node matches', 'nodes match')} now${facts.aclsEnabled ? ', as far as your token sees' : ''}.`;
+}
+
 const fire = () => show('Fire an event', close => {
+  const wanted = { node: '', service: '', tag: '' }, matches = document.createElement('output');
+  const counted = new Reading(() => audience(wanted), () => { matches.textContent = counted.failure?.message ?? counted.value; });
+  let timer = 0;
+  const recount = ({ target }) => { wanted[target.name] = target.value; clearTimeout(timer); timer = setTimeout(() => counted.start(), 300); };
   const size = event => { event.target.closest('form').querySelector('.size').textContent = `${new TextEncoder().encode(event.target.value).length} of about ${mostPayload} bytes`; };
   return html`<label>Name<input name="name" autofocus required></label><label>Payload<textarea name="payload" rows="3" @input=${size}></textarea></label><p class="size dim"></p>
-    <label>Only nodes (regular expression)<input name="node"></label><label>Only with service<input name="service"></label><label>Only with tag<input name="tag"></label>
+    <label>Only nodes (regular expression)<input name="node" @input=${recount}></label><label>Only with service<input name="service" @input=${recount}></label><label>Only with tag<input name="tag" @input=${recount}></label>
+    ${matches}
     <footer><button type="button" @click=${() => close()}>Cancel</button><button type="submit" class="main" @click=${async event => {
       const { name, payload, ...filters } = Object.fromEntries(new FormData(event.target.closest('form')));
       if (name && await attempt(() => put(`event/fire/${encodeURIComponent(name)}?${new URLSearchParams(Object.entries(filters).filter(([, value]) => value))}`, payload), `${name} is on its way.`)) close();

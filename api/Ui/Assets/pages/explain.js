@@ -3,6 +3,7 @@ import { post } from '../core/api.js';
 import { html } from '../core/html.js';
 import { failed } from '../core/parts.js';
 import { keep, link } from '../core/router.js';
+import { addToPolicy } from './policy.js';
 
 const resources = ['key', 'service', 'node', 'session', 'event', 'query', 'agent', 'intention', 'acl', 'operator', 'keyring', 'mesh', 'peering'];
 const nameless = ['operator', 'acl', 'keyring', 'mesh', 'peering'];
@@ -34,9 +35,17 @@ const search = (place, known = [], after = '') => ask(place, async question => {
 
 const ruleText = rule => html`<code>${rule.Kind}${nameless.includes(rule.Kind) ? '' : ` "${rule.Label}"`} = ${rule.Level}</code> in policy ${rule.Policy.Name}${rule.Via?.length ? `, through ${rule.Via.join(', ')}` : ''}`;
 
+/** Intentions are a part of the rule of their destination, and only prefixes can be listed. */
+const ruleFor = (resource, segment, access) => nameless.includes(resource) ? `${resource} = "${access}"`
+  : resource === 'intention' ? `service ${JSON.stringify(segment)} { policy = "read" intentions = "${access}" }`
+    : `${resource}${access === 'list' ? '_prefix' : ''} ${JSON.stringify(segment)} { policy = "${access}" }`;
+
+const remedy = (text, deciding) => html`<p>To allow it, add to a policy${deciding?.Level === 'deny' ? ' (a denial of the same name still wins, and must be removed)' : ''}:</p><pre class="output" tabindex="0">${text}</pre>
+  <p><button type="button" @click=${() => addToPolicy(text, deciding?.Policy.ID)}>Add to a policy</button></p>`;
+
 const answer = ({ Allow: isAllowed, Rule: rule, Others: others, Default: standard }, { Resource: resource, Segment: segment, Access: access }) => html`<section class=${`banner ${isAllowed ? 'ok' : 'bad'}`} role="status"><p><b>${isAllowed ? 'Allowed' : 'Denied'}</b> ${rule ? html`by ${ruleText(rule)}` : `by the default (${standard}): no rule fits`}</p></section>
   ${others?.length ? html`<p>Also looked at, but less exact:</p><ul class="list">${others.map(each => html`<li>${ruleText(each)}</li>`)}</ul>` : ''}
-  ${isAllowed ? '' : html`<p>To allow it, add to a policy:</p><pre class="output" tabindex="0">${resource}${nameless.includes(resource) ? ` = "${access}"` : ` "${segment}" { policy = "${access}" }`}</pre>`}`;
+  ${isAllowed ? '' : remedy(ruleFor(resource, segment, access), rule)}`;
 
 const holder = ({ Kind: kind, ID: id, Name: name, Rule: rule }) => html`<tr><td>${kind}</td><td><a href=${link('acls', `${kind}s`, id)}>${name || id}</a></td><td>${rule ? ruleText(rule) : 'the default: no rule fits'}</td></tr>`;
 

@@ -1,5 +1,5 @@
 // The HTTP API, to try.
-import { ask, asCurl, get } from '../core/api.js';
+import { ask, asCurl, get, inPath } from '../core/api.js';
 import { confirm, copyButton } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { Reading } from '../core/parts.js';
@@ -23,18 +23,38 @@ async function run(place) {
 
 const endpoints = ({ paths }) => Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).filter(([method]) => /^(get|put|post|delete)$/.test(method)).map(([method, about]) => ({ method: method.toUpperCase(), path: path.replace('/v1/', ''), text: about.summary ?? '' }))).sort((a, b) => a.path.localeCompare(b.path));
 
+const decoded = text => { try { return decodeURIComponent(text); } catch { return text; } };
+
+/** The parameters of the endpoint that the path leads to. The path is the only place of their values, so it can still be typed. */
+function parameters({ paths, components }, redraw) {
+  const [, path, search] = /^([^?]*)\??(.*)$/s.exec(state.path), query = new URLSearchParams(search), startOf = name => name.replace(/^\/v1\/|\{rest\}$/g, '');
+  const name = paths[`/v1/${path}`] ? `/v1/${path}` : Object.keys(paths).filter(each => each.endsWith('}') && path.startsWith(startOf(each))).sort((a, b) => b.length - a.length)[0];
+  const operation = paths[name]?.[state.method.toLowerCase()];
+  if (!operation) return '';
+  const write = next => { state.path = query.size ? `${next}?${query}` : next; redraw(); };
+  const set = (key, value) => { if (value) query.set(key, value === true ? '' : value); else query.delete(key); write(path); };
+  function field({ name: key, in: where, description: meaning, schema }) {
+    const help = html` <span class="dim">${meaning}</span>`;
+    if (where === 'path') return html`<label>Name in the path<input .value=${decoded(path.slice(startOf(name).length))} @input=${event => write(startOf(name) + inPath(event.target.value))}>${help}</label>`;
+    return schema.type === 'boolean' ? html`<label><input type="checkbox" .checked=${query.has(key)} @change=${event => set(key, event.target.checked)}>${key}${help}</label>`
+      : html`<label>${key}<input .value=${query.get(key) ?? ''} @input=${event => set(key, event.target.value)}>${help}</label>`;
+  }
+  return html`<div class="fields">${[...paths[name].parameters ?? [], ...operation.parameters ?? []].map(each => field(each.$ref ? components.parameters[each.$ref.split('/').at(-1)] : each))}</div>`;
+}
+
 export const page = {
   title: () => ({ name: 'API' }),
   enter: ({ signal, redraw }) => { description = new Reading(() => get('openapi.json', { signal }), redraw); },
   view: place => {
     const { method, path, body, answer } = state, line = asCurl(method, path, body || undefined);
     return html`<div class="title"><h1>API</h1><span class="gap"></span><a class="button" href=${link('queries')}>Prepared queries</a></div><section class="card"><div class="title"><select aria-label="Method" @change=${event => { state.method = event.target.value; place.redraw(); }}>${['GET', 'PUT', 'POST', 'DELETE'].map(each => html`<option ?selected=${each === method}>${each}</option>`)}</select>
-        <span class="mono">/v1/</span><input class="mono" size="60" aria-label="Path" .value=${path} @input=${event => { state.path = event.target.value; }} @keydown=${event => event.key === 'Enter' && run(place)}><button type="button" class="main" @click=${() => run(place)}>Send</button></div>
+        <span class="mono">/v1/</span><input class="mono" size="60" aria-label="Path" .value=${path} @input=${event => { state.path = event.target.value; place.redraw(); }} @keydown=${event => event.key === 'Enter' && run(place)}><button type="button" class="main" @click=${() => run(place)}>Send</button></div>
+        ${description.value && parameters(description.value, place.redraw)}
         ${method === 'GET' ? '' : html`<label>Body<textarea rows="4" .value=${body} @input=${event => { state.body = event.target.value; }}></textarea></label>`}
         <p><code class="dim">${line}</code> ${copyButton(line)}</p>
         ${answer ? html`<p>Status <b class=${answer.status < 400 && answer.status ? 'ok' : 'bad'}>${answer.status}</b> after ${answer.time.toFixed(0)} ms${answer.index ? `, index ${answer.index}` : ''}${answer.isFiltered ? ', some entries are hidden from your token' : ''}</p><pre class="output" tabindex="0">${answer.text}</pre>` : ''}</section>
       <section class="card"><div class="title"><h2>Endpoints</h2><input type="search" aria-label="Find an endpoint" placeholder="Find an endpoint" @input=${event => { state.filter = event.target.value.toLowerCase(); place.redraw(); }}></div>
         ${description.view('the description', found => html`<ul class="list">${endpoints(found).filter(each => `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)).slice(0, 300).map(each => html`<li><span class="tag method">${each.method}</span>
-          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path, answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`)}</section>`;
+          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace('{rest}', ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`)}</section>`;
   },
 };

@@ -1,6 +1,6 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
-import { datacenter, del, get, inPath, parse, put } from '../core/api.js';
-import { attempt, confirm, download as saveFile, say, show } from '../core/dialog.js';
+import { asCurl, datacenter, del, get, inPath, parse, put, quote } from '../core/api.js';
+import { attempt, commandLine, confirm, download as saveFile, say, show } from '../core/dialog.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
 
@@ -63,14 +63,24 @@ export async function upload(folder, file) {
   await attempt(() => inTransactions(written.map(({ key, value, flags }) => [{ KV: { Verb: 'cas', Index: known.get(key)?.ModifyIndex ?? 0, Key: key, Value: value, Flags: flags } }])), `${count(written.length, 'key')} written.`, { request: null });
 }
 
+/** A move for the shell, with a transaction for each key. */
+function asCommand(folder, to, isCopy) {
+  const operations = `{Verb: "check-not-exists", Key: $key}, {Verb: "set", Key: $key, Value, Flags}${isCopy ? '' : ', {Verb: "delete-cas", Key, Index: .ModifyIndex}'}`;
+  const program = `.[] | ${isCopy ? '' : 'select(.Session | not) | '}($to + (.Key | ltrimstr($from))) as $key | [{KV: (${operations})}]`;
+  return `${asCurl('GET', `kv/${inPath(folder)}?recurse`)} -fsS | jq -c --arg from ${quote(folder)} --arg to ${quote(to)} ${quote(program)}`
+    + ` | while read -r each; do printf %s "$each" | ${asCurl('PUT', 'txn', new File([], '-'))} -fsS -o /dev/null || break; done`;
+}
+
 /** Asks for another name of a folder, and moves or copies its keys there. Keys that a session holds stay, because a move would break their locks. Returns the new name if all went well. */
 export async function move(folder) {
   let to = folder, isCopy = false;
+  const asFolder = () => to.replace(/\/*$/, '/'), isPossible = () => to && !asFolder().startsWith(folder);
   const isSure = await show(`Move or copy ${folder}`, (close, draw) => html`<label>New name<input .value=${to} autofocus @input=${event => { to = event.target.value; draw(); }}></label>
-    <label><input type="checkbox" @change=${event => { isCopy = event.target.checked; }}>Keep the old keys, too</label>
-    <footer><button type="button" @click=${() => close(false)}>Cancel</button><button type="button" class="main" ?disabled=${!to || to.replace(/\/*$/, '/').startsWith(folder)} @click=${() => close(true)}>Go on</button></footer>`);
+    <label><input type="checkbox" @change=${event => { isCopy = event.target.checked; draw(); }}>Keep the old keys, too</label>
+    ${isPossible() ? html`${commandLine(asCommand(folder, asFolder(), isCopy))}<p class="dim">The command needs jq; before version 1.7 it rounds large flags.</p>` : ''}
+    <footer><button type="button" @click=${() => close(false)}>Cancel</button><button type="button" class="main" ?disabled=${!isPossible()} @click=${() => close(true)}>Go on</button></footer>`);
   if (!isSure) return undefined;
-  to = to.replace(/\/*$/, '/');
+  to = asFolder();
   const held = [];
   let done = 0;
   async function* writes() {

@@ -7,7 +7,7 @@ import { failed, waiting } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
 import { grants } from './access.js';
 import { Logins } from './login.js';
-import { isMeant } from './policy.js';
+import { isMeant, proposal } from './policy.js';
 
 const singles = { tokens: 'token', policies: 'policy', roles: 'role', 'auth-methods': 'auth-method', 'binding-rules': 'binding-rule' };
 const fresh = {
@@ -26,6 +26,8 @@ async function load(place) {
   // Editors and answers of the page before may still come: they change their own state.
   const own = state = { choices: {} };
   const { values: { list }, query, signal, redraw, isNew } = place;
+  const added = proposal.rule;
+  proposal.rule = '';
   try {
     own.value = isNew ? fresh[list] : await get(path(place), { signal });
     const { Rules: rules, ...rest } = Object.fromEntries(Object.entries(own.value).filter(([name]) => !isOwn(name)));
@@ -34,6 +36,7 @@ async function load(place) {
     if (list === 'auth-methods' && !isNew) own.logins = new Logins(place, own.value);
     own.fields = editor({ text: JSON.stringify(own.object, null, 2), language: 'json', label: 'Fields', changed: text => { try { own.object = JSON.parse(text); redraw(); } catch { /* Half typed. */ } } });
     if (rules !== undefined) own.rules = editor({ text: own.ruleText = rules, language: 'acl-rules', label: 'Rules', changed: (text, problems) => { Object.assign(own, { ruleText: text, problems }); redraw(); } });
+    if (added && own.rules) own.rules.replace(isNew ? `${added}\n` : `${rules.trimEnd()}\n${added}\n`);
   } catch (failure) {
     if (failure.name === 'AbortError') return;
     own.failure = failure;
@@ -56,6 +59,18 @@ const links = (name, label) => !(name in fresh[state.list]) ? '' : html`<div><la
 
 const identities = () => !('ServiceIdentities' in fresh[state.list]) ? '' : html`<label>Acts as these services<input placeholder="web, api" .value=${(state.object.ServiceIdentities ?? []).map(each => each.ServiceName).join(', ')}
   @change=${event => change('ServiceIdentities', event.target.value.split(/[\s,]+/).filter(Boolean).map(name => (state.object.ServiceIdentities ?? []).find(each => each.ServiceName === name) ?? { ServiceName: name }))}></label>`;
+
+const templates = { service: 'A service and its proxy', node: 'The agent of a node', dns: 'DNS' };
+
+/** The usual tokens, made of the built-in templated policies. */
+function template() {
+  const [first, ...others] = state.object.TemplatedPolicies ?? [], kind = first?.TemplateName?.replace('builtin/', ''), name = first?.TemplateVariables?.Name ?? '';
+  const isNamed = each => each === 'service' || each === 'node';
+  const use = (next, Name) => change('TemplatedPolicies', next ? [{ TemplateName: `builtin/${next}`, ...isNamed(next) ? { TemplateVariables: { Name } } : {} }, ...others] : others);
+  return html`<label>Template<select @change=${event => use(event.target.value, name)}><option value="">None</option>
+      ${Object.entries(templates).map(([each, title]) => html`<option value=${each} .selected=${each === kind}>${title}</option>`)}</select></label>
+    ${isNamed(kind) ? html`<label>Name of the ${kind}<input .value=${name} @change=${event => use(kind, event.target.value.trim())}></label>` : ''}`;
+}
 
 const rule = () => [text('AuthMethod', 'Auth method'), text('Selector', 'If', 'value.team == web; empty: always'), text('BindType', 'Gives a', 'service, node, role, policy or templated-policy'), text('BindName', 'Named', '${value.team}-api')];
 
@@ -91,7 +106,7 @@ export const page = {
         ${/^(policies|roles)$/.test(list) && !place.isNew ? html`<a class="button" href=${linkWith({ filter: state.value.Name }, 'acls', 'tokens')}>Tokens with it</a>` : ''}</div>
       ${list === 'tokens' || list === 'roles' ? html`<p>Grants ${grants(state.object)}.</p>` : ''}
       ${state.value.SecretID && !/^<hidden>$/.test(state.value.SecretID) ? html`<details class="card" @toggle=${hideLater}><summary>Show the secret</summary><code>${state.value.SecretID}</code> ${copyButton(state.value.SecretID)}</details>` : ''}
-      <section class="card fields">${text('Name', 'Name')}${text('Type', 'Type', 'jwt, oidc, kubernetes, aws-iam')}${text('Description', 'Description')}${list === 'binding-rules' ? rule() : ''}${links('Policies', 'Policies')}${links('Roles', 'Roles')}${identities()}</section>
+      <section class="card fields">${list === 'tokens' && place.isNew ? template() : ''}${text('Name', 'Name')}${text('Type', 'Type', 'jwt, oidc, kubernetes, aws-iam')}${text('Description', 'Description')}${list === 'binding-rules' ? rule() : ''}${links('Policies', 'Policies')}${links('Roles', 'Roles')}${identities()}</section>
       ${state.rules ? html`<h2>Rules</h2>${state.rules}${(state.problems ?? []).map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}` : ''}
       <details ?open=${list === 'auth-methods'}><summary>All fields as JSON</summary>${state.fields}</details>
       ${command('PUT', path(place), written())}

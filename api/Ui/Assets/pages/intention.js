@@ -5,6 +5,7 @@ import { editor } from '../core/code.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
 import { go, link } from '../core/router.js';
+import { permissions } from './permissions.js';
 
 let state = {};
 
@@ -29,7 +30,9 @@ async function load(place) {
       if (failure.status !== 404) state.failure = failure;
     }
   }
-  state.editor = editor({ text: state.permissions, language: 'json', label: 'Permissions', changed: text => { state.permissions = text; } });
+  // The editor of the page before may still report.
+  const own = state;
+  state.editor = editor({ text: state.permissions, language: 'json', label: 'Permissions', changed: text => { own.permissions = text; place.redraw(); } });
   state.isRead = true;
   place.redraw();
 }
@@ -79,7 +82,7 @@ export const page = {
     return html`<h1>${names.source || '?'} -> ${names.destination || '?'}</h1>
       <section class="card"><div class="fields">${name('source', 'Source')}${name('peer', 'Peer of the source', 'empty: this cluster')}${name('destination', 'Destination')}</div>
         <p>${choice('allow', 'Allow all calls')}${choice('deny', 'Deny all calls')}${choice('request', 'Decide by path, method, header or token')}</p>
-        ${state.isByRequest ? state.editor : ''}
+        ${state.isByRequest ? html`${permissions(state.permissions, state.editor.replace)}<details><summary>All permissions as JSON</summary>${state.editor}</details>` : ''}
         <label>Description<input .value=${state.description} maxlength="512" @change=${event => { state.description = event.target.value; }}></label></section>
       ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
       <p><button type="button" class="main" @click=${save}>Save</button>

@@ -50,8 +50,14 @@ async function search(place, words, inValues) {
   if (!words.trim()) { found = null; return place.redraw(); }
   const answer = await get(`internal/ui/search?in=${inValues ? 'keys,values' : 'keys'}&prefix=${encodeURIComponent(folderOf(place))}&q=${encodeURIComponent(words)}&limit=200`, { signal }).catch(failure => ({ failure }));
   if (signal.aborted) return;
-  found = answer;
+  found = { ...answer, words };
   place.redraw();
+}
+
+/** A text with the words of the search marked. */
+function marked(text) {
+  const words = found.words.trim().split(/\s+/).sort((a, b) => b.length - a.length).map(word => word.replace(/\W/g, '\\$&'));
+  return text.split(new RegExp(`(${words.join('|')})`, 'i')).map((part, i) => i % 2 ? html`<mark>${part}</mark>` : part);
 }
 
 function choose({ isFolder, folder, name }) {
@@ -89,7 +95,7 @@ export const page = {
         <input type="search" aria-label="Find keys" placeholder="Find keys below: words in any order" size="36" @input=${event => search(place, event.target.value, event.target.closest('.title').querySelector('[type=checkbox]').checked)}>
         <label><input type="checkbox" @change=${event => search(place, event.target.closest('.title').querySelector('[type=search]').value, event.target.checked)}>in values</label>
         <span class="gap"></span><a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
-      ${found ? found.failure ? failed(found.failure) : html`<ul class="list">${found.matches.map(match => html`<li>${toKey(match.name)} <span class="why">${match.line ?? ''}</span></li>`)}</ul>
+      ${found ? found.failure ? failed(found.failure) : html`<ul class="list">${found.matches.map(match => html`<li><a href=${linkWith({ k: match.name }, 'key')}>${marked(match.name)}</a> <span class="why">${marked(match.line ?? '')}</span></li>`)}</ul>
           ${found.matches.length ? found.more ? html`<p class="dim">There are more: add a word.</p>` : '' : html`<p class="empty">No key below ${folder || 'the root'} has these words.</p>`}`
         : level.failure ? failed(level.failure, () => load(place))
           : level.folder !== folder ? waiting('keys') : level.rows.length ? html`<div class="split"><div>${table.set(level.rows)}</div>${chosen ? beside({ index }) : ''}</div>${level.more ? html`<p><button type="button" @click=${() => load(place, level.rows.at(-1).name)}>More than ${number(level.rows.length)}: go on</button></p>` : ''}`

@@ -6,6 +6,7 @@ import { bytes, count, exact, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
 import { Reading, toNode } from '../core/parts.js';
+import { redraw as drawAgain } from '../core/store.js';
 
 let readings = {};
 /** The health of servers changes without an event that could tell. */
@@ -95,6 +96,26 @@ async function download() {
   saveFile(`praetor-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}.snap`, await answer.blob());
 }
 
+/** How much of an archive is sent; null while there is no restore. */
+let sending = null;
+
+/** Sends an archive. Unlike fetch, this kind of request tells how far it is. */
+const upload = file => new Promise((done, fail) => {
+  const request = new XMLHttpRequest(), tell = next => { sending = next; drawAgain(); };
+  request.open('PUT', address('snapshot'));
+  if (token.secret) request.setRequestHeader('X-Consul-Token', token.secret);
+  request.upload.onprogress = ({ loaded }) => tell({ sent: loaded, size: file.size });
+  request.onloadend = () => {
+    tell(null);
+    if (request.status === 200) done();
+    else fail(new Error(request.responseText.trim() || 'The agent does not answer.'));
+  };
+  tell({ sent: 0, size: file.size });
+  request.send(file);
+});
+
+const progress = ({ sent, size }) => html`<label>${bytes(sent)} of ${bytes(size)} sent${sent < size ? '' : '; the servers are replacing the state'}<progress max=${size} value=${sent < size && sent}></progress></label>`;
+
 /** Says what is in the file and what it takes the place of. Nothing is sent before that is confirmed. */
 async function restore(input, now) {
   const [file] = input.files;
@@ -106,7 +127,7 @@ async function restore(input, now) {
     <dl class="facts"><dt>File</dt><dd>${file.name}, ${bytes(file.size)}</dd><dt>Saved</dt><dd>${found.time ? html`${exact(found.time)}, ${span((Date.now() - found.time) / 1000)} ago` : 'at an unknown time'}</dd>
       <dt>State</dt><dd>index ${number(found.index)}, term ${number(found.term)}, ${bytes(found.size)}, version ${found.version}</dd>
       <dt>Replaces</dt><dd>${now ? `index ${number(now.index)}` : 'the state of now'}${now?.keys === undefined ? '' : `: ${count(now.keys, 'key')}, ${count(now.services, 'service')}, ${count(now.nodes, 'node')}, ${count(now.sessions, 'session')}`}</dd></dl></div>`;
-  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', request: ['PUT', 'snapshot', file], text })) await attempt(() => put('snapshot', file), 'The state is restored.');
+  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', request: ['PUT', 'snapshot', file], text })) await attempt(() => upload(file), 'The state is restored.', { request: ['PUT', 'snapshot', file] });
 }
 
 export const page = {
@@ -117,6 +138,7 @@ export const page = {
   view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }) : servers(topic('cluster').value)}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
-    <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" @change=${event => restore(event.target, topic('cluster').value)}></label></p>
+    <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>
+      ${sending && progress(sending)}
       <p class="dim">It contains all secrets of this datacenter.</p></section>`,
 };

@@ -1,0 +1,211 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Praetor.Tests.Executable;
+
+namespace Praetor.Tests.Browser;
+
+/// <summary>The forms and aids of the pages for keys, locks, events, the mesh, access and the agent (ui 4.6, 4.7, 4.8, 4.9, 4.11, 4.14, 4.15).</summary>
+public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : IClassFixture<AccessTests.Staff>
+{
+    [Fact]
+    public Task Hits_are_marked_in_the_search_and_in_the_editor() => WalkAsync("kv", async person =>
+    {
+        await agent.PutAsync("kv/find/C(1)", "pool: 1\nhost: a\nPool: 2");
+        await person.FillAsync("Find keys", "c(1");
+        Assert.Equal("C(1", await person.ReadAsync("mark"));
+        await person.ClickAsync("find/C(1)");
+        await person.ClickAsync("Edit");
+        await person.ReadAsync("textarea:focus");
+        await person.FillAsync("Find in the text", "pool");
+        await person.PressAsync("Enter");
+        await person.SeeAsync("2 of 2, line 3");
+        await person.PressAsync("Escape");
+        Assert.Equal(16, await person.Page.EvaluateExpressionAsync<int>("document.activeElement.selectionStart"));
+    });
+
+    [Fact]
+    public Task The_command_for_a_move_works_when_pasted_26() => WalkAsync("kv/it's/", async person =>
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/jq"), "needs jq: apt-get install -y jq");
+        await agent.PutAsync("kv/it's/a", "1");
+        await person.ClickAsync("More");
+        await person.ClickAsync("Move or copy");
+        await person.FillAsync("New name", "there");
+        using Process shell = Process.Start("bash", ["-c", $"CONSUL_HTTP_TOKEN={AccessTests.Staff.Root}; {await person.ReadAsync("dialog .command code")}"]);
+        await shell.WaitForExitAsync();
+        Assert.Equal("1", await agent.GetAsync("kv/there/a?raw"));
+        await person.SeeAsync("There are no keys here");
+    });
+
+    [Fact]
+    public Task Locks_come_and_go_with_writes_and_rights_and_show_their_delay_6() => WalkAsync("locks?by=key", async person =>
+    {
+        string policy = await SignInWithAsync(person, "locks", """session_prefix "" { policy = "read" } key_prefix "lock/" { policy = "read" }""");
+        string session = await CreateAsync("session/create", """{"Name": "chief", "LockDelay": "60s"}""");
+        await agent.PutAsync($"kv/private?acquire={session}");
+        await agent.PutAsync($"kv/lock/a?acquire={session}");
+        await agent.PutAsync($"kv/lock/b?acquire={session}");
+        await person.SeeRowAsync("lock/b chief n1");
+        Assert.DoesNotContain("private", await person.TextAsync(), StringComparison.Ordinal);
+        await agent.PutAsync($"kv/lock/b?release={session}");
+        await person.SeeNoLongerAsync("lock/b");
+        await agent.PutAsync($"session/destroy/{session}");
+        await person.SeeAsync("free at");
+        Assert.DoesNotContain("private", await person.TextAsync(), StringComparison.Ordinal);
+        await agent.PutAsync($"acl/policy/{policy}", """{"Name": "locks", "Rules": "key \"private\" { policy = \"read\" }"}""");
+        await person.SeeRowAsync("private none");
+        await person.SeeNoLongerAsync("lock/a");
+    });
+
+    [Fact]
+    public Task Changes_show_no_value_and_no_key_that_the_token_may_not_read_16() => WalkAsync("changes", async person =>
+    {
+        await SignInWithAsync(person, "changes", """key "open/door" { policy = "read" }""");
+        await agent.PutAsync("kv/closed/door", "1");
+        await agent.PutAsync("kv/open/door", "sesame");
+        await person.SeeAsync("open/door");
+        Assert.DoesNotMatch("closed/door|sesame", await person.TextAsync());
+    });
+
+    [Fact]
+    public Task An_event_counts_the_nodes_that_match() => WalkAsync("events", async person =>
+    {
+        await agent.PutAsync("agent/service/register", """{"Name": "web", "ID": "web-7", "Tags": ["blue"]}""");
+        await person.ClickAsync("Fire an event");
+        await person.SeeAsync("1 node matches now");
+        await person.FillAsync("Only with service", "-7$");
+        await person.FillAsync("Only with tag", "red");
+        await person.SeeAsync("0 nodes match now");
+        await person.FillAsync("Only with tag", "^bl");
+        await person.SeeAsync("1 node matches now");
+        await person.FillAsync("Only nodes", "n2");
+        await person.SeeAsync("0 nodes match now");
+    });
+
+    [Fact]
+    public Task Permissions_are_written_with_a_form() => WalkAsync("intentions/create?source=web&destination=db", async person =>
+    {
+        await agent.PutAsync("config", """{"Kind": "service-defaults", "Name": "db", "Protocol": "http"}""");
+        await (await person.FindAsync("field", "Decide by path")).ClickAsync();
+        await person.ClickAsync("Add a permission");
+        await person.ChooseAsync("Comparison of the path", "PathExact");
+        await person.FillAsync("Path", "/rows");
+        await person.FillAsync("Methods", "get");
+        await person.ClickAsync("Add a header");
+        await person.FillAsync("Header", "X-Team");
+        await person.FillAsync("Value", "red");
+        Assert.Empty(await person.FindingsAsync());
+        await person.ClickAsync("Save");
+        await person.SeeRowAsync("web 1 permission db");
+        Assert.Matches("(?s)PathExact\": \"/rows.*X-Team.*Exact\": \"red.*GET", await agent.GetAsync("config/service-intentions/db"));
+    });
+
+    [Fact]
+    public Task The_check_of_an_entry_says_what_the_write_says_15() => WalkAsync("config/service-splitter/plain?new=1", static async person =>
+    {
+        string problem = await person.ReadAsync("main .warn");
+        await person.ClickAsync("Write");
+        await person.ClickAsync("Write");
+        Assert.Contains(problem["Line 1: ".Length..], await person.ReadAsync("#messages .bad"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_token_is_made_from_a_template() => WalkAsync("acls/tokens/create", static async person =>
+    {
+        await person.ChooseAsync("Template", "service");
+        await person.FillAsync("Name of the service", "shop");
+        await person.ClickAsync("Save");
+        await person.SeeAsync("Its secret");
+        await person.ClickAsync("Close");
+        await person.SeeAsync("What may it do?");
+        await person.SeeAsync("Grants builtin/service shop");
+    });
+
+    [Fact]
+    public Task A_denial_is_enforced_as_explained_until_its_rule_is_added_to_a_policy_14() => WalkAsync("acls/explain", async person =>
+    {
+        string policy = await SignInWithAsync(person, "admins", "acl = \"write\"");
+        await person.GoAsync("dc1/key?k=app/color");
+        await person.ClickAsync("Why?");
+        await person.ClickAsync("Add to a policy");
+        await person.ChooseAsync("Policy", policy);
+        await person.ClickAsync("Go on");
+        await person.ClickAsync("Save");
+        await person.SeeRowAsync("may now read key app/color");
+        await person.ClickAsync("Save");
+        await person.SeeAsync("Saved.");
+        await person.GoAsync("dc1/key?k=app/color");
+        await person.SeeAsync("blue");
+    });
+
+    [Fact]
+    public Task Charts_share_a_cursor_and_grow_with_a_click() => WalkAsync("agent", static async person =>
+    {
+        await person.ClickAsync("Chart of HTTP requests");
+        Assert.Equal("api.http", await person.ReadAsync(".large code"));
+        await person.PressAsync("ArrowLeft");
+        await person.ReadAsync(".charts > :not(.large) .cursor[d]");
+    });
+
+    [Fact]
+    public Task Parameters_of_a_request_are_a_form() => WalkAsync("api", static async person =>
+    {
+        await person.FillAsync("Path", "kv/?raw");
+        await person.FillAsync("Name in the path", "app/color");
+        await person.FillAsync("dc", "dc1");
+        await person.SeeAsync("kv/app/color?raw=&dc=dc1");
+        await person.ClickAsync("Send");
+        Assert.Equal("blue", await person.ReadAsync("pre.output"));
+    });
+
+    [Fact]
+    public async Task A_reload_shows_what_waits_for_a_restart()
+    {
+        string address = AgentProcess.FreshAddress(), file = Path.GetTempFileName();
+        try
+        {
+            using AgentProcess other = AgentProcess.LaunchAgent(address, ["-dev", $"-bind={address}", $"-client={address}", "-config-format=hcl", $"-config-file={file}"]);
+            await other.WaitAsync(async () => (await other.Http.GetStringAsync("/v1/status/leader")).Contains(':', StringComparison.Ordinal), "a leader");
+            await chromium.WalkAsync($"http://{address}:8500/ui/", async person =>
+            {
+                await File.WriteAllTextAsync(file, "domain = \"other\"");
+                await person.OpenAsync("dc1/agent");
+                await person.ClickAsync("Reload configuration");
+                await person.SeeAsync("waiting for a restart: domain");
+            });
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    /// <summary>Begins at a page with all rights, and lets axe look at where the journey ends.</summary>
+    private Task WalkAsync(string page, Func<Person, Task> journey) => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await person.OpenAsync("dc1/acls");
+        await person.SignInAsync(AccessTests.Staff.Root);
+        await person.SeeAsync("anna");
+        await person.ShowAsync($"dc1/{page}");
+        await journey(person);
+        Assert.Empty(await person.FindingsAsync());
+    });
+
+    /// <summary>Changes to a token with these rules, and returns the id of their policy.</summary>
+    private async Task<string> SignInWithAsync(Person person, string name, string rules)
+    {
+        string policy = await CreateAsync("acl/policy", $$"""{"Name": "{{name}}", "Rules": {{DevAgent.TextOf(rules)}}}""");
+        string secret = await CreateAsync("acl/token", $$"""{"Description": "guest", "Policies": [{"ID": "{{policy}}"}]}""", "SecretID");
+        await person.ClickAsync("Initial Management Token");
+        await person.FillAsync("Token", secret);
+        await person.PressAsync("Enter");
+        await person.WaitAsync(async () => (await person.ReadAsync("header")).Contains("guest", StringComparison.Ordinal), "other token");
+        return policy;
+    }
+
+    private async Task<string> CreateAsync(string path, string body, string field = "ID")
+    {
+        using var made = JsonDocument.Parse(await agent.PutAsync(path, body));
+        return made.RootElement.GetProperty(field).GetString()!;
+    }
+}
