@@ -210,7 +210,7 @@ public sealed partial class ApiRequest
         if (contentType is not null)
             _out.Headers.ContentType = contentType;
         _out.Headers.ContentLength = body.Length;
-        if (Method == HttpMethods.Head)
+        if (Method == HttpMethods.Head || status == StatusCodes.Status304NotModified)
             return ValueTask.CompletedTask;
         StartResponse();
         return WriteAsync(body);

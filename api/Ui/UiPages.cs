@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
@@ -13,6 +14,7 @@ internal sealed class UiPages(IUiFiles files, UiFacts facts, IReadOnlyList<strin
     private const string Assets = "assets/";
     private const string Providers = Assets + "compiled-metrics-providers.js";
     private const int MaxDepth = 64;
+    private const int TagBytes = 8;
 
     /// <summary>Nothing is loaded from elsewhere, and text never becomes markup or a script (ui 1.6). Providers of metrics may ask where the operator allows it.</summary>
     private readonly string _policy =
@@ -91,7 +93,14 @@ internal sealed class UiPages(IUiFiles files, UiFacts facts, IReadOnlyList<strin
             .Replace("{{base}}", BaseOf(request.EncodedPath[facts.ContentPath.Length..]), StringComparison.Ordinal)
             .Replace("{{assets}}", files.Build.Length > 0 ? $"{Assets}{files.Build}/" : "", StringComparison.Ordinal)
             .Replace("{{facts}}", facts.ToJson(), StringComparison.Ordinal);
-        await request.SendAsync(200, ContentTypes.Html, Encoding.UTF8.GetBytes(text)).ConfigureAwait(false);
+        byte[] document = Encoding.UTF8.GetBytes(text);
+        string tag = $"\"{Convert.ToHexStringLower(SHA256.HashData(document), 0, TagBytes)}\"";
+        // Weak, because the document is sent with or without compression.
+        request.SetHeader("ETag", $"W/{tag}");
+        if (request.Header("If-None-Match").Contains(tag, StringComparison.Ordinal))
+            await request.RespondStatusAsync(304).ConfigureAwait(false);
+        else
+            await request.SendAsync(200, ContentTypes.Html, document).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -2,13 +2,14 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.State;
 using Praetor.Core.State.Autopilot;
+using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Server;
 
 /// <summary>Logs the current leader, because tools wait for that line before they write. Starts the duties of a new leader.</summary>
-internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server, ServerDirectory directory, GossipPools pools, LeaderDuties duties)
+internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server, ServerDirectory directory, GossipPools pools, LeaderDuties duties, RecentChanges changes)
 {
     private readonly ILogger _log = context.LogOf("agent.server");
 
@@ -41,7 +42,9 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
             if (server.LeaderId is { } now && now != leader && (now != ownId || leads))
             {
                 leader = now;
-                HostLog.NewLeader(_log, now == ownId ? context.Config.NodeName : directory.Find(now)?.Name ?? now);
+                string name = now == ownId ? context.Config.NodeName : directory.Find(now)?.Name ?? now;
+                changes.OnLeader(now, name, now == ownId);
+                HostLog.NewLeader(_log, name);
             }
 
             await changed.WaitAsync(cancellation).ConfigureAwait(false);

@@ -51,9 +51,10 @@ internal sealed class ServerAgent : IDatacenter
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
-        _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader);
-        _departure = new ServerDeparture(context, server);
         _changes = new RecentChanges(server, context.Time);
+        _duties.Autopilot.OnRemoved = _changes.OnServerRemoved;
+        _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
+        _departure = new ServerDeparture(context, server);
         _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time);
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
         _limits = new RequestLimits(() => server.IsReadyLeader, context.Time, context.LogOf("agent.server.rate-limit"))

@@ -136,7 +136,7 @@ function drawTitle() {
 }
 
 /** What a page gets: rows of its topics by name, values of its address, and ways to ask and to draw again. */
-const view = () => ({ ...place, topic, signal: leaving.signal, redraw: draw });
+const view = () => ({ ...place, topic, signal: leaving.signal, redraw: draw, subscribe });
 
 function draw() {
   if (!page) return;

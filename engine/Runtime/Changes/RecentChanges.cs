@@ -50,6 +50,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private StateRoot? _seen;
     private long _lastId;
     private long _bytes;
+    private (string? Id, long Since) _leader;
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Id of the newest change; 0 if there is none.</summary>
@@ -74,6 +75,31 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             ? new DateTimeOffset(last.Writer.Time).ToUnixTimeMilliseconds()
             : -_started.ToUnixTimeMilliseconds();
     }
+
+    /// <summary>Returns since when a server leads, in the form of <see cref="SinceOf"/>; 0 if it is not known to lead.</summary>
+    public long LeaderSince(string id)
+    {
+        lock (_gate)
+            return _leader.Id == id ? _leader.Since : 0;
+    }
+
+    /// <summary>Notes a new leader. The first one that a follower hears of may have led for a long time, so that is no change.</summary>
+    public void OnLeader(string id, string name, bool isThisServer)
+    {
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        bool isElected;
+        lock (_gate)
+        {
+            isElected = isThisServer || _leader.Id is not null;
+            _leader = (id, isElected ? now : -now);
+        }
+
+        if (isElected)
+            Take([new StateChange(ChangedThing.Node, name, "election", "", "became the leader", server.Root.Index)]);
+    }
+
+    /// <summary>Notes that the autopilot of this server has removed a dead one.</summary>
+    public void OnServerRemoved(string name) => Take([new StateChange(ChangedThing.Node, name, "autopilot", "", "removed from the servers", server.Root.Index)]);
 
     /// <summary>Returns the changes after an id, the newest first.</summary>
     public IReadOnlyList<RecentChange> After(long id)

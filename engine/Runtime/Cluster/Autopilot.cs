@@ -47,6 +47,9 @@ public sealed class Autopilot
         _log = log;
     }
 
+    /// <summary>Gets the name of each dead server that was removed. Optional; set it before <see cref="RunAsync"/>.</summary>
+    public Action<string>? OnRemoved { get; set; }
+
     /// <summary>The last evaluation; null on a server that does not lead.</summary>
     public AutopilotState? State => _server.IsReadyLeader ? Volatile.Read(ref _state) : null;
 
@@ -130,6 +133,8 @@ public sealed class Autopilot
             _forceLeave(gone.Name);
         if (await _server.RemoveServerAsync(gone.Id, CancellationToken.None).ConfigureAwait(false) is { } refusal)
             AutopilotLog.NotRemoved(_log, name, refusal);
+        else
+            OnRemoved?.Invoke(name);
     }
 }
 

@@ -27,10 +27,13 @@ internal sealed class LiveCache
     public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes)
     {
         LiveRows? before;
+        // Elections and removals of servers are noted beside the state, so its index does not tell of them.
+        long lastChange = topic is ChangesTopic ? changes.LastId : 0;
         lock (_gate)
         {
-            before = _entries.GetValueOrDefault((topic.Name, rights))?.Newest;
-            if (before?.Root.Index >= root.Index)
+            Entry? known = _entries.GetValueOrDefault((topic.Name, rights));
+            before = known?.Newest;
+            if (before?.Root.Index >= root.Index && known!.LastChange >= lastChange)
                 return before;
         }
 
@@ -48,6 +51,7 @@ internal sealed class LiveCache
             }
 
             entry.LastUse = ++_uses;
+            entry.LastChange = lastChange;
             entry.Add(rows);
         }
 
@@ -66,6 +70,8 @@ internal sealed class LiveCache
         private readonly Queue<LiveRows> _rows = new();
 
         public long LastUse { get; set; }
+
+        public long LastChange { get; set; }
 
         public LiveRows? Newest { get; private set; }
 

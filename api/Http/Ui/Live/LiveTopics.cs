@@ -19,8 +19,9 @@ internal static class LiveTopics
         string[] parts = name.Split(Separator, 2);
         return parts switch
         {
-            ["cluster"] => new ClusterTopic(server, services.DiskTimeOf) { Name = name },
+            ["cluster"] => new ClusterTopic(server, services.DiskTimeOf, services.Changes.LeaderSince) { Name = name },
             ["services"] => new ServicesTopic { Name = name },
+            ["service-details"] => new ServiceDetailsTopic { Name = name },
             ["nodes"] => new NodesTopic(server) { Name = name },
             ["failing"] => new FailingTopic { Name = name },
             ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.KvPrefix([])], ["id", "name", "node", "ttl", "behavior", "checks", "keys"], static root => root.Sessions.Index, Sessions) { Name = name },

@@ -10,7 +10,7 @@ namespace Praetor.Api.Http.Ui.Live;
 /// <param name="server">Knows the roles of the servers.</param>
 internal sealed class NodesTopic(ServerRuntime server) : CatalogTopic
 {
-    public override string[] Columns { get; } = ["name", "id", "address", "role", "status", "services", "failing", "version", "peer", "index", "since", "why"];
+    public override string[] Columns { get; } = ["name", "id", "address", "role", "status", "services", "failing", "version", "peer", "index", "since", "why", "meta"];
 
     /// <summary>Roles change with the log, not with the catalog.</summary>
     public override long IndexOf(StateRoot root) => root.ClientIndex;
@@ -43,5 +43,6 @@ internal sealed class NodesTopic(ServerRuntime server) : CatalogTopic
         json.Number(root.Catalog.NodeIndex(node.Name));
         json.Number(InstanceStatus.SinceOf(worst, changes));
         json.String(InstanceStatus.WhyOf(worst, checks));
+        json.StringMapOrEmpty(node.Meta);
     }
 }

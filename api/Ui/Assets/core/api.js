@@ -69,17 +69,25 @@ export function address(path) {
 /** Encodes a name that stands in a path: each part between slashes by itself. */
 export const inPath = name => name.split('/').map(encodeURIComponent).join('/');
 
+/** The reads of the open page that have no answer yet: `{path, cancel}`. */
+export const unanswered = new Set();
+
 /** Asks the agent and returns the answer. Throws an ApiError for anything but a success. */
 export async function ask(method, path, { body, signal, headers = {} } = {}) {
   const url = address(path);
   if (method === 'GET' && reads.areStale) url.searchParams.set('stale', '');
   const given = secret ? { 'X-Consul-Token': secret, ...headers } : headers;
+  const byHand = new AbortController(), entry = { path, cancel: () => byHand.abort() };
+  if (method === 'GET' && signal) unanswered.add(entry);
   let answer;
   try {
-    answer = await fetch(url, { method, body, signal, headers: given, cache: 'no-store' });
+    answer = await fetch(url, { method, body, signal: signal && AbortSignal.any([signal, byHand.signal]), headers: given, cache: 'no-store' });
   } catch (failure) {
+    if (byHand.signal.aborted) throw new ApiError(0, 'Cancelled before the agent answered.', path);
     if (failure.name === 'AbortError') throw failure;
     throw new ApiError(0, 'The agent does not answer.', path);
+  } finally {
+    unanswered.delete(entry);
   }
   if (method !== 'GET' && !/^internal\/|explain$/.test(path)) writes.last = [method, url.href, body];
   if (answer.ok) return answer;

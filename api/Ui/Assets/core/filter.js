@@ -1,7 +1,7 @@
 // The language of the filter boxes: words that must all occur, name:value, -not, /regular expression/.
 
 const valueOf = (row, name) => {
-  if (name.startsWith('meta.')) return row.meta?.[name.slice(5)];
+  if (name.startsWith('meta.')) return (row.metas ?? [row.meta]).map(meta => meta?.[name.slice(5)]);
   const value = row[name] ?? row[`${name}s`];
   return value;
 };
@@ -14,7 +14,7 @@ const textOf = (row, searched) => row.searched ??= searched.map(field => Array.i
 /** Makes a test for rows. `searched` names the fields that plain words look into. */
 export function filter(text, searched) {
   const tests = [];
-  for (const [, not, expression, name, value] of text.matchAll(/(-?)(?:\/((?:\\.|[^/\\])+)\/|(?:([\w.]+):)?("[^"]*"|\S+))/g)) {
+  for (const [, not, expression, name, value] of text.matchAll(/(-?)(?:\/((?:\\.|[^/\\])+)\/|(?:(meta\.[\w-]+|[\w.]+):)?("[^"]*"|\S+))/g)) {
     let test;
     if (expression !== undefined) {
       let pattern;

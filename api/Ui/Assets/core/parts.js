@@ -1,6 +1,6 @@
 // Parts that several pages share.
-import { ApiError, datacenter, facts, get, token } from './api.js';
-import { copyButton } from './dialog.js';
+import { ApiError, datacenter, facts, get, token, unanswered } from './api.js';
+import { copyButton, show as showDialog } from './dialog.js';
 import { clock, exact, number, since } from './format.js';
 import { html } from './html.js';
 import { rank, status } from './icons.js';
@@ -21,7 +21,8 @@ export const ago = ms => ms ? html`<time datetime=${exact(ms)} title=${exact(ms)
 export const at = ms => html`<time class="mono dim" datetime=${exact(ms)} title=${exact(ms)}>${clock(ms, settings.isUtc)}</time>`;
 
 /** What is shown while something is read for the first time. */
-export const waiting = what => html`<div aria-busy="true">${[70, 90, 55, 80].map(width => { const line = document.createElement('div'); line.className = 'wait'; line.style.width = `${width}%`; return line; })}<p class="dim late">Still waiting for ${what}.</p></div>`;
+export const waiting = (what, reads = [...unanswered]) => html`<div aria-busy="true">${[70, 90, 55, 80].map(width => { const line = document.createElement('div'); line.className = 'wait'; line.style.width = `${width}%`; return line; })}
+  <p class="dim late">Still waiting for ${what}. ${reads.length ? html`<code>${reads.map(each => each.path).join(', ')}</code> <button type="button" class="small" @click=${() => reads.forEach(each => each.cancel())}>Cancel</button>` : ''}</p></div>`;
 
 /** What is not an error, but turned off: the answer of the agent, what the feature does, and how to turn it on. */
 const features = [
@@ -51,7 +52,7 @@ export const empty = (why, command = '', resource = '') => html`<div class="empt
 export function shown(known, what, view) {
   if (known.error) return failed(new Error(known.error));
   if (known.isKnown) return view(known);
-  return /^(live|connecting)$/.test(connection().state) ? waiting(what) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page fills itself as soon as ${datacenter.name} answers.</p></div>`;
+  return /^(live|connecting)$/.test(connection().state) ? waiting(what, []) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page fills itself as soon as ${datacenter.name} answers.</p></div>`;
 }
 
 /** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer. */
@@ -96,6 +97,18 @@ export function filterBox({ query, redraw }, { counts = {}, hint = 'words, tag:v
     <span class="chips">${Object.entries(counts).filter(([name, count]) => count || name === chosen).map(([name, count]) => html`<button type="button" class="small" aria-pressed=${String(name === chosen)} @click=${() => change({ status: name === chosen ? '' : name })}>${status(name)} ${number(count)}</button>`)}</span>`;
 }
 
+/** The columns of a list that the address hides. */
+export const hiddenColumns = query => query.get('hide')?.split(',') ?? [];
+
+/** A button for choosing among the optional columns of a table. */
+export function columnsButton({ query, redraw }, table) {
+  const change = (name, isShown) => { keep({ hide: [...hiddenColumns(query).filter(each => each !== name), ...isShown ? [] : [name]].join(',') }); redraw(); };
+  const choose = () => showDialog('Columns', close => html`
+    ${table.allColumns.filter(column => !column.isFixed).map(({ name, title }) => html`<label><input type="checkbox" .checked=${!hiddenColumns(query).includes(name)} @change=${event => change(name, event.target.checked)}>${title}</label>`)}
+    <footer><button type="button" autofocus @click=${() => close()}>Close</button></footer>`);
+  return html`<button type="button" class="small" @click=${choose}>Columns</button>`;
+}
+
 /** Tabs of a page; the address tells which is open. */
 export const tabs = (items, open, base) => html`<nav class="tabs" aria-label="Parts">${items.map(([name, title]) => html`<a href=${`${base}/${name}`} aria-current=${name === open && 'page'}>${title}</a>`)}</nav>`;
 
@@ -122,7 +135,7 @@ export function output(text) {
 export const lasts = each => each.since ? html`${each.status} for ${ago(each.since)}` : each.status;
 
 /** What a check does, and how often. */
-export const schedule = each => html`<p class="dim">${[each.type && `type ${each.type}`, each.interval && `every ${each.interval}`, each.timeout && `timeout ${each.timeout}`, each.notes].filter(Boolean).join(', ')}</p>`;
+export const schedule = each => html`<p class="dim">${[each.type && `type ${each.type}`, each.target, each.interval && `every ${each.interval}`, each.timeout && `timeout ${each.timeout}`, each.notes].filter(Boolean).join(', ')}</p>`;
 
 /** One check with what it does and what it said. `about` tells what it belongs to, where that is not clear. */
 export const check = (each, { isOpen = each.status !== 'passing', about = each.service ? '' : html`<span class="tag">node</span>` } = {}) => html`<details class="card" ?open=${isOpen}>

@@ -21,6 +21,7 @@ async function bootstrap(close) {
 export async function signIn(identity, why = '') {
   if (isOpen) return;
   isOpen = true;
+  let methods = [];
   await show(identity ? 'Your token' : 'Sign in', (close, draw) => {
     const submit = async event => {
       event.preventDefault();
@@ -35,6 +36,8 @@ export async function signIn(identity, why = '') {
       if (made) { token.use(made.SecretID, settings.keepsToken); close(); }
       draw();
     };
+    // Without acl:read the name is typed.
+    const readMethods = () => get(local('acl/auth-methods')).then(found => { methods = found ?? []; draw(); }, () => {});
     const signOut = async () => {
       // Tokens of a login end with it; others stay as they are.
       if (identity.AuthMethod) await attempt(() => post(local('acl/logout')));
@@ -46,7 +49,9 @@ export async function signIn(identity, why = '') {
         <dt>Policies</dt><dd>${(identity.Policies ?? []).map(policy => policy.Name).join(', ') || '-'}</dd>
         ${identity.ExpirationTime ? html`<dt>Ends in</dt><dd title=${exact(Date.parse(identity.ExpirationTime))}>${span((Date.parse(identity.ExpirationTime) - Date.now()) / 1000)}</dd>` : ''}</dl>` : ''}
       <label>Token<input name="secret" type="password" autocomplete="off" autofocus placeholder="secret id"></label>
-      <details><summary>Log in with an auth method</summary><label>Method<input name="method"></label><label>JWT or Kubernetes token<textarea name="bearer" rows="3"></textarea></label></details>
+      <details @toggle=${event => event.target.open && readMethods()}><summary>Log in with an auth method</summary>
+        <label>Method${methods.length ? html`<select name="method">${methods.map(each => html`<option value=${each.Name}>${each.DisplayName || each.Name} (${each.Type})</option>`)}</select>` : html`<input name="method">`}</label>
+        <label>JWT or Kubernetes token<textarea name="bearer" rows="3"></textarea></label></details>
       ${!identity && !token.secret ? html`<details><summary>No token exists yet</summary><p>A new cluster gives its first token once, to the first who asks.</p><button type="button" @click=${() => bootstrap(close)}>Create the first token</button></details>` : ''}
       <footer>${identity && token.secret ? html`<button type="button" @click=${signOut}>Sign out</button>` : ''}<button type="button" @click=${() => close()}>Close</button>
       <button type="submit" class="main" @click=${submit}>Sign in to ${facts.datacenter}</button></footer>`;

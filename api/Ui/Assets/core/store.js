@@ -56,6 +56,7 @@ function take({ dc, topic: name, full, cols, rows = [], gone = [], value, index,
     if (object.peer) object.name &&= object.name.slice(object.peer.length + 2);
     // Lists tint what has just changed.
     object.changedAt = full ? 0 : now;
+    object.addedAt = known.byKey.get(row[0])?.addedAt ?? object.changedAt;
     known.byKey.set(row[0], object);
   }
   for (const key of gone) known.byKey.delete(key);

@@ -5,18 +5,19 @@ import { isInPair, options as keyOptions } from './keys.js';
 const spare = 5;
 /** Made when texts are first compared, because that takes longer than to draw the rows. */
 let collator;
+const compare = (a, b) => typeof a === 'number' && typeof b === 'number' ? a - b : (collator ??= new Intl.Collator('en', { numeric: true })).compare(a ?? '', b ?? '');
 /** How long a changed row is tinted. */
 const tintTime = 2000;
 
 /**
- * @typedef {{name: string, title: string, width?: string, isNumber?: boolean, view?: (row: any) => any, sort?: (row: any) => any, isWide?: boolean}} Column
- * title: heading; width: of the grid column; view: cell; sort: what to sort by; isWide: dropped on narrow screens.
+ * @typedef {{name: string, title: string, width?: string, isNumber?: boolean, view?: (row: any) => any, sort?: (row: any) => any, isWide?: boolean, isFixed?: boolean}} Column
+ * title: heading; width: of the grid column; view: cell; sort: what to sort by; isWide: dropped on narrow screens; isFixed: not offered for hiding.
  */
 
 export class Table {
   /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void, onSort?: (sort: string) => void, isSelectable?: boolean}} options */
   constructor(options) {
-    Object.assign(this, { rows: [], sort: '', selected: new Set(), current: undefined, top: 0, size: 32, frame: 0, isSelectable: false }, options);
+    Object.assign(this, { rows: [], held: [], shownAt: 0, allColumns: options.columns, sort: '', selected: new Set(), current: undefined, top: 0, size: 32, frame: 0, isSelectable: false }, options);
     this.host = document.createElement('div');
     this.host.className = 'table';
     this.host.tabIndex = 0;
@@ -27,16 +28,29 @@ export class Table {
     this.host.addEventListener('keydown', event => this.press(event));
     this.host.addEventListener('dblclick', () => this.enter());
     new ResizeObserver(() => this.later()).observe(this.host);
+    /** The button behind which new rows wait. The page gives it a place. */
+    this.news = document.createElement('span');
+    this.hide([]);
+  }
+
+  /** Shows all columns but these. */
+  hide(names) {
+    this.columns = this.allColumns.filter(column => !names.includes(column.name));
     this.host.style.setProperty('--columns', this.columns.map(column => column.width ?? 'minmax(0, 1fr)').join(' '));
+    return this;
   }
 
   get rowSize() { return this.rowHeight ?? (Number.parseFloat(getComputedStyle(document.documentElement).getPropertyValue('--row')) || 32); }
 
-  /** Shows other rows. Scroll, focus and selection stay with their keys. */
+  /** Shows other rows. Scroll, focus and selection stay with their keys. New rows wait unless the list is at its top. Rows of one `group` stand together. */
   set(rows, sort = this.sort) {
     const first = Math.floor(this.top / this.size), anchors = first && sort === this.sort ? this.rows.slice(first, first + 3) : [];
+    if (!anchors.length) this.shownAt = performance.now();
+    const isHeld = row => row.addedAt > this.shownAt;
     this.sort = sort;
-    this.rows = this.sorted(rows);
+    this.held = rows.filter(isHeld);
+    this.rows = this.sorted(this.held.length ? rows.filter(row => !isHeld(row)) : rows);
+    if (this.rows[0]?.group) this.rows = this.rows.toSorted((a, b) => compare(a.group, b.group));
     // The rows on the screen stay there when others come or go above them. One of the three may itself have moved.
     const [, shift] = anchors.map((anchor, i) => this.rows.findIndex(row => row[this.key] === anchor[this.key]) - first - i).sort((a, b) => a - b);
     if (shift) this.top = this.host.scrollTop += shift * this.size;
@@ -44,12 +58,25 @@ export class Table {
     return this.host;
   }
 
+  /** Lets the rows in that wait. */
+  release() {
+    this.shownAt = performance.now();
+    this.set([...this.rows, ...this.held]);
+  }
+
+  goToNews() {
+    this.current = this.held[0]?.[this.key];
+    this.release();
+    this.draw();
+    this.move(0);
+    this.host.focus();
+  }
+
   sorted(rows) {
-    const column = this.columns.find(each => each.name === this.sort.replace('-', ''));
+    const column = this.allColumns.find(each => each.name === this.sort.replace('-', ''));
     if (!column) return rows;
     const valueOf = column.sort ?? (row => row[column.name]);
     const sign = this.sort[0] === '-' ? -1 : 1;
-    const compare = (a, b) => typeof a === 'number' && typeof b === 'number' ? a - b : (collator ??= new Intl.Collator('en', { numeric: true })).compare(a ?? '', b ?? '');
     return rows.map(row => [valueOf(row), row]).sort(([a], [b]) => sign * compare(a, b)).map(([, row]) => row);
   }
 
@@ -61,6 +88,8 @@ export class Table {
     Object.assign(this.host.style, { flexBasis: `${needed}px`, minHeight: `${Math.min(needed, 5 * size)}px` });
     const { scrollTop, clientHeight } = this.host;
     Object.assign(this, { top: scrollTop, size });
+    if (this.held.length && scrollTop < size) this.release();
+    render(this.held.length ? html`<button type="button" class="small main" @click=${() => this.goToNews()}>${this.held.length} new</button>` : '', this.news);
     const first = Math.max(0, Math.floor(scrollTop / size) - spare);
     const last = Math.min(this.rows.length, Math.ceil((scrollTop + (clientHeight || 600)) / size) + spare);
     const now = performance.now();
@@ -89,7 +118,7 @@ export class Table {
   }
 
   order(name) {
-    this.set(this.rows, this.sort === name ? `-${name}` : name);
+    this.set([...this.rows, ...this.held], this.sort === name ? `-${name}` : name);
     this.onSort?.(this.sort);
   }
 

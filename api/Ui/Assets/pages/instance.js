@@ -23,13 +23,19 @@ async function deregister(row) {
 const actions = row => html`${isThisAgent(row.node) ? html`<button type="button" @click=${() => maintain(row)}>${row.maintenance ? 'End maintenance' : 'Maintenance'}</button>` : ''}
   <button type="button" class="danger" @click=${() => deregister(row)}>Deregister</button>`;
 
+/** The instance and its node. Proxies and gateways come with what config entries add to them. */
 async function readFields({ name, node, id, peer }, signal) {
-  const all = peer ? (await get(`health/service/${encodeURIComponent(name)}?peer=${encodeURIComponent(peer)}`, { signal })).filter(each => each.Node.Node === node).map(each => each.Service)
-    : (await get(`catalog/node-services/${encodeURIComponent(node)}`, { signal }))?.Services;
-  return all?.find(each => each.ID === id) ?? {};
+  if (peer) return (await get(`health/service/${encodeURIComponent(name)}?peer=${encodeURIComponent(peer)}`, { signal })).find(each => each.Node.Node === node && each.Service.ID === id) ?? { Service: {} };
+  const found = await get(`catalog/node-services/${encodeURIComponent(node)}?merge-central-config`, { signal });
+  return { Node: found?.Node, Service: found?.Services?.find(each => each.ID === id) ?? {} };
 }
 
-const proxy = ({ Mode: mode, Upstreams: upstreams, Expose: expose } = {}) => pairs(Object.fromEntries([['Mode', mode || 'direct'],
+/** Those of a node are texts; those of a service have a port. */
+const tagged = (title, owner) => Object.entries(owner?.TaggedAddresses ?? {}).map(([tag, to]) => html`<dt>${title}, ${tag}</dt><dd class="mono">${to.Port ? `${to.Address}:${to.Port}` : to.Address ?? to}</dd>`);
+
+const proxy = ({ Mode: mode, Upstreams: upstreams, Expose: expose, Config: config, MeshGateway: gateway } = {}) => pairs(Object.fromEntries([['Mode', mode || 'direct'],
+  ...gateway?.Mode ? [['Mesh gateway', gateway.Mode]] : [],
+  ...Object.entries(config ?? {}).map(([name, value]) => [`Config.${name}`, typeof value === 'string' ? value : JSON.stringify(value)]),
   ...(upstreams ?? []).map(each => [`Calls ${[each.DestinationName, each.DestinationPeer || each.Datacenter].filter(Boolean).join(' in ')}`, each.LocalBindSocketPath || `${each.LocalBindAddress || '127.0.0.1'}:${each.LocalBindPort}`]),
   ...(expose?.Paths ?? []).map(each => [`Exposes ${each.Path}`, `port ${each.ListenerPort} to ${each.LocalPathPort}`])]));
 
@@ -43,10 +49,11 @@ export const page = {
     return html`<div class="title">${status(statusOf(row))}<h1>${row.id}</h1><span>${toService(row.service, row)} on ${toNode(row.node, row)}</span>${origin(row)}${tags(row.tags)}<span class="gap"></span>
         ${row.peer ? '' : actions(row)}</div>${lostContact(rows)}
       <section class="stack"><h2>Health</h2>${row.checks.toSorted((a, b) => rank(a.status) - rank(b.status)).map(each => check(each))}${row.checks.length ? '' : html`<p class="dim">It has no checks.</p>`}</section>
-      <section class="card"><h2>Address</h2><dl class="facts"><dt>Service</dt><dd class="mono">${addressOf(row)}</dd><dt>Node</dt><dd class="mono">${row.nodeAddress}</dd><dt>Weights</dt><dd>${row.weights.join(' / ')} (passing / warning)</dd></dl></section>
-      ${row.proxy ? html`<section class="card"><h2>Proxy</h2><p>For ${toService(row.proxy, row)}</p>${raw.view('the proxy', found => proxy(found.Proxy))}</section>` : ''}
+      <section class="card"><h2>Address</h2><dl class="facts"><dt>Service</dt><dd class="mono">${addressOf(row)}</dd>${tagged('Service', raw.value?.Service)}
+        <dt>Node</dt><dd class="mono">${row.nodeAddress}</dd>${tagged('Node', raw.value?.Node)}<dt>Weights</dt><dd>${row.weights.join(' / ')} (passing / warning)</dd></dl></section>
+      ${row.proxy ? html`<section class="card"><h2>Proxy</h2><p>For ${toService(row.proxy, row)}${row.peer ? '' : ', with what config entries add'}</p>${raw.view('the proxy', found => proxy(found.Service.Proxy))}</section>` : ''}
       <section class="card"><h2>Meta</h2>${pairs(row.meta)}</section>
-      <details class="card"><summary>All fields as JSON</summary>${raw.view('fields', found => html`<pre class="output" tabindex="0">${JSON.stringify(found, null, 2)}</pre>`)}</details>
+      <details class="card"><summary>All fields as JSON</summary>${raw.view('fields', found => html`<pre class="output" tabindex="0">${JSON.stringify(found.Service, null, 2)}</pre>`)}</details>
       <p><a href=${linkIn(row, 'services', row.service)}>All instances</a></p>`;
   }),
 };

@@ -1,14 +1,14 @@
 // One node: its health, services, distance to others, sessions.
-import { datacenter, get, isThisAgent, put } from '../core/api.js';
+import { datacenter, facts, get, isThisAgent, put } from '../core/api.js';
 import { distance } from '../core/coordinates.js';
 import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { check, dashboards, empty, lostContact, origin, pairs, Reading, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { ago, check, dashboards, empty, lostContact, origin, pairs, Reading, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
 import { link, linkIn } from '../core/router.js';
 import { changeLine } from './overview.js';
 
-const parts = [['health-checks', 'Health'], ['service-instances', 'Services'], ['round-trip-time', 'Round trip'], ['lock-sessions', 'Sessions'], ['metadata', 'Meta'], ['changes', 'Changes']];
+const parts = [['health-checks', 'Health'], ['service-instances', 'Services'], ['round-trip-time', 'Round trip'], ['lock-sessions', 'Sessions'], ['members', "Members' view"], ['metadata', 'Meta'], ['changes', 'Changes']];
 /** A peer tells only about instances. */
 const partsOfImports = parts.filter(([name]) => ['health-checks', 'service-instances', 'metadata'].includes(name));
 let readings = {};
@@ -39,11 +39,27 @@ const sessions = () => readings.sessions.view('sessions', found => found.length
       <td><button type="button" class="small danger" @click=${async () => { if (await confirm({ title: 'End this session?', text: 'Its locks are released. Who holds them must stop.', action: 'End session', request: ['PUT', `session/destroy/${each.ID}`] })) { await attempt(() => put(`session/destroy/${each.ID}`), 'The session has ended.'); readings.sessions.start(); } }}>End</button></td></tr>`)}</tbody></table></div>`
   : html`<p class="dim">No sessions.</p>`);
 
+const gossipStatuses = ['none', 'alive', 'leaving', 'left', 'failed'];
+
+/** What gossip knows, which needs no leader. An agent gossips only within its datacenter. */
+function members({ values, signal, redraw }, rows) {
+  if (!datacenter.isLocal) return empty(`Only the agents of ${datacenter.name} know its members. Run there:`, 'praetor members -detailed');
+  readings.members ??= new Reading(() => get('agent/members', { signal }), redraw).every(10_000, signal);
+  return readings.members.view('members', found => {
+    const member = found.find(each => each.Name === values.name), failure = rows.flatMap(row => row.checks).find(each => each.id === 'serfHealth' && each.status === 'critical');
+    if (!member) return empty('No agent of this name takes part in gossip.');
+    const state = gossipStatuses[member.Status];
+    return html`<section class="card"><h2>As ${facts.node} sees it</h2><dl class="facts"><dt>Status</dt><dd>${state}</dd><dt>Address</dt><dd class="mono">${member.Addr}, port ${member.Port}</dd>
+      <dt>Last seen</dt><dd>${state === 'alive' ? 'now' : failure?.since ? html`${ago(failure.since)} ago` : 'not known'}</dd></dl></section>
+      <section class="card"><h2>Tags</h2>${pairs(member.Tags)}</section>`;
+  });
+}
+
 const meta = (_, rows) => pairs(rows[0]?.nodeMeta);
 
 const changes = () => readings.changes.view('changes', found => found.changes.length ? html`<ul class="list">${found.changes.map(change => changeLine(change))}</ul>` : html`<p class="dim">Nothing since this server started.</p>`);
 
-const views = { 'health-checks': health, 'service-instances': services, 'round-trip-time': roundTrip, 'lock-sessions': sessions, metadata: meta, changes };
+const views = { 'health-checks': health, 'service-instances': services, 'round-trip-time': roundTrip, 'lock-sessions': sessions, members, metadata: meta, changes };
 
 async function remove(name, known) {
   const isMember = known?.role !== 'external';

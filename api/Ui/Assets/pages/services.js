@@ -5,7 +5,7 @@ import { count, number } from '../core/format.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, empty, filterBox, hiddenRows, ofCounts, origin, output, Reading, shown, tags, toNode, toService } from '../core/parts.js';
+import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, ofCounts, origin, output, Reading, shown, tags, toNode, toService, waiting } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
 import { Table } from '../core/table.js';
 
@@ -24,8 +24,8 @@ let peeked = null;
 const table = new Table({
   label: 'Services', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'services', row.name), peek,
   columns: [
-    { name: 'status', title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
-    { name: 'name', title: 'Service', width: 'minmax(190px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
+    { name: 'status', isFixed: true, title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
+    { name: 'name', isFixed: true, title: 'Service', width: 'minmax(190px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
     { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? `${number(row.instances - row.bad)} of ${number(row.instances)} ok` : number(row.instances) },
     { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says')}</span>` },
     { name: 'tags', title: 'Tags', width: 'minmax(0, 1fr)', view: row => tags(row.tags, 4) },
@@ -43,31 +43,48 @@ function prepare(row) {
   return row;
 }
 
+const needsDetails = query => /(^|\s)-?(node|meta\.[\w-]+):/.test(query.get('filter') ?? '');
+
+/** Gives the rows what node: and meta. look into. */
+function addDetails(rows, details) {
+  const byKey = new Map(details.map(each => [each.unique, each]));
+  for (const row of rows) Object.assign(row, { node: byKey.get(row.unique)?.nodes ?? [], metas: byKey.get(row.unique)?.metas });
+}
+
+const saved = ['name', 'dc', 'peer', 'status', 'instances', 'critical', 'warning', 'nodes', 'tags', 'why'];
+
+const saveJson = rows => download('services.json', JSON.stringify(rows, saved, 2), 'application/json');
+
 /** The list as it is shown, for a table of its own. */
 function save(rows) {
-  const names = ['name', 'dc', 'peer', 'status', 'instances', 'critical', 'warning', 'nodes', 'tags', 'why'], quote = value => `"${String(value).replaceAll('"', '""').replace(/^[=+@-]/, "'$&")}"`;
-  download('services.csv', [names, ...rows.map(row => names.map(name => row[name]))].map(line => line.map(quote).join(',')).join('\r\n'), 'text/csv');
+  const quote = value => `"${String(value).replaceAll('"', '""').replace(/^[=+@-]/, "'$&")}"`;
+  download('services.csv', [saved, ...rows.map(row => saved.map(name => row[name]))].map(line => line.map(quote).join(',')).join('\r\n'), 'text/csv');
 }
 
 export const page = {
   isFull: true,
-  topics: () => ['services'],
+  topics: ({ query }) => needsDetails(query) ? ['services', 'service-details'] : ['services'],
   title: (_, { topic }) => {
     const bad = (topic('services').rows ?? []).filter(row => row.critical && !isSidecar(row)).length;
     return { name: 'Services', bad, status: bad ? 'critical' : 'passing' };
   },
   view: place => {
     const { topic, query } = place;
+    // The topics change with the filter.
+    queueMicrotask(place.subscribe);
+    const details = needsDetails(query) && topic('service-details');
     return shown(topic('services'), 'services', ({ rows }) => {
       const all = rows.map(prepare).filter(row => query.has('proxies') || !isSidecar(row));
+      if (details) addDetails(all, details.rows);
       const test = filter(query.get('filter') ?? '', searched);
       const wanted = query.get('status'), kind = query.get('kind'), source = query.get('source');
       const counts = { critical: 0, maintenance: 0, warning: 0, unknown: 0, passing: 0 };
       for (const row of all) counts[row.status]++;
       const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && (!source || row.source === source) && test(row));
-      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, peer:east, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
-          <span class="gap"></span><button type="button" class="small" @click=${() => save(found)}>Save as CSV</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
-        ${all.length ? found.length ? table.set(found, query.get('sort') || table.sort || 'status') : html`<p class="empty">No service fits this filter.</p>`
+      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, node:db, meta.a:b, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
+          <span class="gap"></span>${table.news}${columnsButton(place, table)}<button type="button" class="small" aria-label="Save as CSV" title="Save as CSV" @click=${() => save(found)}>CSV</button>
+          <button type="button" class="small" aria-label="Save as JSON" title="Save as JSON" @click=${() => saveJson(found)}>JSON</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
+        ${details && !details.isKnown ? waiting('nodes and meta') : all.length ? found.length ? table.hide(hiddenColumns(query)).set(found, query.get('sort') || table.sort || 'status') : html`<p class="empty">No service fits this filter.</p>`
           : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080')}${hiddenRows('service')}`;
     });
   },
