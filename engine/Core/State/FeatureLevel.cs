@@ -12,7 +12,7 @@ public static class FeatureLevel
     /// <summary>
     /// The highest level that this release supports. Raise it with the first command, record or field that the release before cannot read.
     /// </summary>
-    public const int Supported = Federation;
+    public const int Supported = Leases;
 
     /// <summary>The level that access control needs.</summary>
     public const int AccessControl = 2;
@@ -25,6 +25,9 @@ public static class FeatureLevel
 
     /// <summary>The level that replication between datacenters needs.</summary>
     public const int Federation = 5;
+
+    /// <summary>The level that leases, fenced writes and commands in pieces need.</summary>
+    public const int Leases = 6;
 
     /// <summary>Gossip tag of a server with the level it supports. Releases before level 1 have no such tag.</summary>
     public const string Tag = "feature_level";
