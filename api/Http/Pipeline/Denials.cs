@@ -13,6 +13,8 @@ internal sealed class Denials
     private const int Kinds = 64;
 
     private readonly LogPace _pace = new(Kinds);
+    private readonly int[] _recent = new int[Kinds - 1];
+    private int _newest;
 
     /// <summary>Answers with 403, or with the route's answer to an unknown token.</summary>
     public ValueTask AnswerAsync(ApiRequest request, PermissionDeniedException denial)
@@ -36,7 +38,7 @@ internal sealed class Denials
         (_, string text, AclRight? missing) = refusal;
         Caller caller = request.Caller;
         // All requests with invalid tokens share one line per second. Other refusals have one for each caller and right, so that none hides another.
-        int kind = missing is null ? 0 : 1 + (int)((uint)HashCode.Combine(caller.AccessorId, missing) % (Kinds - 1));
+        int kind = missing is null ? 0 : KindOf(HashCode.Combine(caller.AccessorId, missing));
         bool isLogged = _pace.MayWrite(kind, Environment.TickCount64, out long leftOut);
         bool isShown = missing is not null && caller.Authorizer.AclRead;
         string reason = missing is { } right && (isLogged || isShown) ? caller.Authorizer.Explain(right).ToString() : "";
@@ -46,5 +48,17 @@ internal sealed class Denials
             request.LogDenial(text, reason + LogPace.More(leftOut));
         else if (isLogged)
             request.LogError(refusal.Status, text + LogPace.More(leftOut));
+    }
+
+    /// <summary>A new refusal takes the kind of the oldest one.</summary>
+    private int KindOf(int hash)
+    {
+        lock (_recent)
+        {
+            int at = Array.IndexOf(_recent, hash);
+            if (at < 0)
+                _recent[at = _newest = (_newest + 1) % _recent.Length] = hash;
+            return 1 + at;
+        }
     }
 }
