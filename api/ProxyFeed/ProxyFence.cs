@@ -2,15 +2,16 @@ using System.Net;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>
 /// What of this machine a plan may use. A proxy inside an agent has the agent's rights, but the owners of services write its plan: it must not reach the agent's keys,
-/// a socket of Docker, or the agent's ports. Immutable.
+/// a socket of Docker, or the agent's ports on loopback. Immutable.
 /// </summary>
 /// <param name="directories">Files and sockets must be below one of them. Null: anywhere.</param>
-/// <param name="isReserved">True for ports that no listener may take.</param>
+/// <param name="isReserved">True for the ports of the agent.</param>
 internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, bool> isReserved)
 {
     /// <summary>For a proxy in a process of its own, which the operating system confines.</summary>
@@ -32,7 +33,7 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
         }
 
         PlanCluster Confined(PlanCluster cluster) => Passes(RefusalOf(cluster.Tls?.RootsFile) ?? RefusalOf(cluster.Tls?.CertificateFile) ?? RefusalOf(cluster.Tls?.KeyFile))
-            ? cluster with { Endpoints = [.. cluster.Endpoints.Where(endpoint => endpoint.Port > 0 || Passes(RefusalOf(endpoint.Address)))] }
+            ? cluster with { Endpoints = [.. cluster.Endpoints.Where(endpoint => Passes(RefusalOf(endpoint, plan.Kind)))] }
             : new PlanCluster(cluster.Name) { Protocol = cluster.Protocol };
 
         return plan with
@@ -47,6 +48,14 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
     }
 
     private string? RefusalOfPort(int port) => port > 0 && isReserved(port) ? $"port {port} belongs to the agent" : null;
+
+    /// <summary>A mesh gateway passes TLS on to the servers. A host name may stand for this machine.</summary>
+    private string? RefusalOf(PlanEndpoint endpoint, string kind) => endpoint.Port <= 0 ? RefusalOf(endpoint.Address)
+        : kind == ServiceKinds.MeshGateway || (IPAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
+        : RefusalOfPort(endpoint.Port);
+
+    private static bool LeadsToLoopback(IPAddress address) => address.IsIPv4MappedToIPv6 ? LeadsToLoopback(address.MapToIPv4())
+        : IPAddress.IsLoopback(address) || !address.GetAddressBytes().AsSpan(..^1).ContainsAnyExcept((byte)0);
 
     private string? RefusalOf(JwtKeySet? keys)
     {

@@ -20,6 +20,19 @@ public sealed class ProxyFenceTests
     [InlineData("\0abstract", false)]
     public void Only_plain_paths_below_a_directory_pass(string path, bool passes) => Assert.Equal(passes, s_fence.RefusalOf(path) is null);
 
+    [Theory]
+    [InlineData("127.0.0.2", false)]
+    [InlineData("0.0.0.0", false)]
+    [InlineData("::1%1", false)]
+    [InlineData("::ffff:127.0.0.2", false)]
+    [InlineData("localhost", false)]
+    [InlineData("192.0.2.1", true)]
+    public void No_call_is_passed_to_a_port_of_the_agent_on_loopback(string address, bool passes)
+    {
+        ProxyPlan plan = PlanReader.Read(Encoding.UTF8.GetBytes($$"""{"ID":"p","Clusters":[{"Endpoints":[{"Address":"{{address}}","Port":8500}]}]}"""));
+        Assert.Equal(passes, s_fence.Confine(plan).Clusters[0].Endpoints.Count == 1);
+    }
+
     [Fact]
     public void A_link_does_not_lead_out()
     {
