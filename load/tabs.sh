@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# What fifty people with the web UI open cost: two servers side by side, one of them with fifty live streams. Needs `dotnet build load -c Release`.
+#   load/tabs.sh BINARY
+set -eu
+binary=$(realpath "$1")
+cd "$(dirname "$0")/.."
+dir=$(mktemp -d)
+trap 'kill $(jobs -p); wait; rm -rf "$dir"' EXIT
+for address in 127.0.7.1 127.0.7.2; do
+  "$binary" agent -server -bootstrap-expect=1 -ui -data-dir="$dir/$address" -bind=$address -client=$address -log-level=error > /dev/null 2>&1 &
+  curl -sf -o /dev/null --retry 20 --retry-delay 1 --retry-all-errors -X PUT http://$address:8500/v1/kv/ready
+done
+for _ in $(seq 50); do
+  curl -sSfN -o /dev/null 'http://127.0.7.1:8500/v1/internal/ui/live?topic=cluster&topic=services' &
+done
+.artifacts/bin/Praetor.Load/release/Praetor.Load compare kv-put,kv-get,health-service --target watched=127.0.7.1 --target alone=127.0.7.2 --rounds 5 --seconds 2
