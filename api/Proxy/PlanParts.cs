@@ -5,9 +5,11 @@ using System.Text.RegularExpressions;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy;
@@ -21,6 +23,7 @@ internal sealed class PlanParts(ProxyServices services)
     private readonly Kept<X509Certificate2Collection?> _roots = new();
     private readonly Kept<TokenVerifier> _verifiers = new();
     private readonly Kept<Regex?> _patterns = new();
+    private readonly Kept<RateLimiter> _limiters = new();
     private readonly Kept<EntranceStats> _entranceStats = new();
     private readonly LogPace _logFailures = new(services.Time);
     private Dictionary<string, Cluster> _clustersByName = [];
@@ -70,6 +73,7 @@ internal sealed class PlanParts(ProxyServices services)
         _roots.Complete();
         _verifiers.Complete();
         _patterns.Complete();
+        _limiters.Complete();
         _entranceStats.Complete();
         _stats = [.. _entranceStats.All, .. Clusters.Select(static cluster => cluster.Stats)];
     }
@@ -86,6 +90,9 @@ internal sealed class PlanParts(ProxyServices services)
     public TokenVerifier? Verifier(string name) => Plan.TokenProviders.FirstOrDefault(provider => provider.Name == name) is { } found
         ? _verifiers.Get(CompactJson.Of(json => PlanJson.Write(json, found)), () => new TokenVerifier(found, services.Time, services.Log))
         : null;
+
+    public RateLimiter LimiterOf(InstanceRate rates) =>
+        _limiters.Get(CompactJson.Of(json => PlanJson.Write(json, rates)), () => new RateLimiter(rates, Pattern, services.Time));
 
     public EntranceStats StatsOf(PlanListener listener, PlanEntrance entrance)
     {

@@ -28,6 +28,7 @@ internal sealed class Entrance
         MeshTrust trust = parts.TrustOf(plan.Tls);
         Tls = plan.Tls is { } tls ? new ServerTls(tls, plan.Protocol, parts.Credential(tls.Certificate), trust) : null;
         Access = plan.Access is { } access ? new AccessRules(access, trust, parts) : null;
+        Limiter = plan.RateLimit is { } rates ? parts.LimiterOf(rates) : null;
         Routes = plan.Hosts is { } hosts ? new HostRoutes(hosts, parts) : null;
         Tokens = RouteTokens.Of(plan, parts);
         // At the edge the routes decide what can be reached, so they must see the path that the service will see.
@@ -44,6 +45,9 @@ internal sealed class Entrance
 
     /// <summary>Null if everyone may call.</summary>
     public AccessRules? Access { get; }
+
+    /// <summary>Null if requests have no rate limit.</summary>
+    public RateLimiter? Limiter { get; }
 
     /// <summary>Null for TCP.</summary>
     public HostRoutes? Routes { get; }

@@ -14,6 +14,7 @@ internal sealed record Answer(int Status, string Text, string? Flags, string Det
     public static readonly Answer UpgradeRefused = new(403, "", null, "upgrade_failed");
     public static readonly Answer NoRoute = new(404, "", "NR", "route_not_found");
     public static readonly Answer RequestIncomplete = new(408, "stream timeout", "SI", "stream_idle_timeout");
+    public static readonly Answer RateLimited = new(429, "local_rate_limited", "RL", "local_rate_limited", new("x-envoy-ratelimited", "true"));
     public static readonly Answer TooLarge = new(500, "Internal Server Error", null, "response_payload_too_large");
     public static readonly Answer NoCluster = new(503, "", "NC", "cluster_not_found");
     public static readonly Answer Drained = new(503, "the connection is closing", null, "connection_drained");

@@ -78,7 +78,7 @@ internal abstract class Exchange
         }
     }
 
-    /// <summary>Sets the headers that the proxy vouches for, and asks the intentions. Returns null if the request may pass.</summary>
+    /// <summary>Sets the headers that the proxy vouches for, and asks the intentions and the rate limit. Returns null if the request may pass.</summary>
     private async ValueTask<Answer?> AdmitAsync()
     {
         (HeaderList headers, Caller? caller, AccessRules? access) = (Request.Headers, Connection.Caller, Entrance.Access);
@@ -94,7 +94,7 @@ internal abstract class Exchange
             return null;
         IReadOnlyList<VerifiedToken> tokens = access.Verifiers.Length > 0 ? await TokenVerifier.VerifyAsync(access.Verifiers, Request, Watchdog.Token).ConfigureAwait(false) : [];
         if (access.Allows(caller, forwarded, Request, tokens))
-            return null;
+            return Entrance.Limiter?.TryTake(Request) == false ? Answer.RateLimited : null;
         Connection.NoteDenied();
         return Answer.Denied;
     }

@@ -26,7 +26,7 @@ public static class FeatureLevel
     /// <summary>The level that replication between datacenters needs.</summary>
     public const int Federation = 5;
 
-    /// <summary>The level that leases, fenced writes and commands in pieces need.</summary>
+    /// <summary>The level that leases, fenced writes, commands in pieces, rate limits and the JWTs of gateways need.</summary>
     public const int Leases = 6;
 
     /// <summary>Gossip tag of a server with the level it supports. Releases before level 1 have no such tag.</summary>

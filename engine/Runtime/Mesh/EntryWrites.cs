@@ -109,6 +109,8 @@ public sealed class EntryWrites(ServerRuntime runtime)
             return (null, done);
         if (change.Expected is { } expected && expected != (stored?.ModifyIndex ?? 0))
             return (null, done with { Outcome = CommandOutcome.NotApplied });
+        if (change.Entry?.Level > root.FeatureLevel)
+            return (null, done with { Outcome = CommandOutcome.Refused, Refusal = FeatureLevel.Refusal(change.Entry.Level, root.FeatureLevel) });
         if (EntryGraph.Refusal(root.ConfigEntries, kind, change.Name, change.Entry, runtime.Datacenter) is { } conflict)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = conflict });
 

@@ -21,6 +21,9 @@ public abstract class ConfigEntry
     /// <summary>The names of services of this cluster that it refers to, besides its own name. Writing it needs the right to read them (mesh 3.2).</summary>
     public virtual IEnumerable<string> ReferencedServices => [];
 
+    /// <summary>The feature level of its newest field that protects a service, or 0. An older server would leave that field out of the plans.</summary>
+    public virtual int Level => 0;
+
     /// <summary>Brings the entry to the form in which it is stored: defaults, order, upper and lower case.</summary>
     internal virtual void Normalize()
     {

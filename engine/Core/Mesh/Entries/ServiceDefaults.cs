@@ -1,5 +1,7 @@
 using System.Net;
+using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -21,7 +23,7 @@ public sealed class ServiceDefaults : ConfigEntry
         .Int("LocalConnectTimeoutMs", static e => e.LocalConnectTimeoutMs, static (e, v) => e.LocalConnectTimeoutMs = v)
         .Int("LocalRequestTimeoutMs", static e => e.LocalRequestTimeoutMs, static (e, v) => e.LocalRequestTimeoutMs = v)
         .String("BalanceInboundConnections", static e => e.BalanceInboundConnections, static (e, v) => e.BalanceInboundConnections = v)
-        .Json("RateLimits", static e => e.RateLimits, static (e, v) => e.RateLimits = v)
+        .Object("RateLimits", RateLimits.Fields, static e => e.RateLimits, static (e, v) => e.RateLimits = v)
         .ObjectList("EnvoyExtensions", EnvoyExtensionSettings.Fields, static e => e.EnvoyExtensions, static (e, v) => e.EnvoyExtensions = v))
     {
         ReportsAll = true,
@@ -29,6 +31,9 @@ public sealed class ServiceDefaults : ConfigEntry
 
     /// <inheritdoc/>
     public override EntryKind Kind => Description;
+
+    /// <inheritdoc/>
+    public override int Level => RateLimits is not null ? FeatureLevel.Leases : 0;
 
     /// <summary>Protocol in lower case; empty for tcp.</summary>
     public string Protocol { get; private set; } = "";
@@ -69,8 +74,8 @@ public sealed class ServiceDefaults : ConfigEntry
     /// <summary>Empty or exact_balance.</summary>
     public string BalanceInboundConnections { get; private set; } = "";
 
-    /// <summary>Always refused.</summary>
-    public string? RateLimits { get; private set; }
+    /// <summary>Limits of the requests to the service. Optional.</summary>
+    public RateLimits? RateLimits { get; private set; }
 
     /// <summary>Extensions of Envoy; null if there are none.</summary>
     public IReadOnlyList<EnvoyExtensionSettings>? EnvoyExtensions { get; private set; }
@@ -116,7 +121,7 @@ public sealed class ServiceDefaults : ConfigEntry
         }
 
         Destination?.Validate(problems);
-        problems.AddIf(RateLimits is not null, "invalid rate_limits config. Rate limiting is a consul enterprise feature");
+        RateLimits?.InstanceLevel?.Validate(problems);
         ValidateMutualTls(MutualTlsMode, problems);
         ValidateExtensions(EnvoyExtensions, problems);
     }

@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -59,6 +60,14 @@ public static class PlanJson
         json.EndObject();
     }
 
+    /// <summary>Writes the limits of an entrance as the only member of an object.</summary>
+    public static void Write(GoJsonWriter json, InstanceRate rates)
+    {
+        json.BeginObject();
+        Part(json, "RateLimit"u8, InstanceRate.Fields, rates);
+        json.EndObject();
+    }
+
     private static void Write(GoJsonWriter json, PlanListener listener)
     {
         json.BeginObject();
@@ -102,6 +111,7 @@ public static class PlanJson
             json.EndObject();
         }
 
+        Part(json, "RateLimit"u8, InstanceRate.Fields, entrance.RateLimit);
         json.MemberIfNotEmpty("Cluster"u8, entrance.Cluster);
         json.MemberIfTrue("ByServerName"u8, entrance.IsByServerName);
         Items(json, "Hosts"u8, entrance.Hosts ?? [], Write, isShownEmpty: entrance.Hosts is not null);

@@ -1,5 +1,6 @@
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State.Catalog;
@@ -64,6 +65,7 @@ public static class PlanReader
         Tls = entrance.One("TLS", static tls => new PlanServerTls(tls.Text("Certificate"), tls.Flag("RequiresClient"), tls.One("Versions", TlsSettings.Fields)) { Peers = tls.Texts("Peers") }),
         Protocol = entrance.Text("Protocol"),
         Access = entrance.One("Access", static access => new PlanAccess(access.Flag("AllowsByDefault"), access.Items("Intentions", static each => Intention.Read(each.Members, each.Reader)))),
+        RateLimit = entrance.One("RateLimit", InstanceRate.Fields),
         Cluster = entrance.Text("Cluster"),
         IsByServerName = entrance.Flag("ByServerName"),
         Hosts = entrance.Has("Hosts") ? entrance.Items("Hosts", Host) : null,

@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State.Catalog;
 
@@ -127,6 +128,9 @@ public sealed record PlanEntrance
 
     /// <summary>Who may call. Null: everyone.</summary>
     public PlanAccess? Access { get; init; }
+
+    /// <summary>How many of the allowed requests pass. Null: all.</summary>
+    public InstanceRate? RateLimit { get; init; }
 
     /// <summary>Where all connections go; empty if <see cref="Hosts"/> decide, or the server name.</summary>
     public string Cluster { get; init; } = "";

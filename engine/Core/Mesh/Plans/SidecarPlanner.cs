@@ -48,6 +48,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
         {
             Tls = builder.TlsFromMesh(service),
             Access = builder.AccessTo(service),
+            RateLimit = builder.Find(ServiceDefaults.Description, service)?.RateLimits?.InstanceLevel,
         };
         // Connections that were redirected from the service's own port may come without TLS.
         bool isPermissive = _proxy.Mode == CentralConfig.Transparent && central.MutualTlsMode == "permissive" && _proxy.LocalServicePort > 0;

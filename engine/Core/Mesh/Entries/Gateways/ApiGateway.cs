@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
@@ -14,6 +15,9 @@ public sealed partial class ApiGateway : ConfigEntry
 
     /// <inheritdoc/>
     public override EntryKind Kind => Description;
+
+    /// <inheritdoc/>
+    public override int Level => (Listeners ?? []).Any(static listener => (listener.Override?.Jwt ?? listener.Default?.Jwt) is not null) ? FeatureLevel.Leases : 0;
 
     /// <summary>The listeners; null if there are none, which is refused.</summary>
     public IReadOnlyList<ApiListener>? Listeners { get; internal set; }

@@ -1,5 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State;
 
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
@@ -15,6 +16,9 @@ public sealed class HttpRoute : ConfigEntry
 
     /// <inheritdoc/>
     public override EntryKind Kind => Description;
+
+    /// <inheritdoc/>
+    public override int Level => (Rules ?? []).Any(static rule => rule.Filters?.Jwt is not null || (rule.Services ?? []).Any(static service => service.Filters?.Jwt is not null)) ? FeatureLevel.Leases : 0;
 
     /// <summary>Gateways or their listeners; null if there are none.</summary>
     public IReadOnlyList<EntryReference>? Parents { get; internal set; }

@@ -1,0 +1,81 @@
+using Praetor.Core.Mesh.Fields;
+
+namespace Praetor.Core.Mesh.Entries.Rates;
+
+/// <summary>How many requests a service takes (dataplane 12.10).</summary>
+public sealed class RateLimits
+{
+    /// <summary>Its fields.</summary>
+    public static readonly ObjectFields<RateLimits> Fields = new ObjectFields<RateLimits>()
+        .Object("InstanceLevel", InstanceRate.Fields, static l => l.InstanceLevel, static (l, v) => l.InstanceLevel = v, FieldStyle.Shown);
+
+    /// <summary>The limits of each instance. Optional.</summary>
+    public InstanceRate? InstanceLevel { get; private set; }
+}
+
+/// <summary>A rate with its burst.</summary>
+public abstract class RequestRate
+{
+    /// <summary>0 for no limit.</summary>
+    public long RequestsPerSecond { get; private set; }
+
+    /// <summary>Requests that pass at once after a pause; 0 for as many as in one second.</summary>
+    public long RequestsMaxBurst { get; private set; }
+
+    private protected static ObjectFields<T> WithRate<T>(ObjectFields<T> fields) where T : RequestRate, new() => fields
+        .Int("RequestsPerSecond", static r => r.RequestsPerSecond, static (r, v) => r.RequestsPerSecond = v, FieldStyle.Shown)
+        .Int("RequestsMaxBurst", static r => r.RequestsMaxBurst, static (r, v) => r.RequestsMaxBurst = v, FieldStyle.Shown);
+
+    internal void ValidateRate(string prefix, bool isRequired, EntryProblems problems)
+    {
+        problems.AddIf(RequestsPerSecond < (isRequired || RequestsMaxBurst > 0 ? 1 : 0), $"{prefix}RequestsPerSecond must be greater than 0");
+        problems.AddIf(RequestsMaxBurst < 0, $"{prefix}RequestsMaxBurst cannot be negative");
+    }
+}
+
+/// <summary>The rate of the requests to one instance that no route limits.</summary>
+public sealed class InstanceRate : RequestRate
+{
+    /// <summary>Its fields.</summary>
+    public static readonly ObjectFields<InstanceRate> Fields = WithRate(new ObjectFields<InstanceRate>())
+        .ObjectList("Routes", RouteRate.Fields, static r => r.Routes, static (r, v) => r.Routes = v, FieldStyle.Shown);
+
+    /// <summary>Paths with rates of their own; null if there are none.</summary>
+    public IReadOnlyList<RouteRate>? Routes { get; private set; }
+
+    internal void Validate(EntryProblems problems)
+    {
+        const string Prefix = "invalid rate_limits config: ";
+        ValidateRate(Prefix, isRequired: false, problems);
+        problems.CheckCount($"{Prefix}Routes", Routes);
+        for (int i = 0; i < Routes?.Count; i++)
+        {
+            (RouteRate route, string subject) = (Routes[i], $"{Prefix}Routes[{i}]");
+            problems.AddIf(route is { PathExact: "", PathPrefix: "", PathRegex: "" }, $"{subject} needs one of PathExact, PathPrefix, or PathRegex");
+            HttpRules.ValidatePath(subject, $"{subject} ", route.PathExact, route.PathPrefix, route.PathRegex, problems);
+            route.ValidateRate($"{subject} ", isRequired: true, problems);
+        }
+    }
+}
+
+/// <summary>The rate of the requests for some paths. Exactly one of the conditions is given.</summary>
+public sealed class RouteRate : RequestRate
+{
+    /// <summary>Its fields.</summary>
+    public static readonly ObjectFields<RouteRate> Fields = WithRate(new ObjectFields<RouteRate>()
+        .String("PathExact", static r => r.PathExact, static (r, v) => r.PathExact = v)
+        .String("PathPrefix", static r => r.PathPrefix, static (r, v) => r.PathPrefix = v)
+        .String("PathRegex", static r => r.PathRegex, static (r, v) => r.PathRegex = v));
+
+    /// <summary>The whole path.</summary>
+    public string PathExact { get; private set; } = "";
+
+    /// <summary>Its beginning.</summary>
+    public string PathPrefix { get; private set; } = "";
+
+    /// <summary>A regular expression for the whole path.</summary>
+    public string PathRegex { get; private set; } = "";
+
+    /// <summary>The condition in the form that routers use.</summary>
+    public RouteHttpMatch Match => new() { PathExact = PathExact, PathPrefix = PathPrefix, PathRegex = PathRegex };
+}
