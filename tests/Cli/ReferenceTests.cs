@@ -143,7 +143,7 @@ public sealed class ReferenceTests
         { "snapshot", "group", "" },
         { "snapshot decode", "", "" },
         { "snapshot inspect", "", "format kvdepth kvdetails kvfilter" },
-        { "snapshot restore", "C S", "" },
+        { "snapshot restore", "C S", "from-datacenter" },
         { "snapshot save", "C S", "append-filename" },
         { "tls", "group", "" },
         { "tls ca", "group", "" },

@@ -94,6 +94,7 @@ public sealed partial class GuideTests
             var start = new ProcessStartInfo("bash", ["--norc"]) { WorkingDirectory = _directory.Path, RedirectStandardInput = true, RedirectStandardOutput = true };
             start.Environment["PATH"] = tools + ":" + start.Environment["PATH"];
             start.Environment["CONSUL_HTTP_ADDR"] = _network + "1:8500";
+            start.Environment["CHECKOUT"] = TreeTests.Top();
             _bash = Process.Start(start)!;
         }
 

@@ -41,7 +41,7 @@ internal sealed class ServerDuties
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
             Meter = context.Meter,
-            Registered = () => server.Root.Catalog.Checks().Where(static check => check.CheckId == MemberReconciliation.SerfCheckId).Select(static check => check.Node),
+            Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),
         }, context.Time, context.LogOf("agent.leader")));
         Authority = context.Keep(new MeshAuthority(context, server, federation, callee));

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.Import;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Archives;
@@ -72,6 +73,7 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             return;
         }
 
+        ImportReport? report;
         FileStream spool = newSpool();
         await using (spool.ConfigureAwait(false))
         {
@@ -79,7 +81,7 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             await spool.FlushAsync(request.Aborted).ConfigureAwait(false);
             try
             {
-                await request.Services.Runtime.RestoreArchiveAsync(spool, request.Aborted).ConfigureAwait(false);
+                report = await request.Services.Runtime.RestoreArchiveAsync(spool, request.Query.Get("from-datacenter"), request.Aborted).ConfigureAwait(false);
             }
             catch (ArchiveException unfit)
             {
@@ -88,6 +90,13 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             }
         }
 
-        await request.RespondEmptyAsync().ConfigureAwait(false);
+        if (report is null)
+        {
+            await request.RespondEmptyAsync().ConfigureAwait(false);
+            return;
+        }
+
+        report.Write(request.BeginJson());
+        await request.RespondJsonAsync().ConfigureAwait(false);
     }
 }

@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Core.Consensus;
+using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
@@ -12,7 +14,7 @@ namespace Praetor.Runtime.Archives;
 /// Writes archives of the state from a pinned root while the server continues, and restores them through the log (http-core 8.4).
 /// Thread-safe.
 /// </summary>
-internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, ApplyLoop apply, IRecordHeap heap, TimeProvider time)
+internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, ApplyLoop apply, IRecordHeap heap, string datacenter, TimeProvider time, ILogger log)
 {
     /// <summary>Size of one part of a restore: large enough to be fast, and small enough to let other writes pass in between.</summary>
     private const int RestorePieceBytes = 256 * 1024;
@@ -35,14 +37,28 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
     }, cancellation);
 
     /// <inheritdoc cref="ServerRuntime.RestoreArchiveAsync"/>
-    public Task RestoreAsync(Stream archive, CancellationToken cancellation) => OnArchiveThreadAsync(ended =>
+    public async Task<ImportReport?> RestoreAsync(Stream archive, string fromDatacenter, CancellationToken cancellation)
     {
-        int level = ArchiveReader.Check(archive).Level;
+        ImportReport? report = null;
+        await OnArchiveThreadAsync(ended =>
+        {
+            DateTimeOffset now = time.GetUtcNow();
+            var options = new ImportOptions { Datacenter = datacenter, FromDatacenter = fromDatacenter, Acl = consensus.Root.Acl, AgentsDueBy = now + AwaitedAgents.Patience };
+            var state = ArchiveState.Read(archive, options, now, ended);
+            Restore(state, ended);
+            report = state.Import;
+        }, cancellation).ConfigureAwait(false);
+        return report;
+    }
+
+    private void Restore(ArchiveState archive, CancellationToken ended)
+    {
+        int level = archive.Summary.Level;
         // A server of an older release would refuse what it cannot read, and its state would differ from then on.
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
         bool hasAccessControl = HasPolicies(consensus.Root);
-        using SnapshotPieces state = ArchiveReader.OpenState(archive, RestorePieceBytes);
+        using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
         string id = Guid.NewGuid().ToString();
         Insist(() => new BeginRestore(id, state.HighestIndex).Encode(), ended);
         long pieces = 0;
@@ -54,10 +70,12 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
         }
 
         Insist(() => new CommitRestore(id, pieces).Encode(), ended);
+        if (archive.Import is { } report)
+            ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
         if (hasAccessControl)
             consensus.WaitForStateAsync(static (root, id) => root.LastRestore == id && HasPolicies(root), id, new HoldTime(time, s_policiesHold), ended).GetAwaiter().GetResult();
-    }, cancellation);
+    }
 
     private static bool HasPolicies(StateRoot root) => root.Acl.FindPolicy(AclBuiltIn.GlobalReadOnly.Id) is not null;
 

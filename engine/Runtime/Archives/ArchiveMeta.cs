@@ -80,12 +80,17 @@ public readonly record struct ArchiveSummary(int Version, string Id, long Index,
 {
     /// <summary>The feature level that its state needs.</summary>
     public int Level { get; init; }
+
+    /// <summary>True if Consul wrote it.</summary>
+    public bool IsOfConsul { get; init; }
 }
 
 /// <summary>An archive that cannot be restored. The text is for the client (http-core 8.4).</summary>
 public sealed class ArchiveException(string message) : IOException(message)
 {
     internal static ArchiveException NotGzip(string cause) => new($"failed to decompress snapshot: {cause}");
+
+    internal static ArchiveException NotImported(string cause) => new($"failed to import snapshot of Consul: {cause}");
 
     internal static ArchiveException Unreadable(string cause) => new($"failed to read snapshot file: {cause}");
 }

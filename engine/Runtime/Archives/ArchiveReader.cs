@@ -3,6 +3,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
+using Praetor.Core.Import;
 using Praetor.Core.State.Restore;
 
 namespace Praetor.Runtime.Archives;
@@ -16,9 +17,9 @@ public static class ArchiveReader
     private const int MaxMetaBytes = 1024 * 1024;
     private const int GzipHeaderBytes = 10;
 
-    /// <summary>Checks form, sums and every record of the state; returns what the archive says of itself. The stream can seek.</summary>
+    /// <summary>Checks form, sums and every record of the state, except Consul's, which <see cref="ArchiveState"/> checks. Returns what the archive says of itself. The stream can seek.</summary>
     /// <exception cref="ArchiveException">It cannot be restored.</exception>
-    public static ArchiveSummary Check(Stream archive)
+    public static ArchiveSummary Check(Stream archive, CancellationToken cancellation = default)
     {
         ArchiveSummary? meta = null;
         string? stateRefusal = null;
@@ -26,11 +27,11 @@ public static class ArchiveReader
         long stateBytes = -1;
         var sums = new Dictionary<string, byte[]>(StringComparer.Ordinal);
         string? sumsText = null;
-        using PassingStream content = Open(archive);
+        using PassingStream content = Open(archive, cancellation);
         using var tar = new TarReader(content);
         try
         {
-            while (tar.GetNextEntry() is { } entry)
+            while (NextEntry(tar, content) is { } entry)
             {
                 using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
                 using var body = new PassingStream(entry.DataStream ?? Stream.Null, hash);
@@ -40,7 +41,7 @@ public static class ArchiveReader
                         meta = ArchiveMeta.Read(ReadSmall(body, entry.Name));
                         break;
                     case SnapshotArchive.StateName:
-                        stateRefusal = CheckState(body, out level);
+                        stateRefusal = StateRefusal(body, out level);
                         body.CopyTo(Stream.Null);
                         stateBytes = body.Passed;
                         break;
@@ -51,12 +52,13 @@ public static class ArchiveReader
                         throw ArchiveException.Unreadable($"unexpected file \"{entry.Name}\" in snapshot");
                 }
 
-                sums[entry.Name] = hash.GetCurrentHash();
+                if (!sums.TryAdd(entry.Name, hash.GetCurrentHash()))
+                    throw ArchiveException.Unreadable($"{entry.Name} occurs twice in snapshot");
             }
 
             CheckLength(archive, content);
         }
-        catch (Exception broken) when (broken is InvalidDataException or EndOfStreamException or FormatException)
+        catch (Exception broken) when (broken is InvalidDataException or EndOfStreamException or FormatException or OverflowException or InvalidOperationException or NotSupportedException or ArgumentException)
         {
             throw ArchiveException.Unreadable($"failed reading snapshot: {(broken is EndOfStreamException ? "unexpected EOF" : broken.Message)}");
         }
@@ -64,31 +66,47 @@ public static class ArchiveReader
         CheckSums(sumsText ?? "", sums);
         if (meta is not { Version: ArchiveMeta.Version } summary)
             throw ArchiveException.Unreadable($"unsupported snapshot version {meta?.Version}");
-        if (stateRefusal is not null)
-            throw ArchiveException.Unreadable($"state.bin is not one of this program, archives of another cannot be restored: {stateRefusal}");
+        bool isOfConsul = ConsulImport.Recognizes(OpenState(archive));
+        if (stateRefusal is not null && !isOfConsul)
+            throw ArchiveException.Unreadable($"state.bin is neither of this program nor of Consul: {stateRefusal}");
         if (summary.Size != stateBytes)
             throw ArchiveException.Unreadable($"state.bin has {stateBytes} bytes, expected {summary.Size}");
-        return summary with { Level = level };
+        return summary with { Level = level, IsOfConsul = isOfConsul };
     }
 
-    /// <summary>The state in an archive that was checked.</summary>
-    public static SnapshotPieces OpenState(Stream archive, int pieceBytes) => new(OpenState(archive), pieceBytes);
-
-    /// <summary>The same as it stands there: state.bin.</summary>
+    /// <summary>The state.bin of an archive that was checked.</summary>
     public static Stream OpenState(Stream archive)
     {
         var tar = new TarReader(Open(archive));
         while (tar.GetNextEntry() is { } entry)
         {
             if (entry.Name == SnapshotArchive.StateName)
-                return entry.DataStream!;
+                return entry.DataStream ?? Stream.Null;
         }
 
         throw ArchiveException.Unreadable("the state is gone");
     }
 
+    /// <summary>Reads a whole snapshot of this program, and returns the feature level that it needs.</summary>
+    /// <exception cref="InvalidDataException">It cannot be restored.</exception>
+    internal static int CheckState(Stream state)
+    {
+        using var pieces = new SnapshotPieces(state, pieceBytes: 256 * 1024);
+        pieces.Check();
+        return pieces.Level;
+    }
+
+    /// <summary>Tar reads extended headers into memory, whatever length they claim.</summary>
+    private static TarEntry? NextEntry(TarReader tar, PassingStream content)
+    {
+        content.Limit = content.Passed + MaxMetaBytes;
+        TarEntry? entry = tar.GetNextEntry();
+        content.Limit = long.MaxValue;
+        return entry;
+    }
+
     /// <summary>The decompressor says little about what is no archive at all, so its first bytes are looked at here.</summary>
-    private static PassingStream Open(Stream archive)
+    private static PassingStream Open(Stream archive, CancellationToken cancellation = default)
     {
         archive.Position = 0;
         Span<byte> head = stackalloc byte[GzipHeaderBytes];
@@ -100,7 +118,7 @@ public static class ArchiveReader
         if (head is not [0x1f, 0x8b, 8, ..])
             throw ArchiveException.NotGzip("gzip: invalid header");
         archive.Position = 0;
-        return new PassingStream(new GZipStream(archive, CompressionMode.Decompress, leaveOpen: true), hash: null);
+        return new PassingStream(new GZipStream(archive, CompressionMode.Decompress, leaveOpen: true), hash: null, cancellation);
     }
 
     /// <summary>The decompressor takes a cut file for a short one; the length of the content stands at a whole file's end (RFC 1952 2.3.1).</summary>
@@ -114,14 +132,12 @@ public static class ArchiveReader
             throw new EndOfStreamException();
     }
 
-    private static string? CheckState(Stream body, out int level)
+    private static string? StateRefusal(Stream body, out int level)
     {
         level = 0;
         try
         {
-            using var pieces = new SnapshotPieces(body, pieceBytes: 256 * 1024);
-            pieces.Check();
-            level = pieces.Level;
+            level = CheckState(body);
             return null;
         }
         catch (InvalidDataException malformed)

@@ -11,6 +11,9 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
     /// <summary>Bytes that have passed.</summary>
     public long Passed { get; private set; }
 
+    /// <summary>The stream seems to end when this many bytes have been read.</summary>
+    public long Limit { get; set; } = long.MaxValue;
+
     public override bool CanRead => inner.CanRead;
 
     public override bool CanSeek => false;
@@ -24,7 +27,7 @@ internal sealed class PassingStream(Stream inner, IncrementalHash? hash, Cancell
     public override int Read(Span<byte> buffer)
     {
         cancellation.ThrowIfCancellationRequested();
-        int read = inner.Read(buffer);
+        int read = inner.Read(buffer[..(int)Math.Min(buffer.Length, Limit - Passed)]);
         Take(buffer[..read]);
         return read;
     }

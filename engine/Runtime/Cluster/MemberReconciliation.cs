@@ -1,6 +1,7 @@
 using System.Globalization;
 using Praetor.Core;
 using Praetor.Core.Gossip;
+using Praetor.Core.Import;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Cluster;
@@ -79,6 +80,10 @@ public static class MemberReconciliation
     public static RegisterRequest? Replaced(Member member, NodeView? held) =>
         held is { Node.Id.Length: > 0 } && member.Tags.TryGetValue("id", out string? id) && !string.Equals(held.Node.Id, id, StringComparison.OrdinalIgnoreCase) ? Failed(member, held) : null;
 
+    /// <summary>Returns the nodes that are deregistered if they have no member. Imported nodes are among them once their agents are overdue.</summary>
+    public static IEnumerable<string> NeedingMembers(CatalogTables catalog, DateTimeOffset now) =>
+        catalog.Checks().Where(check => check.CheckId == SerfCheckId && !(AwaitedAgents.DueBy(check) > now)).Select(static check => check.Node);
+
     /// <summary>Tags with the old address move with the node. This write may follow the agent's own, and must not bring that address back.</summary>
     private static SortedList<string, string>? MovedTags(NodeRecord? held, string address)
     {
@@ -90,7 +95,7 @@ public static class MemberReconciliation
         return moved;
     }
 
-    private static bool IsPassing(NodeView held) => held.Checks.Any(static check => check is { CheckId: SerfCheckId, Status: CheckStatus.Passing });
+    private static bool IsPassing(NodeView held) => held.Checks.Any(static check => check is { CheckId: SerfCheckId, Status: CheckStatus.Passing } && AwaitedAgents.DueBy(check) is null);
 
     private static bool HoldsService(NodeView held, ServiceRecord service) => held.Services.Any(other =>
         other.Id == service.Id && other.Name == service.Name && other.Port == service.Port

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
+using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -86,7 +87,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
         _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
         _reads = new ServerReads(_consensus, _leader, _raftLoop);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
-        _archives = new ArchiveJobs(_consensus, _writes, _apply, stores.Heap, time);
+        _archives = new ArchiveJobs(_consensus, _writes, _apply, stores.Heap, options.Datacenter, time, _logger);
         _ = _stopping.Token.UnsafeRegister(static signal => ((ChangeSignal)signal!).Raise(), _consensus.Applied);
         _abandon = time.CreateTimer(_ => AbandonUnlessLeader(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _reaper = new TombstoneReaper(this, time);
@@ -306,12 +307,12 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
 
     /// <summary>
     /// Replaces the state of the whole datacenter with that of an archive, or changes nothing. The archive is verified completely first.
-    /// Its stream must be seekable.
+    /// Its stream must be seekable. For an archive of Consul's it returns the report, and may rename a datacenter to this one.
     /// </summary>
     /// <exception cref="ArchiveException">The archive cannot be restored.</exception>
     /// <exception cref="NoLeaderException">The restore was abandoned without a leader. It may still take effect if its last write was in
     /// progress.</exception>
-    public Task RestoreArchiveAsync(Stream archive, CancellationToken cancellation) => _archives.RestoreAsync(archive, cancellation);
+    public Task<ImportReport?> RestoreArchiveAsync(Stream archive, string fromDatacenter, CancellationToken cancellation) => _archives.RestoreAsync(archive, fromDatacenter, cancellation);
 
     /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
     public Action? StateReplaced { get; set; }

@@ -16,12 +16,12 @@ public sealed class ArchiveLevelTests
         var archive = new MemoryStream();
         await server.Runtime.WriteArchiveAsync(root, archive, CancellationToken.None);
 
-        ArchiveException refused = await Assert.ThrowsAsync<ArchiveException>(() => server.Runtime.RestoreArchiveAsync(archive, CancellationToken.None));
+        ArchiveException refused = await Assert.ThrowsAsync<ArchiveException>(() => server.Runtime.RestoreArchiveAsync(archive, "", CancellationToken.None));
         Assert.Equal(FeatureLevel.Refusal(FeatureLevel.AccessControl, 0), refused.Message);
         Assert.Null(server.Runtime.Root.Staged);
 
         await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode(), CancellationToken.None);
-        await server.Runtime.RestoreArchiveAsync(archive, CancellationToken.None);
+        await server.Runtime.RestoreArchiveAsync(archive, "", CancellationToken.None);
         Assert.Equal(1, server.Runtime.Root.Acl.BootstrapIndex);
     }
 }

@@ -46,7 +46,7 @@ public sealed class ArchiveTests
         var archive = new MemoryStream(Write());
 
         ArchiveSummary summary = ArchiveReader.Check(archive);
-        using SnapshotPieces state = ArchiveReader.OpenState(archive, 1000);
+        using var state = new SnapshotPieces(ArchiveReader.OpenState(archive), 1000);
 
         Assert.Equal((1, "7-301-1700000000000", 301L, 7L), (summary.Version, summary.Id, summary.Index, summary.Term));
         Assert.Equal(301, state.HighestIndex);
@@ -134,12 +134,11 @@ public sealed class ArchiveTests
         Assert.EndsWith("expected 5", Refusal(files => Replace(files, "meta.json", Encoding.UTF8.GetBytes(System.Text.RegularExpressions.Regex.Replace(Encoding.UTF8.GetString(files["meta.json"]), "\"Size\":\\d+", "\"Size\":5")))));
 
     [Fact]
-    public void A_Consul_snapshot_is_refused_and_named()
+    public void A_state_of_an_unknown_program_is_refused()
     {
-        // The first bytes of a state as Consul writes it: a msgpack map with LastIndex.
-        string refusal = Refusal(files => Replace(files, "state.bin", [0x81, 0xa9, .. "LastIndex"u8, 0x0c, 0, 1, 2, 3]));
+        string refusal = Refusal(files => Replace(files, "state.bin", [0x81, 0xa9, .. "Something"u8, 0x0c, 0, 1, 2, 3]));
 
-        Assert.StartsWith("failed to read snapshot file: state.bin is not one of this program, archives of another cannot be restored: ", refusal);
+        Assert.StartsWith("failed to read snapshot file: state.bin is neither of this program nor of Consul: ", refusal);
     }
 
     [Fact]

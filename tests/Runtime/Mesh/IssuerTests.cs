@@ -145,7 +145,7 @@ public sealed class IssuerTests
 
         await using MeshServer next = await MeshServer.StartAsync();
         archive.Position = 0;
-        await next.Server.RestoreArchiveAsync(archive, CancellationToken.None);
+        await next.Server.RestoreArchiveAsync(archive, "", CancellationToken.None);
 
         Assert.Equal(old.Authority.Now.SigningKey.ToArray(), next.Authority.Now.SigningKey.ToArray());
         Assert.DoesNotContain((await next.SignAsync(TestAuthority.Csr(next.Authority.UriOf("web")))).SerialNumber, used);

@@ -37,17 +37,17 @@ internal sealed class SnapshotDecodeCommand : CliCommand
         using (file)
         {
             using var heap = new MemoryRecordHeap();
-            var state = new StateMachine(heap);
+            StateRoot root;
             try
             {
-                state.Restore(file.OpenState(), new ChangeSet());
+                root = file.State.Load(heap);
             }
             catch (InvalidDataException broken)
             {
                 return call.Io.Fail($"Error reading snapshot: {broken.Message}");
             }
 
-            await PrintAsync(call, state.Root, heap, cancellation).ConfigureAwait(false);
+            await PrintAsync(call, root, heap, cancellation).ConfigureAwait(false);
             return ExitCode.Success;
         }
     }

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Core.Import;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Archives;
 
@@ -11,12 +12,14 @@ internal sealed class SnapshotFile : IDisposable
     private const int PieceBytes = 256 * 1024;
 
     private readonly FileStream _file;
-    private readonly bool _isState;
 
-    private SnapshotFile(FileStream file, bool isState, ArchiveSummary summary) => (_file, _isState, Summary) = (file, isState, summary);
+    private SnapshotFile(FileStream file, ArchiveState state) => (_file, State) = (file, state);
+
+    /// <summary>Its state, whether this program or Consul wrote it.</summary>
+    public ArchiveState State { get; }
 
     /// <summary>What it says of itself.</summary>
-    public ArchiveSummary Summary { get; }
+    public ArchiveSummary Summary => State.Summary;
 
     /// <summary>Opens and checks it.</summary>
     /// <returns>Null with the file, or why it is none.</returns>
@@ -27,9 +30,7 @@ internal sealed class SnapshotFile : IDisposable
         try
         {
             file = File.OpenRead(path);
-            bool isState = Path.GetFileName(path) == StateName;
-            ArchiveSummary summary = isState ? ArchiveMeta.Read(File.ReadAllBytes(Path.Join(Path.GetDirectoryName(path), "meta.json"))) : ArchiveReader.Check(file);
-            opened = new SnapshotFile(file, isState, summary);
+            opened = new SnapshotFile(file, Read(path, file, TimeProvider.System.GetUtcNow()));
             file = null;
             return null;
         }
@@ -50,15 +51,22 @@ internal sealed class SnapshotFile : IDisposable
     /// <summary>The state's records.</summary>
     public SnapshotPieces OpenPieces() => new(OpenState(), PieceBytes);
 
-    /// <summary>The state as it stands in the archive.</summary>
-    public Stream OpenState()
-    {
-        if (!_isState)
-            return ArchiveReader.OpenState(_file);
-        _file.Position = 0;
-        return _file;
-    }
+    /// <summary>The state as a snapshot of this program.</summary>
+    public Stream OpenState() => State.Open();
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
+
+    private static ArchiveState Read(string path, FileStream file, DateTimeOffset now)
+    {
+        return Path.GetFileName(path) == StateName
+            ? ArchiveState.Of(ArchiveMeta.Read(File.ReadAllBytes(Path.Join(Path.GetDirectoryName(path), "meta.json"))), Rewound, new ImportOptions(), now)
+            : ArchiveState.Read(file, new ImportOptions(), now);
+
+        Stream Rewound()
+        {
+            file.Position = 0;
+            return file;
+        }
+    }
 }

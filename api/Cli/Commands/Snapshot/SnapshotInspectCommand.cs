@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Praetor.Api.Cli.Flags;
+using Praetor.Core.Import;
 using Praetor.Core.Json;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Archives;
@@ -32,6 +34,7 @@ internal sealed class SnapshotInspectCommand : CliCommand
     /// <inheritdoc/>
     public override string Description => """
         Shows what an archive contains and how much of it. It needs no agent.
+        For an archive of Consul's, it also lists what a restore would change or leave out.
 
             $ consul snapshot inspect backup.snap
         """;
@@ -68,9 +71,16 @@ internal sealed class SnapshotInspectCommand : CliCommand
             {
                 case "pretty":
                     call.Io.Out.Write(Pretty(file.Summary, content));
+                    if (file.State.Import is { } import)
+                    {
+                        using var report = JsonDocument.Parse(CompactJson.BytesOf(import.Write));
+                        call.Io.Out.WriteLine();
+                        ImportText.Print(call.Io.Out, report.RootElement);
+                    }
+
                     return ExitCode.Success;
                 case "json":
-                    call.Io.Out.WriteLine(IndentedJson.Format(CompactJson.Of(json => Write(json, file.Summary, content)), "   "));
+                    call.Io.Out.WriteLine(IndentedJson.Format(CompactJson.Of(json => Write(json, file.Summary, content, file.State.Import)), "   "));
                     return ExitCode.Success;
                 case var other:
                     return call.Io.Fail($"Error outputting enhanced snapshot data: Unknown format: {other}");
@@ -109,7 +119,7 @@ internal sealed class SnapshotInspectCommand : CliCommand
             text.Append(' ').Append(line).Append('\n');
     }
 
-    private static void Write(GoJsonWriter json, ArchiveSummary meta, Content content)
+    private static void Write(GoJsonWriter json, ArchiveSummary meta, Content content, ImportReport? import)
     {
         json.BeginObject();
         json.Name("Meta"u8);
@@ -129,6 +139,12 @@ internal sealed class SnapshotInspectCommand : CliCommand
             json.Null();
         json.Member("TotalSize"u8, content.Types.Sum(static each => each.Bytes));
         json.Member("TotalSizeKV"u8, content.Keys?.Sum(static each => each.Bytes) ?? 0);
+        if (import is not null)
+        {
+            json.Name("Import"u8);
+            import.Write(json);
+        }
+
         json.EndObject();
     }
 

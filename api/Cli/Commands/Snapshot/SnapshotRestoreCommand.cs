@@ -1,17 +1,25 @@
+using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 
 /// <summary>snapshot restore (cli 12).</summary>
-internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagGroups.Server)
+internal sealed class SnapshotRestoreCommand : ClientCommand
 {
+    private readonly StringFlag _from;
+
+    /// <summary>Declares the flags.</summary>
+    public SnapshotRestoreCommand() : base(ClientFlagGroups.Server) =>
+        _from = Declare(new StringFlag("from-datacenter", "Accepts an archive that Consul saved in this other datacenter, and renames that to the one of the servers."));
+
     /// <inheritdoc/>
     public override string Usage => "snapshot restore [options] FILE";
 
     /// <inheritdoc/>
     public override string Description => """
         Replaces the state of the servers with the state in a file. The servers verify the file first.
+        Archives of Consul 1.10 to 1.21 are imported, with a list of what is changed or left out.
 
             $ consul snapshot restore backup.snap
         """;
@@ -39,9 +47,12 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagGroups.
             using var client = Connect(call);
             if (client is null)
                 return ExitCode.Failure;
-            var answer = await client.UploadAsync(new ApiQuery("/v1/snapshot"), archive, cancellation).ConfigureAwait(false);
+            var answer = await client.UploadAsync(new ApiQuery("/v1/snapshot").WithOptional("from-datacenter", _from.Get(call.Flags)), archive, cancellation).ConfigureAwait(false);
             if (answer.Error is { } error)
                 return io.Fail($"Error restoring snapshot: {error}");
+            using var report = answer.ReadJson(out _);
+            if (report is not null)
+                ImportText.Print(io.Out, report.RootElement);
         }
 
         io.Out.WriteLine("Restored snapshot");

@@ -86,7 +86,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             {
                 await archive.CopyToAsync(saved, cancellation).ConfigureAwait(false);
                 saved.Flush(flushToDisk: true);
-                ArchiveReader.Check(saved);
+                ArchiveReader.Check(saved, cancellation);
             }
 
             File.Move(unverified, file, overwrite: true);

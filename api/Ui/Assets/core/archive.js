@@ -2,8 +2,6 @@
 
 const block = 512, mostMeta = 1024 * 1024;
 const latin = new TextDecoder('latin1');
-/** How the state begins in archives of Consul. */
-const consul = '\x81\xa9LastIndex';
 
 /** Takes bytes from a stream, as many as are wanted. */
 class Source {
@@ -45,10 +43,7 @@ async function metaOf(source) {
     let left = entry.size + entry.padding;
     const read = size => { left -= size; return source.take(size); };
     if (entry.name === 'meta.json' && entry.size <= mostMeta) meta = JSON.parse(new TextDecoder().decode(await read(entry.size)));
-    if (entry.name === 'state.bin') {
-      if (latin.decode(await read(Math.min(entry.size, consul.length))) === consul) throw new Error('Consul made it, whose state has another form.');
-      if (meta) return meta;
-    }
+    if (entry.name === 'state.bin' && meta) return meta;
     await source.take(left, false);
   }
   throw new Error('It lacks meta.json or state.bin.');

@@ -107,7 +107,7 @@ const upload = file => new Promise((done, fail) => {
   request.upload.onprogress = ({ loaded }) => tell({ sent: loaded, size: file.size });
   request.onloadend = () => {
     tell(null);
-    if (request.status === 200) done();
+    if (request.status === 200) done(request.responseText);
     else fail(new Error(request.responseText.trim() || 'The agent does not answer.'));
   };
   tell({ sent: 0, size: file.size });
@@ -115,6 +115,11 @@ const upload = file => new Promise((done, fail) => {
 });
 
 const progress = ({ sent, size }) => html`<label>${bytes(sent)} of ${bytes(size)} sent${sent < size ? '' : '; the servers are replacing the state'}<progress max=${size} value=${sent < size && sent}></progress></label>`;
+
+/** The answer to an archive of Consul's: what was carried over, and what was not. */
+const showImport = report => show('Imported from Consul', close => html`<div class="text">${[['Left out', report.LeftOut], ['Needs attention', report.Attention], ['Changed', report.Changed], ['Carried over', report.Imported]]
+  .filter(([, notes]) => notes.length).map(([title, notes]) => html`<h3>${title}</h3><ul>${notes.map(note => html`<li>${note.What}: ${number(note.Count)} <span class="dim">${note.Names.join(', ')}</span></li>`)}</ul>`)}</div>
+  <footer><button type="button" autofocus @click=${() => close(true)}>Close</button></footer>`);
 
 /** Says what is in the file and what it takes the place of. Nothing is sent before that is confirmed. */
 async function restore(input, now) {
@@ -127,7 +132,7 @@ async function restore(input, now) {
     <dl class="facts"><dt>File</dt><dd>${file.name}, ${bytes(file.size)}</dd><dt>Saved</dt><dd>${found.time ? html`${exact(found.time)}, ${span((Date.now() - found.time) / 1000)} ago` : 'at an unknown time'}</dd>
       <dt>State</dt><dd>index ${number(found.index)}, term ${number(found.term)}, ${bytes(found.size)}, version ${found.version}</dd>
       <dt>Replaces</dt><dd>${now ? `index ${number(now.index)}` : 'the state of now'}${now?.keys === undefined ? '' : `: ${count(now.keys, 'key')}, ${count(now.services, 'service')}, ${count(now.nodes, 'node')}, ${count(now.sessions, 'session')}`}</dd></dl></div>`;
-  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', request: ['PUT', 'snapshot', file], text })) await attempt(() => upload(file), 'The state is restored.', { request: ['PUT', 'snapshot', file] });
+  if (await confirm({ title: 'Replace the whole state?', action: 'Restore', typed: 'restore', request: ['PUT', 'snapshot', file], text })) await attempt(() => upload(file).then(report => { if (report) showImport(JSON.parse(report)); }), 'The state is restored.', { request: ['PUT', 'snapshot', file] });
 }
 
 export const page = {

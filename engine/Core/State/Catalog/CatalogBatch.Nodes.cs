@@ -126,7 +126,11 @@ internal sealed partial class CatalogBatch
     }
 
     /// <summary>Restores a service name from a snapshot, with the index of its last change.</summary>
-    public void RestoreGroup(string name, long lastChange) => _groups.RestoreGroup(name, lastChange);
+    public void RestoreGroup(string name, long lastChange)
+    {
+        _groups.RestoreGroup(name, lastChange);
+        _servicesChanged = true;
+    }
 
     /// <summary>Restores a check from a snapshot.</summary>
     public void RestoreCheck(CheckRecord check)

@@ -113,7 +113,7 @@ public sealed class VirtualIps
 internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
 {
     /// <summary>240.0.0.0/4 without its first and last address.</summary>
-    private const uint MaxNumber = 0x0FFF_FFFE;
+    public const uint MaxNumber = 0x0FFF_FFFE;
 
     private readonly OrderedIndexBatch<VirtualIp> _byService = table.ByService.Begin();
     private readonly OrderedIndexBatch<byte> _free = table.Free.Begin();

@@ -72,10 +72,22 @@ public sealed class SnapshotPieces : IDisposable
     public int Check()
     {
         int count = 0;
+        StateBatch state = WithoutValues(StateRoot.Empty);
         for (ReadOnlyMemory<byte> piece; !(piece = Next()).IsEmpty; count++)
-            SnapshotReader.ReadPiece(piece.Span, new StateBatch(StateRoot.Empty, NoHeap.Instance, new VersionIds(), new ChangeSet()));
+        {
+            SnapshotReader.ReadPiece(piece.Span, state);
+            // The records of a peer need its peering, which may be in an earlier part.
+            state.Continue(StateRoot.Empty with { Peerings = state.Peerings.Commit() });
+        }
+
         return count;
     }
+
+    /// <summary>Writes the snapshot of a root that has no keys, and therefore no heap.</summary>
+    public static void WriteWithoutValues(StateRoot root, Stream output) => SnapshotWriter.Write(root, NoHeap.Instance, output);
+
+    /// <summary>Begins a batch that discards the values of keys.</summary>
+    internal static StateBatch WithoutValues(StateRoot root) => new(root, NoHeap.Instance, new VersionIds(), new ChangeSet());
 
     /// <inheritdoc/>
     public void Dispose()

@@ -1,0 +1,31 @@
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Core.Codec;
+
+namespace Praetor.Api.Cli.Commands.Snapshot;
+
+/// <summary>The report of an import for people (consul-snapshot 8).</summary>
+internal static class ImportText
+{
+    /// <summary>Prints a report, given as in the answer to a restore.</summary>
+    public static void Print(CliOutput output, JsonElement report)
+    {
+        output.WriteLine($"Snapshot of Consul {GoQuote.Name(report.Text("ConsulVersion"))}, datacenter {GoQuote.Name(report.Text("Datacenter"))}");
+        Print("Carried over:", "Imported");
+        Print("Changed:", "Changed");
+        Print("Left out:", "LeftOut");
+        Print("Needs attention:", "Attention");
+
+        void Print(string title, string part)
+        {
+            if (report.Field(part) is { ValueKind: JsonValueKind.Array } notes && notes.GetArrayLength() > 0)
+                output.WriteLine(title);
+            foreach (JsonElement note in report.Field(part).Elements())
+            {
+                output.WriteLine($"  {GoQuote.Printable(note.Text("What"))}: {note.Number("Count")}");
+                foreach (JsonElement name in note.Field("Names").Elements())
+                    output.WriteLine($"    {GoQuote.Printable(name.AsText())}");
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using Praetor.Core.Gossip.Coordinates;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Coordinates;
+
+namespace Praetor.Core.Import;
+
+/// <summary>Nodes, services, checks and coordinates (consul-snapshot 4.1, 4.4).</summary>
+internal sealed class CatalogImport(ImportContext context)
+{
+    private readonly Dictionary<string, NodeRecord> _nodes = [];
+    private readonly List<ServiceRecord> _services = [];
+    private readonly List<CheckRecord> _checks = [];
+    private readonly List<NodeCoordinate> _coordinates = [];
+
+    /// <summary>Takes the name of the datacenter from the first local node, before it is renamed.</summary>
+    public void NoteDatacenter(object? record)
+    {
+        if (context.Report.Datacenter.Length == 0 && record is PackMap from && from.Text("PeerName").Length == 0)
+            context.Report.Datacenter = ImportNotes.Shortened(from.Text("Datacenter"));
+    }
+
+    public void Add(PackMap from)
+    {
+        if (from.Text("PeerName") is { Length: > 0 } peer)
+        {
+            context.Report.LeftOut.Add(ImportContext.OfPeers, peer);
+            from.Members.Clear();
+            return;
+        }
+
+        string node = AddNode(CatalogRecords.Node(from));
+        if (from.Optional("Service") is { } service && context.Admits(service))
+            AddService(CatalogRecords.Service(node, service.Without("LocallyRegisteredAsSidecar")));
+        foreach (PackMap? check in (PackMap?[])[from.Optional("Check"), .. from.Objects("Checks", static each => each) ?? []])
+        {
+            if (check is null || !context.Admits(check))
+                continue;
+            context.Claim("check", $"{node}\0{check.Text("CheckID")}");
+            _checks.Add(CatalogRecords.Check(node, check.Without("Node")));
+        }
+    }
+
+    public void AddCoordinate(PackMap from)
+    {
+        PackMap place = from.Inner("Coord");
+        if (place.Any("Vec") is not List<object?> { Count: Coordinate.Dimensions } given)
+            throw new FormatException($"a coordinate has not {Coordinate.Dimensions} dimensions");
+        double[] vector = new double[given.Count];
+        for (int i = 0; i < vector.Length; i++)
+            vector[i] = given[i] as double? ?? double.NaN;
+        var coordinate = new Coordinate(vector, place.Real("Error"), place.Real("Adjustment"), place.Real("Height"));
+        _coordinates.Add(new NodeCoordinate(from.Text("Node"), coordinate.IsValid ? coordinate : throw new FormatException("a coordinate is not finite")));
+    }
+
+    public void Finish()
+    {
+        CatalogBatch catalog = context.State.Catalog;
+        foreach (ServiceRecord service in _services)
+            catalog.RestoreService(catalog.VirtualIps.Take(0, service, replaced: null));
+        _checks.ForEach(Store);
+        foreach (ServiceRecord service in _services)
+            catalog.RestoreGroup(service.Name, context.IndexOf($"service.{service.Name}"));
+
+        // Before 1.13 a node has no index of its own, and clients have seen that of a table.
+        (long nodes, long services, long checks) = (context.IndexOf("nodes"), context.IndexOf("services"), context.IndexOf("checks"));
+        long all = Math.Max(nodes, Math.Max(services, checks));
+        foreach (NodeRecord node in _nodes.Values)
+            catalog.RestoreNode(node, all);
+        catalog.RestoreIndexes(new CatalogIndexes(nodes, services, checks, all, all));
+
+        foreach (NodeCoordinate coordinate in _coordinates)
+        {
+            if (catalog.HasNode(coordinate.Node))
+                context.State.Coordinates.Restore(coordinate);
+            else
+                context.Report.LeftOut.Add("coordinates without a node", coordinate.Node);
+        }
+
+        context.State.Coordinates.RestoreIndex(context.IndexOf("coordinates"));
+    }
+
+    /// <summary>Every record repeats its node. Returns the name as it is stored.</summary>
+    private string AddNode(NodeRecord node)
+    {
+        if (_nodes.TryGetValue(CatalogKey.Lower(node.Name), out NodeRecord? known))
+            return known.Name;
+        if (node.Id.Length > 0)
+            context.Claim("node ID", node.Id);
+        _nodes.Add(CatalogKey.Lower(node.Name), node);
+        context.Raise("nodes", node.ModifyIndex);
+        return node.Name;
+    }
+
+    private void AddService(ServiceRecord service)
+    {
+        if (service is { Id: ServiceRecord.OfServers, Name: ServiceRecord.OfServers })
+        {
+            context.Report.ConsulVersion = ImportNotes.Shortened(service.Meta?.GetValueOrDefault("version") ?? "");
+            context.Report.LeftOut.Add("the service consul of the old servers", service.Node);
+            return;
+        }
+
+        context.Claim("service", $"{service.Node}\0{service.Id}");
+        context.Raise("services", service.ModifyIndex);
+        context.Raise($"service.{service.Name}", service.ModifyIndex);
+        _services.Add(service);
+    }
+
+    private void Store(CheckRecord check)
+    {
+        if (check.ServiceId.Length > 0 && context.State.Catalog.FindService(check.Node, check.ServiceId) is null)
+        {
+            context.Report.LeftOut.Add("checks without their service", $"{check.Node}/{check.CheckId}");
+            return;
+        }
+
+        if (check.CheckId == "serfHealth")
+        {
+            context.Report.Attention.Add($"nodes whose agents must join within {(int)AwaitedAgents.Patience.TotalHours} hours; until then their checks do not run and their locks stay", check.Node);
+            check = context.Options.AgentsDueBy is { } due ? AwaitedAgents.Marked(check, due) : check;
+        }
+
+        context.Raise("checks", check.ModifyIndex);
+        context.Raise($"service.{check.ServiceName}", check.ModifyIndex);
+        context.State.Catalog.RestoreCheck(check);
+    }
+}

@@ -1,0 +1,244 @@
+using Praetor.Core.Codec;
+using Praetor.Core.State;
+using Praetor.Core.State.Autopilot;
+
+namespace Praetor.Core.Import;
+
+/// <summary>
+/// Translates Consul's state.bin into a snapshot of this program (consul-snapshot 6). The first pass checks everything and builds all tables except the keys. The second
+/// one streams the keys. Reading blocks, so do not use it on a pool thread.
+/// </summary>
+public sealed class ConsulImport
+{
+    /// <summary>Reason for leaving out a field.</summary>
+    internal const string UnknownFields = "fields that Praetor does not have";
+
+    /// <summary>A longer record does not fit into a log entry together with the rest of its part.</summary>
+    internal const int MaxRecordBytes = CommandEncoding.MaxBytes - (1024 * 1024);
+
+    /// <summary>Estimated memory of an object without its texts.</summary>
+    internal const int ObjectBytes = 512;
+
+    /// <summary>With more unreadable records, the file is damaged and not just of another version.</summary>
+    private const int MaxUnreadable = 1000;
+
+    private readonly ImportContext _context;
+    private readonly KeyImport _keys;
+    private readonly CatalogImport _catalog;
+    private readonly VirtualIpImport _virtualIps;
+    private readonly SessionImport _sessions;
+    private readonly AclImport _acl;
+    private readonly EntryImport _entries;
+    private readonly AuthorityImport _authority;
+    private readonly PeeringImport _peerings;
+    private int _unreadable;
+
+    /// <summary>Runs the first pass.</summary>
+    /// <param name="state">Consul's state.bin.</param>
+    /// <param name="index">The index in meta.json.</param>
+    /// <param name="options">The receiving cluster.</param>
+    /// <exception cref="InvalidDataException">The state cannot be imported.</exception>
+    public ConsulImport(Stream state, long index, ImportOptions options)
+    {
+        ImportContext context = _context = new ImportContext(options);
+        (_catalog, _virtualIps, _sessions, _acl) = (new(context), new(context), new(context), new(context));
+        (_keys, _entries, _authority, _peerings) = (new(context, _sessions), new(context), new(context), new(context));
+        context.Seen(PackMap.IndexOf((ulong)index));
+        ReadAll(new RecordScanner(state));
+        CheckDatacenter();
+        Tables = Link();
+    }
+
+    /// <summary>The state without its keys, and without the signing key of the certificate authority.</summary>
+    public StateRoot Tables { get; }
+
+    /// <summary>The private keys of the certificate authority, in PEM. Secret.</summary>
+    public IReadOnlyList<string> AuthorityKeys => _authority.Keys;
+
+    /// <summary>What is imported and what is not.</summary>
+    public ImportReport Report => _context.Report;
+
+    /// <summary>Reads the first bytes of a state.bin. True if Consul wrote it.</summary>
+    public static bool Recognizes(Stream state)
+    {
+        Span<byte> head = stackalloc byte[11];
+        return state.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length && head is [0x81, 0xa9, ..] && head.EndsWith("LastIndex"u8);
+    }
+
+    /// <summary>Begins the second pass. The result reads as a snapshot of this program.</summary>
+    /// <param name="tables">A snapshot of <see cref="Tables"/>.</param>
+    /// <param name="state">The same state.bin again.</param>
+    public Stream WithKeys(ReadOnlyMemory<byte> tables, Stream state) => new TranslatedState(tables, new RecordScanner(state), _keys);
+
+    private void ReadAll(RecordScanner records)
+    {
+        try
+        {
+            _context.Seen(records.ReadHeader());
+            while (records.Next())
+            {
+                try
+                {
+                    Read(records.Type, records.Value);
+                }
+                catch (FormatException surprise) when (!MayDeny(records.Type) && ++_unreadable <= MaxUnreadable)
+                {
+                    Report.LeftOut.Add("records that cannot be read", $"{records.Place}: {surprise.Message}");
+                }
+            }
+        }
+        catch (Exception broken) when (broken is InvalidDataException or FormatException)
+        {
+            throw new InvalidDataException($"{records.Place}: {broken.Message}", broken);
+        }
+    }
+
+    /// <summary>Without such a record, callers could do more than before. The import is refused instead.</summary>
+    private static bool MayDeny(ConsulType type) => type is ConsulType.Policy or ConsulType.Role or ConsulType.OldIntention;
+
+    private void Read(ConsulType type, ReadOnlySpan<byte> bytes)
+    {
+        if (type == ConsulType.Key)
+        {
+            _keys.Count(bytes);
+            return;
+        }
+
+        _context.Charge(ObjectBytes + (2L * bytes.Length));
+        if (type == ConsulType.Chunks)
+            Report.LeftOut.Add("parts of large writes that were not complete", count: bytes is [0x81, 0xa8, _, _, _, _, _, _, _, _, 0x80 or 0xc0] ? 0 : 1);
+        else if (ReaderOf(type) is not { } read)
+            Report.LeftOut.Add("records of types that Praetor does not have", $"type {(int)type}");
+        else
+            read(_context.Decode(bytes));
+    }
+
+    private Action<object?>? ReaderOf(ConsulType type) => type switch
+    {
+        ConsulType.Register => _catalog.NoteDatacenter + Fields("catalog", _catalog.Add),
+        ConsulType.Coordinates => batch => (batch as List<object?> ?? [batch]).ForEach(Fields("coordinate", _catalog.AddCoordinate)),
+        ConsulType.VirtualIp => Fields("virtual address", _virtualIps.Add),
+        ConsulType.FreeVirtualIp => Fields("virtual address", _virtualIps.AddFree),
+        ConsulType.Tombstone => Fields("tombstone", _keys.AddTombstone),
+        ConsulType.Session => Fields("session", _sessions.Add),
+        ConsulType.PreparedQuery => Fields("prepared query", _sessions.AddQuery),
+        ConsulType.Token or ConsulType.OldToken => Fields("token", _acl.AddToken),
+        ConsulType.Policy => Fields("policy", _acl.AddPolicy),
+        ConsulType.Role => Fields("role", _acl.AddRole),
+        ConsulType.AuthMethod => Fields("auth method", _acl.AddMethod),
+        ConsulType.BindingRule => Fields("binding rule", _acl.AddRule),
+        ConsulType.OldBootstrap => Fields("bootstrap", _acl.AddBootstrap),
+        ConsulType.ConfigEntry => _entries.Add,
+        ConsulType.OldIntention => Fields("intention", _entries.AddIntention),
+        ConsulType.AuthorityRoot => Fields("CA root", _authority.AddRoot),
+        ConsulType.AuthorityKey => Fields("CA key", _authority.AddKey),
+        ConsulType.AuthorityConfig => Fields("CA configuration", _authority.Configure),
+        ConsulType.Peering => _peerings.Add,
+        ConsulType.TrustBundle => _peerings.AddTrust,
+        ConsulType.PeeringSecrets => _peerings.AddSecrets,
+        ConsulType.Autopilot => Fields("autopilot", SetAutopilot),
+        ConsulType.Index => Fields("index", AddIndex),
+        ConsulType.SystemMetadata => Fields("metadata", SkipMetadata),
+        ConsulType.FederationState => value => Report.LeftOut.Add("federation states, which each datacenter publishes again", PackMap.Of(value).Inner("State").Text("Datacenter")),
+        _ => null,
+    };
+
+    /// <summary>Makes the reader of a record that is one object. It reports the fields that <paramref name="add"/> does not read.</summary>
+    private Action<object?> Fields(string kind, Action<PackMap> add) => value =>
+    {
+        PackMap map = PackMap.Of(value);
+        if (!_context.Admits(map))
+            return;
+        _context.Adapt(map);
+        add(map);
+        PackMap.FindUnread(map, name => Report.LeftOut.Add(UnknownFields, $"{kind}: {name}"));
+    };
+
+    private void AddIndex(PackMap index)
+    {
+        const string Local = "peer.~:";
+        string table = index.Text("Key");
+        if (table == "connect-ca-builtin-serial")
+            _authority.LastSerialNumber = index.Index("Value");
+        else
+            _context.Raise(table.StartsWith(Local, StringComparison.Ordinal) ? table[Local.Length..] : table, index.Index("Value"));
+    }
+
+    private void SkipMetadata(PackMap note)
+    {
+        // These three switch on what Praetor always does (consul-snapshot 4.16).
+        if (note.Without("Value").Text("Key") is not ("intention-format" or "virtual-ips" or "virtual-ips-term-gateway") and var key)
+            Report.LeftOut.Add("internal settings of the old servers", key);
+    }
+
+    private void SetAutopilot(PackMap from)
+    {
+        var config = new AutopilotConfig
+        {
+            CleanupDeadServers = from.Flag("CleanupDeadServers"),
+            LastContactThresholdNs = from.Long("LastContactThreshold"),
+            MaxTrailingLogs = from.ULong("MaxTrailingLogs"),
+            MinQuorum = from.ULong("MinQuorum"),
+            ServerStabilizationTimeNs = from.Long("ServerStabilizationTime"),
+            RedundancyZoneTag = from.Text("RedundancyZoneTag"),
+            DisableUpgradeMigration = from.Flag("DisableUpgradeMigration"),
+            UpgradeVersionTag = from.Text("UpgradeVersionTag"),
+            CreateIndex = from.CreateIndex,
+            ModifyIndex = from.ModifyIndex,
+        };
+        _context.State.Root = _context.State.Root with { Autopilot = config };
+        if (config.MinQuorum > 1)
+            Report.Attention.Add("autopilot settings that keep dead servers in a cluster of this size or less", $"MinQuorum {config.MinQuorum}");
+    }
+
+    private void CheckDatacenter()
+    {
+        (string old, string own) = (Report.Datacenter, _context.Options.Datacenter);
+        if (old.Length == 0 || own.Length == 0 || old.Equals(own, StringComparison.OrdinalIgnoreCase))
+            return;
+        if (_context.Renamed(old) != own)
+            throw new InvalidDataException($"it is of datacenter {GoQuote.Quote(old)}, and this is {GoQuote.Quote(own)}: give the new servers the old name, or rename it with from-datacenter={GoQuote.Name(old)}");
+        Report.Changed.Add("the name of the datacenter, except inside keys, values, metadata and certificates", $"{old} to {own}");
+    }
+
+    /// <summary>Records come in any order, so tables that refer to others are filled at the end.</summary>
+    private StateRoot Link()
+    {
+        _virtualIps.Reserve();
+        _entries.Finish();
+        _catalog.Finish();
+        _virtualIps.ReleaseUnused();
+        _sessions.Finish();
+        _keys.Finish();
+        _acl.Finish();
+        _authority.Finish();
+        _peerings.Finish();
+        StateRoot root = _context.State.Commit(_context.HighestIndex);
+        _virtualIps.ReportUnused(root.Catalog.VirtualIps);
+        _entries.Validate(root.ConfigEntries);
+        CountObjects(root);
+        if (root.Acl.Tokens.Count + root.Acl.Policies.Count > 0 || _context.Options.Acl.IsUntouched)
+            return root;
+        Report.Attention.Add("tokens of this cluster that stay with their policies, because the snapshot has no ACLs", count: _context.Options.Acl.Tokens.Count);
+        return root with { Acl = _context.Options.Acl };
+    }
+
+    private void CountObjects(StateRoot root)
+    {
+        void Count(string what, int count) => Report.Imported.Add(what, count: count);
+        Count("nodes", root.Catalog.NodeCount);
+        Count("service instances", root.Catalog.ServicesByNode.Count);
+        Count("checks", root.Catalog.ChecksByNode.Count);
+        Count("coordinates", root.Coordinates.ByNode.Count);
+        Count("sessions", root.Sessions.Count);
+        Count("prepared queries", root.Queries.ById.Count);
+        Count("tokens", root.Acl.Tokens.Count);
+        Count("policies", root.Acl.Policies.Count);
+        Count("roles", root.Acl.Roles.Count);
+        Count("auth methods", root.Acl.AuthMethods.Count);
+        Count("binding rules", root.Acl.BindingRules.Count);
+        Count("config entries", root.ConfigEntries.ByKey.Count);
+        Count("CA roots", root.CertificateAuthority.Roots.Count);
+        Count("peerings", root.Peerings.Count);
+    }
+}

@@ -1,0 +1,146 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+
+namespace Praetor.Core.Import;
+
+/// <summary>Config entries, and intentions of the old form (consul-snapshot 4.12, 4.13).</summary>
+internal sealed class EntryImport(ImportContext context)
+{
+    private readonly List<EntryRecord> _entries = [];
+
+    /// <summary>Intentions for all namespaces, and those of the old form. They count only where no other entry has their name.</summary>
+    private readonly List<EntryRecord> _fallbacks = [];
+    private readonly Dictionary<string, List<OldIntention>> _oldByDestination = [];
+
+    public void Add(object? record)
+    {
+        byte[] bytes = record as byte[] ?? throw new FormatException("a string is expected");
+        var reader = new PackReader(bytes);
+        string kindName = PackMap.TextOf(reader.Value());
+        try
+        {
+            object? given = PackMap.Of(context.Decode(bytes.AsSpan(^reader.Remaining))).Any("Entry");
+            Add(kindName, PackMap.Of(given is byte[] inner ? context.Decode(inner) : given));
+        }
+        catch (FormatException unreadable) when (kindName == ServiceIntentions.Description.Name)
+        {
+            // Without these intentions, a denied call could pass.
+            throw new InvalidDataException(unreadable.Message, unreadable);
+        }
+    }
+
+    public void AddIntention(PackMap from)
+    {
+        string destination = from.Without("Precedence", "Hash").Required("DestinationName");
+        var source = new IntentionSource
+        {
+            Name = from.Text("SourceName"),
+            Action = from.Text("Action"),
+            Description = from.Text("Description"),
+            Type = from.Text("SourceType"),
+            LegacyId = from.Text("ID"),
+            LegacyMeta = from.TextMap("Meta"),
+            LegacyCreateTime = TimeText(from, "CreatedAt"),
+            LegacyUpdateTime = TimeText(from, "UpdatedAt"),
+        };
+        if (ImportContext.IsForeign(from.Bytes("SourceNS")) | ImportContext.IsForeign(from.Bytes("DestinationNS")))
+        {
+            context.Report.LeftOut.Add(ImportContext.Enterprise, $"intention {source.LegacyId}");
+            return;
+        }
+
+        _oldByDestination.TryAdd(destination, []);
+        _oldByDestination[destination].Add(new OldIntention(source, from.ModifyIndex));
+    }
+
+    public void Finish()
+    {
+        foreach ((string destination, List<OldIntention> old) in _oldByDestination)
+        {
+            var entry = new ServiceIntentions { Name = destination, Sources = old.ConvertAll(static each => each.Source) };
+            entry.Normalize();
+            long index = old.Max(static each => each.Index);
+            _fallbacks.Add(EntryRecord.Of(entry) with { CreateIndex = index, ModifyIndex = index });
+            context.Report.Changed.Add("intentions of the old form that become config entries", destination, old.Count);
+        }
+
+        var stored = new HashSet<string>();
+        foreach (EntryRecord record in _entries.Concat(_fallbacks))
+        {
+            if (stored.Add(CatalogKey.Lower($"{record.Kind}/{record.Name}")))
+                Store(record);
+            else
+                context.Report.LeftOut.Add("config entries whose name another one has", $"{record.Kind}/{record.Name}");
+        }
+
+        // Consul has one index for all kinds.
+        if (context.IndexOf("config-entries") is > 0 and long table)
+        {
+            foreach (EntryKind kind in EntryKinds.All)
+                context.State.ConfigEntries.RestoreIndex(kind.Name, table);
+        }
+    }
+
+    /// <summary>Checks the entries together. What a write would refuse is kept, because Consul has used it.</summary>
+    public void Validate(EntryTable table)
+    {
+        foreach (EntryRecord record in table.All())
+        {
+            string? problem = EntryKinds.Refusal(record.Entry!);
+            if (problem is null && record.Entry is ServiceRouter or ServiceSplitter or ServiceResolver
+                && ChainCompiler.Compile(table, new ChainRequest(record.Name, context.Renamed(context.Report.Datacenter), ""), out string refusal) is null)
+                problem = refusal;
+            if (problem is not null)
+                context.Report.Attention.Add("config entries that a write would refuse, and that may not work", $"{record.Kind}/{record.Name}: {problem}");
+        }
+    }
+
+    private static string TimeText(PackMap from, string name) => from.Time(name) is { } time ? GoTime.Format(time) : "";
+
+    private void Add(string kindName, PackMap from)
+    {
+        if (!context.Admits(from))
+            return;
+        string name = $"{kindName}/{from.Text("Name")}";
+        List<EntryRecord> into = from.Text("Namespace") == ServiceIntentions.Wildcard ? _fallbacks : _entries;
+        context.Adapt(from.Without("Hash", "Status"));
+        EntryKind? kind = EntryKinds.Find(kindName);
+        if (kind is null || kind == SamenessGroup.Description || kind.Rights == EntryRights.ServersOnly)
+        {
+            context.Report.LeftOut.Add(kind?.Rights == EntryRights.ServersOnly ? "config entries that the leader computes again" : "config entries of kinds that Praetor does not have", name);
+            return;
+        }
+
+        foreach (PackMap source in from.Objects("Sources", static each => each) ?? [])
+        {
+            source.Members["LegacyCreateTime"] = TimeText(source, "LegacyCreateTime");
+            source.Members["LegacyUpdateTime"] = TimeText(source, "LegacyUpdateTime");
+        }
+
+        from.Members["Kind"] = kindName;
+        ConfigEntry entry = EntryKinds.Read(from.Document(), DocumentSource.State, out string refusal) ?? throw new FormatException($"{GoQuote.Name(name)}: {refusal}");
+        into.Add(EntryRecord.Of(entry) with { CreateIndex = from.CreateIndex, ModifyIndex = from.ModifyIndex });
+
+        // Read as a file, the document reveals the fields that the state ignores.
+        var strict = new DocumentReader(DocumentSource.File);
+        kind.Read(from.Document(keepsZeros: false), strict);
+        foreach (string problem in strict.Problems)
+            context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"{name}: {problem}");
+    }
+
+    private void Store(EntryRecord record)
+    {
+        context.Raise("config-entries", record.ModifyIndex);
+        context.State.ConfigEntries.Restore(record);
+        if (VirtualIps.IsNeededBy(record.Kind, record.Name))
+            context.State.Catalog.VirtualIps.Hold(0, record.Name);
+        if (record.LinkedServices.Count > 0)
+            context.State.Catalog.VirtualIps.Link(0, record.Name, record.LinkedServices);
+    }
+
+    private sealed record OldIntention(IntentionSource Source, long Index);
+}

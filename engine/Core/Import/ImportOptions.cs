@@ -1,0 +1,22 @@
+using Praetor.Core.State.Acl;
+
+namespace Praetor.Core.Import;
+
+/// <summary>The cluster that a snapshot of Consul's is imported into. The defaults are for reading one without a cluster.</summary>
+public sealed record ImportOptions
+{
+    /// <summary>Its datacenter. A snapshot of another one is refused. Empty accepts any.</summary>
+    public string Datacenter { get; init; } = "";
+
+    /// <summary>A datacenter in the snapshot that is renamed to <see cref="Datacenter"/>. Optional.</summary>
+    public string FromDatacenter { get; init; } = "";
+
+    /// <summary>Its access control, which stays if the snapshot has none.</summary>
+    public AclTables Acl { get; init; } = AclTables.Empty;
+
+    /// <summary>Nodes of agents are kept until this time without a member in gossip. Null leaves their checks as they are.</summary>
+    public DateTimeOffset? AgentsDueBy { get; init; }
+
+    /// <summary>Limit of the estimated memory for everything except keys, which are streamed.</summary>
+    public long MaxMemoryBytes { get; init; } = long.MaxValue;
+}

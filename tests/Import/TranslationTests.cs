@@ -1,0 +1,200 @@
+using System.Text;
+using Praetor.Core.Acl;
+using Praetor.Core.Import;
+using Praetor.Core.State;
+using Praetor.Core.State.Acl;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Restore;
+using Praetor.Runtime.Archives;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Mesh;
+using Praetor.Storage.Heap;
+using static Praetor.Tests.Import.ConsulArchives;
+
+namespace Praetor.Tests.Import;
+
+/// <summary>Records of versions and editions that no fixture has (consul-snapshot 4, 5).</summary>
+public sealed class TranslationTests
+{
+    private const string Id = "11111111-2222-3333-4444-555555555555";
+
+    private ImportOptions _options = new();
+    private ImportReport _report = new();
+
+    [Fact]
+    public void Unknown_types_kinds_and_fields_are_listed()
+    {
+        StateRoot root = Import(Record(42, "v2"), Record(0, new { Node = "n", Unset = "", Service = new { ID = "a", Service = "a", Color = "red" } }), Record(3, new { TTL = 5 }),
+            Entry("control-plane-request-limit", new { Name = "global" }), Entry("service-defaults", new { Name = "a", Unset = 0, Speed = 3 }), Record(31, new { Key = "server-management-token", Value = "secret" }));
+
+        Assert.Equal(
+            ["type 42", "catalog: Color", "service-defaults/a: invalid config key \"Speed\"", "record 3 of type 3 at byte 70: TTL has an unexpected value", "control-plane-request-limit/global", "server-management-token"],
+            Names(_report.LeftOut));
+        Assert.Equal(("a", "a"), (root.Catalog.Services().Single().Name, root.ConfigEntries.All().Single().Name));
+    }
+
+    [Fact]
+    public void Objects_of_other_namespaces_and_of_peers_are_left_out()
+    {
+        StateRoot root = Import(Record(2, new { Key = "b", Namespace = "default" }), Record(2, new { Key = "a", Namespace = "team" }), Record(0, new { Node = "far", PeerName = "east" }),
+            Record(0, new { Node = "n", Partition = "default", Service = new { ID = "s", Service = "s", Namespace = "team" } }),
+            Entry("service-intentions", new { Name = "db", Sources = new[] { new { Name = "web", Namespace = "shop", Action = "allow" }, new { Name = "*", Namespace = "*", Action = "deny" } } }));
+
+        Assert.Equal(["a", "east", "/team", "/shop"], Names(_report.LeftOut));
+        Assert.Equal((1, 1, 0), (root.Kv.Count, root.Catalog.NodeCount, root.Catalog.Services().Count()));
+        Assert.EndsWith(""":[{"Name":"*","Action":"deny","Precedence":8,"Type":"consul"}]}""", Document(root, "service-intentions", "db"));
+    }
+
+    [Theory]
+    [InlineData("release", 1)]
+    [InlineData("delete", 0)]
+    public void A_session_without_its_node_ends_by_its_behavior(string behavior, int keys)
+    {
+        StateRoot root = Import(Record(2, new { Key = "lock", Session = Id }), Record(3, new { ID = Id, Node = "gone", Behavior = behavior }), Record(7, new { ID = Id, Session = Id }));
+
+        Assert.Equal((keys, 0, 0, 0), (root.Kv.Count, root.Kv.HeldBy(Id).Count(), root.Sessions.Count, root.Queries.All().Count()));
+        Assert.Contains("lock", Names(keys == 0 ? _report.LeftOut : _report.Changed));
+    }
+
+    [Fact]
+    public void Virtual_addresses_of_both_forms_keep_their_numbers()
+    {
+        StateRoot root = Import([
+            Record(32, new { IP = new byte[] { 0, 0, 0, 7 }, Service = new { Name = "a" } }),
+            Record(32, new { IP = Convert.FromHexString("00000000000000000000ffff00000003"), Service = new { Peer = "", ServiceName = new { Name = "b" } }, ManualIPs = new[] { "10.9.9.9" } }),
+            Record(33, new { IP = new byte[] { 0, 0, 0, 9 }, IsCounter = true }), Record(33, new { IP = new byte[] { 0, 0, 0, 5 } }),
+            .. "abcd".Select(static name => Record(0, new { Node = "n", Service = new { ID = $"{name}", Service = $"{name}", Connect = new { Native = true } } }))]);
+
+        Assert.Equal(["240.0.0.7 1 ", "240.0.0.3 1 10.9.9.9", "240.0.0.5 1 ", "240.0.0.10 1 "], root.Catalog.VirtualIps.All().Select(static ip => $"{ip.Address} {ip.Uses} {string.Concat(ip.Manual)}"));
+    }
+
+    [Fact]
+    public void Old_intentions_become_entries_unless_one_exists()
+    {
+        StateRoot root = Import(Record(12, new { ID = Id, SourceName = "web", DestinationName = "db", Action = "deny" }), Record(12, new { SourceName = "web", DestinationName = "api", Action = "allow" }),
+            Entry("service-intentions", new { Name = "api", Sources = new[] { new { Name = "cron", Action = "allow" } } }));
+
+        Assert.Contains($"\"Action\":\"deny\",\"Precedence\":9,\"LegacyID\":\"{Id}\"", Document(root, "service-intentions", "db"));
+        Assert.DoesNotContain("web", Document(root, "service-intentions", "api"));
+        Assert.Equal(["service-intentions/api"], Names(_report.LeftOut));
+    }
+
+    [Fact]
+    public void Entries_that_contradict_each_other_are_kept_and_listed()
+    {
+        StateRoot root = Import(Entry("service-splitter", new { Name = "tcp", Splits = new[] { new { Weight = 33.34f, Service = "a" }, new { Weight = 66.66f, Service = "b" } } }));
+
+        Assert.Contains("\"Weight\":33.34,", Document(root, "service-splitter", "tcp"));
+        Assert.Contains("protocol", Assert.Single(Names(_report.Attention)));
+    }
+
+    [Fact]
+    public void Status_and_hash_of_newer_entries_are_not_taken()
+    {
+        StateRoot root = Import(Entry("tcp-route", new { Name = "r", Hash = -1L, Parents = new[] { new { Kind = "api-gateway", Name = "door" } }, Status = new { Conditions = new[] { new { Type = "Bound" } } } }));
+
+        Assert.Matches("^(?!.*Bound).*door", Document(root, "tcp-route", "r"));
+        Assert.Empty(_report.LeftOut.All);
+    }
+
+    [Fact]
+    public void Tokens_and_policies_of_all_ages_keep_their_rights()
+    {
+        AclTables acl = Import(Record(4, new { ID = "ancient", Type = "management" }), Record(19, new { ID = Id, Name = "old", Syntax = 1, Rules = "key \"a/\" { policy = \"deny\" } operator = \"read\"" }),
+            Record(17, new { AccessorID = Id, SecretID = "new", TemplatedPolicies = new[] { new { TemplateName = "builtin/service", TemplateVariables = new { Name = "web" } } } })).Acl;
+
+        Assert.Equal([AclBuiltIn.GlobalManagement.Id], acl.FindSecret("ancient")!.PolicyIds);
+        Assert.Equal("key_prefix \"a/\" {\n  policy = \"deny\"\n}\noperator = \"read\"\n", acl.FindPolicy(Id)!.Rules);
+        Assert.Equal((AclTemplate.Service.Id, "web"), acl.FindSecret("new")!.TemplatedPolicies.Select(static each => (each.TemplateId, each.Name)).Single());
+    }
+
+    [Fact]
+    public void The_tokens_of_the_cluster_stay_only_if_the_snapshot_has_none()
+    {
+        _options = new ImportOptions { Acl = Import(Record(17, new { AccessorID = Id, SecretID = "own", ModifyIndex = 3 })).Acl };
+
+        Assert.NotNull(Import(Record(2, new { Key = "a" })).Acl.FindSecret("own"));
+        Assert.Null(Import(FixtureRecords()).Acl.FindSecret("own"));
+    }
+
+    [Fact]
+    public void Another_datacenter_is_renamed_in_objects_but_not_in_metadata()
+    {
+        _options = new ImportOptions { Datacenter = "new", FromDatacenter = "old" };
+
+        StateRoot root = Import(Record(0, new { Node = "n", Datacenter = "old", NodeMeta = new { Datacenter = "old" } }), Record(19, new { ID = Id, Name = "p", Datacenters = new[] { "old", "other" } }));
+
+        Assert.Equal(("new", "old"), (root.Catalog.FindNode("n")!.Datacenter, root.Catalog.FindNode("n")!.Meta!["Datacenter"]));
+        Assert.Equal(["new", "other"], root.Acl.FindPolicy(Id)!.Datacenters);
+    }
+
+    [Fact]
+    public void An_authority_without_its_key_gets_a_new_root_beside_the_old_ones()
+    {
+        CertificateAuthority authority = Import([.. FixtureRecords().Where(static record => record[0] == 13), Record(15, new { Provider = "aws-pca", ClusterID = Id })]).CertificateAuthority;
+
+        using var signer = Signer.Of(authority);
+        Assert.Equal((Id, "consul", 2), (authority.ClusterId, authority.Configuration!.Provider, authority.Roots.Count(static root => root.TrustedUntil > Then)));
+        Assert.Equal(["aws-pca"], Names(_report.Changed));
+    }
+
+    [Fact]
+    public void The_node_of_an_agent_needs_no_member_until_it_is_due()
+    {
+        _options = new ImportOptions { AgentsDueBy = Then };
+
+        CatalogTables catalog = Import(FixtureRecords()).Catalog;
+
+        Assert.Empty(MemberReconciliation.NeedingMembers(catalog, Then.AddSeconds(-1)));
+        Assert.Equal(["srv-1"], MemberReconciliation.NeedingMembers(catalog, Then));
+    }
+
+    [Fact]
+    public void The_state_continues_above_every_index_but_not_above_the_serial_number() =>
+        Assert.Equal(700, Import(Record(16, new { Key = "peer.~:node.n", Value = 700 }), Record(16, new { Key = "connect-ca-builtin-serial", Value = 9000 })).ClientIndex);
+
+    [Fact]
+    public void Keys_are_streamed_and_one_that_is_too_large_is_listed()
+    {
+        _options = new ImportOptions { MaxMemoryBytes = 1 };
+
+        StateRoot root = Import([.. Enumerable.Range(0, 3000).Select(static i => Record(2, new { Key = $"{i:D4}", Value = new byte[i % 500] })), [2, 0x82, .. Pack("Key"), .. Pack("huge"), .. Pack("Value"), .. Pack(new byte[8 << 20])]]);
+
+        Assert.Equal(Enumerable.Range(0, 3000).Select(static i => i % 500), root.Kv.Scan([]).Select(static pair => pair.Value.ValueLength));
+        Assert.Equal(["huge"], Names(_report.LeftOut));
+    }
+
+    [Fact]
+    public void Service_names_survive_a_restore_in_the_smallest_parts()
+    {
+        using var pieces = new SnapshotPieces(Read(Fixture("noacl")).Open(), pieceBytes: 1);
+        StateBatch state = SnapshotPieces.WithoutValues(StateRoot.Empty);
+
+        for (ReadOnlyMemory<byte> piece; !(piece = pieces.Next()).IsEmpty; state.Continue(state.Commit(0)))
+            SnapshotReader.ReadPiece(piece.Span, state);
+
+        Assert.Equal(["printer", "redis", "scanner"], state.Root.Catalog.ServiceNames());
+    }
+
+    [Fact]
+    public void A_peering_passes_the_check_in_the_smallest_parts()
+    {
+        using var pieces = new SnapshotPieces(Read(Archive(Record(35, Proto((1, Id), (2, "east"))))).Open(), pieceBytes: 1);
+
+        pieces.Check();
+
+        Assert.Equal(FeatureLevel.Federation, pieces.Level);
+    }
+
+    private static string[] Names(ImportNotes notes) => [.. notes.All.SelectMany(static note => note.Names)];
+
+    private static string Document(StateRoot root, string kind, string name) => Encoding.UTF8.GetString(root.ConfigEntries.Find(kind, name)!.Document.Span);
+
+    private StateRoot Import(params IEnumerable<byte[]> records)
+    {
+        ArchiveState state = Read(Archive(records), _options);
+        _report = state.Import!;
+        return state.Load(new MemoryRecordHeap());
+    }
+}
