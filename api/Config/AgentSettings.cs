@@ -88,6 +88,37 @@ public sealed class TelemetrySettings(ConfigReader keys)
     public bool RetryFailedConnection { get; } = keys.Flag("telemetry.retry_failed_connection", true);
     /// <summary>Metrics should go to Circonus.</summary>
     public bool HasCirconus { get; } = keys.Text("telemetry.circonus_api_token").Length > 0 || keys.Text("telemetry.circonus_submission_url").Length > 0;
+    public TraceSettings Traces { get; } = new(keys);
+}
+
+/// <summary>Which requests are traced, and where their spans are sent (config 5.11).</summary>
+public sealed class TraceSettings
+{
+    /// <summary>Reads the keys. Errors quote no value, because URL and headers can hold secrets.</summary>
+    public TraceSettings(ConfigReader keys)
+    {
+        string endpoint = keys.Text("telemetry.traces.endpoint");
+        if (Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", UserInfo: "" })
+            Endpoint = url.AbsolutePath == "/" ? new Uri(url, "/v1/traces" + url.Query) : url;
+        else if (endpoint.Length > 0)
+            keys.Report("telemetry.traces.endpoint must be a URL that begins with http:// or https:// and names no user");
+        Headers = keys.Map("telemetry.traces.headers");
+        if (Headers.Values.Any(static value => value.AsSpan().ContainsAnyExceptInRange(' ', '~')))
+            keys.Report("telemetry.traces.headers must be printable ASCII");
+        SampleRatio = keys.Number("telemetry.traces.sample_ratio", 0.01);
+        if (SampleRatio is not (>= 0 and <= 1))
+            keys.Report("telemetry.traces.sample_ratio must be between 0 and 1");
+        MaxPerSecond = keys.Integer("telemetry.traces.max_per_second", 100);
+        if (MaxPerSecond < 1)
+            keys.Report("telemetry.traces.max_per_second must be at least 1");
+    }
+
+    /// <summary>URL of the collector; null while traces are off.</summary>
+    public Uri? Endpoint { get; }
+    /// <summary>Headers for the collector. Secret.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; }
+    public double SampleRatio { get; }
+    public int MaxPerSecond { get; }
 }
 
 /// <summary>Services, checks and watches that files define, in order of the sources (config 5.12).</summary>

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Hosting;
 
@@ -46,6 +47,9 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>The meter of all parts. Other listeners, such as OpenTelemetry, find it by this name.</summary>
     public Meter Meter { get; } = new("Praetor");
+
+    /// <summary>Traces requests; null while traces are off. Set by <see cref="Telemetry"/>.</summary>
+    public Tracer? Tracer { get; set; }
 
     /// <summary>Completes with the cause when the agent cannot go on.</summary>
     public Task<Exception> Died => _died.Task;

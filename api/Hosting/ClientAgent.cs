@@ -73,6 +73,7 @@ internal sealed class ClientAgent : IDatacenter
         return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))
         {
             Callers = _callers,
+            Tracer = _context.Tracer,
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
             DefaultToken = () => _context.Tokens[AgentTokens.Default],
         };

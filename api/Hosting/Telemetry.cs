@@ -1,14 +1,16 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.Config;
+using Praetor.Api.Otlp;
 using Praetor.Api.Statsd;
 using Praetor.Core;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Hosting;
 
-/// <summary>Stores the agent's metrics and sends them to the configured daemons.</summary>
+/// <summary>Stores the agent's metrics and sends them to the configured daemons. Starts the export of traces.</summary>
 internal sealed class Telemetry : IDisposable
 {
     private readonly Meter _meter;
@@ -40,6 +42,7 @@ internal sealed class Telemetry : IDisposable
         ProcessGauges.Create(context.Meter, ProductVersion.ConsulLevel);
         if (config.Telemetry.OfHost)
             HostGauges.Create(context.Meter, config.DataDirectory);
+        context.Tracer = StartTraces(context);
         return telemetry;
     }
 
@@ -54,6 +57,17 @@ internal sealed class Telemetry : IDisposable
     {
         Store.Dispose();
         _meter.Dispose();
+    }
+
+    private static Tracer? StartTraces(AgentContext context)
+    {
+        AgentConfig config = context.Config;
+        if (config.Telemetry.Traces is not { Endpoint: { } url } traces)
+            return null;
+        SpanTag[] resource =
+            [new("service.name", "praetor"), new("service.version", ProductVersion.Own), new("service.instance.id", config.NodeId), new("praetor.node", config.NodeName), new("praetor.datacenter", config.Datacenter)];
+        OtlpExporter exporter = context.Keep(new OtlpExporter(new OtlpOptions(url, traces.Headers, resource), context.Time, context.LogOf("agent.traces"), context.Meter));
+        return new Tracer(traces.SampleRatio, traces.MaxPerSecond, exporter.Add, Random.Shared, context.Time);
     }
 
     private static MetricOptions OptionsOf(AgentConfig config) => new(config.Telemetry.Prefix, config.Telemetry.DisableHostName ? "" : Environment.MachineName,

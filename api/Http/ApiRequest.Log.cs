@@ -5,6 +5,7 @@ using Praetor.Api.CloudJoin;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Http;
 
@@ -14,6 +15,9 @@ public sealed partial class ApiRequest
     private const string Hidden = "<hidden>";
 
     private const string JoinPath = "/v1/agent/join/";
+
+    /// <summary>The span of the request; null if it is not traced.</summary>
+    internal TraceSpan? Trace { get; set; }
 
     /// <summary>The target without secrets: values of <c>token</c> are hidden, and so are cloud auto-join settings in place of an address.</summary>
     internal string LoggedUrl
@@ -47,7 +51,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>True for a request that a part of an agent makes, and not one of its clients. That part logs what came of it.</summary>
-    private bool IsOfAgent => _features.Get<IForwardingAgent>() is not null && _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress is null;
+    internal bool IsOfAgent => _features.Get<IForwardingAgent>() is not null && _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress is null;
 
     /// <summary>Logs the error text of the answer. Tools ask for objects before they create them, so a missing one is not an error of the cluster.</summary>
     internal void LogError(int status, string error)

@@ -13,6 +13,7 @@ using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Http;
 
@@ -79,6 +80,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Metrics. Optional.</summary>
     public HttpMeters? Meters { get; } = meters;
+
+    /// <summary>Traces requests; null while traces are off.</summary>
+    public Tracer? Tracer { get; init; }
 
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; } = time;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Logging;
 
@@ -14,7 +15,7 @@ internal readonly record struct LogRecord(
 {
     private const string OriginalFormatKey = "{OriginalFormat}";
 
-    /// <summary>Takes a logging call apart: sentence, fields, and the exception as field <c>error</c>.</summary>
+    /// <summary>Takes a logging call apart: sentence, fields, and the exception as field <c>error</c>. A traced request adds <c>trace_id</c>.</summary>
     public static LogRecord Of<TState>(
         DateTimeOffset time, LogLevel level, string logger, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
@@ -31,6 +32,8 @@ internal readonly record struct LogRecord(
                 fields.Add(new("stack", exception.ToString()));
         }
 
+        if (TraceSpan.Current is { } span)
+            fields.Add(new("trace_id", span.TraceId));
         return new LogRecord(time, level, logger, message, fields);
     }
 

@@ -24,7 +24,8 @@ internal static partial class AgentSchema
             "circonus_check_force_metric_activation", "circonus_check_instance_id", "circonus_check_search_tag", "circonus_check_display_name",
             "circonus_check_tags", "circonus_broker_id", "circonus_broker_select_tag"),
         Bools("disable_hostname", "filter_default", "enable_host_metrics", "disable_per_tenancy_usage_metrics", "retry_failed_connection"),
-        Lists("dogstatsd_tags", "prefix_filter"));
+        Lists("dogstatsd_tags", "prefix_filter"),
+        Block("traces", Strings("endpoint"), Maps("headers"), Floats("sample_ratio"), Ints("max_per_second")));
 
     /// <summary>Old names; <see cref="DeprecatedKeys"/> moves their values.</summary>
     private static IEnumerable<ConfigField> Deprecated() =>

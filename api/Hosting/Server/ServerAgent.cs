@@ -206,6 +206,7 @@ internal sealed class ServerAgent : IDatacenter
         Peerings = _peerings,
         Changes = _changes,
         DiskTimeOf = _disks.Of,
+        Tracer = _context.Tracer,
         Callers = callers,
         Federation = _federation.Datacenters,
         KeyReplication = _federation.Keys,

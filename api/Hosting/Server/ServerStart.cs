@@ -75,6 +75,7 @@ internal static class ServerStart
         RpcAddress = context.Config.Addresses.RpcAdvertise.ToString(),
         Bootstrap = context.Config.Bootstrap || context.Config.DevMode,
         RecoveredServers = survivors,
+        Tracer = context.Tracer,
         AddressOf = directory.AddressOf,
         RpcHoldTime = context.Config.Raft.RpcHoldTimeout,
         CallTimeout = () => context.CallTimeout,

@@ -6,6 +6,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -46,6 +47,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     {
         ReadOnlyMemory<byte> body = request.AlreadyRead;
         var encoded = new ArrayBufferWriter<byte>(512 + body.Length);
+        using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);

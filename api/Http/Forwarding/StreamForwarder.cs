@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -27,6 +28,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     public async ValueTask ForwardAsync(ApiRequest request)
     {
         var encoded = new ArrayBufferWriter<byte>(512);
+        using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
         await using var relay = new AnswerRelay(request, isForeign);

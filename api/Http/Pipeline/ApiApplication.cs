@@ -40,7 +40,10 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
 
     public void DisposeContext(ApiRequest context, Exception? exception) => context.End();
 
-    public Task ProcessRequestAsync(ApiRequest context) => services.Audit is { } audit ? AuditAsync(context, audit) : AnswerAsync(context);
+    public Task ProcessRequestAsync(ApiRequest context) =>
+        services.Tracer is { } tracer && RequestTraces.Begin(tracer, context) is { } span ? RequestTraces.RunAsync(context, span, ServeAsync) : ServeAsync(context);
+
+    private Task ServeAsync(ApiRequest context) => services.Audit is { } audit ? AuditAsync(context, audit) : AnswerAsync(context);
 
     private async Task AuditAsync(ApiRequest request, AuditLog audit)
     {
@@ -151,6 +154,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
                 ? request.RespondEmptyAsync()
                 : request.RespondErrorAsync(StatusCodes.Status405MethodNotAllowed, $"method {method} not allowed");
         }
+        request.Trace?.SetRoute(route);
         if (_options.AllowWriteFrom.Count > 0 && !MayWrite(request))
             return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Access is restricted");
         if (IsCrossSiteWrite(request))

@@ -3,6 +3,7 @@ using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Tracing;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Api.Http.Reads;
@@ -60,6 +61,7 @@ internal static class BlockingQueryRunner
     public static async ValueTask<StateRoot> WaitAsync(
         ApiServices services, WatchableQuery query, QueryOptions options, bool wasMissing, CancellationToken aborted, object? content = null)
     {
+        using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
         ServerRuntime runtime = services.Runtime;
         TimeSpan limit = options.Wait + services.NextJitter(options.Wait);
         long started = services.Time.GetTimestamp();

@@ -51,7 +51,7 @@ public static class CallerRights
         // Only servers may use Raft, write commands to its log, and change the configuration.
         ServerMethod.Raft => form == MethodForm.Message && role == CallerRole.Server,
         ServerMethod.Snapshot => form == MethodForm.Stream && role == CallerRole.Server,
-        ServerMethod.Propose or ServerMethod.ReadIndex or ServerMethod.RenewSession or ServerMethod.Birth or ServerMethod.Configuration
+        ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.ReadIndex or ServerMethod.RenewSession or ServerMethod.Birth or ServerMethod.Configuration
             or ServerMethod.RemoveServer or ServerMethod.TransferLeadership or ServerMethod.SyncTime or ServerMethod.PeeringStreams => form == MethodForm.Call && role == CallerRole.Server,
         _ => false,
     };
@@ -63,7 +63,7 @@ public static class CallerRights
     /// </summary>
     public static int? MaxRequestBytes(ServerMethod method) => method switch
     {
-        ServerMethod.Raft or ServerMethod.Propose or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
+        ServerMethod.Raft or ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
         ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket => 4 * 1024,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         _ => 1024 * 1024,

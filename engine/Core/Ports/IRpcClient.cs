@@ -89,6 +89,9 @@ public enum ServerMethod : byte
 
     /// <summary>An exchange of the WAN pool that passes mesh gateways.</summary>
     WanExchange = 32,
+
+    /// <summary><see cref="Propose"/> for a traced write: a W3C traceparent of 55 bytes precedes the command. Needs feature level 6.</summary>
+    ProposeTraced = 46,
 }
 
 /// <summary>Address of another server.</summary>

@@ -6,6 +6,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Consensus;
@@ -64,6 +65,9 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Metrics. Optional; set before the start.</summary>
     public ServerMeters? Meters { get; set; }
 
+    /// <summary>Entries of traced writes. Optional; set before the start.</summary>
+    public TracedEntries? Traces { get; set; }
+
     /// <summary>The newest published root.</summary>
     public StateRoot Root => Volatile.Read(ref _root);
 
@@ -75,6 +79,8 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Receives an entry that was added to the log, with its proposer. Entries arrive in index order.</summary>
     public void Stage(in LogEntry entry, Proposal? owner)
     {
+        if (owner?.Trace is { } write)
+            Traces?.Add(entry.Index, write);
         lock (Gate)
             _queue.Stage(entry, owner);
     }
@@ -82,6 +88,7 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Allows all entries up to this index to be applied.</summary>
     public void Commit(long index)
     {
+        Traces?.Committed(index);
         lock (Gate)
             _queue.Commit(index);
         Wake();
@@ -92,6 +99,7 @@ internal sealed class ApplyLoop : LoopThread
     /// </summary>
     public void Unstage(long from)
     {
+        Traces?.Clear();
         var dropped = new List<Proposal>();
         lock (Gate)
             _queue.Unstage(from, dropped);
@@ -233,6 +241,7 @@ internal sealed class ApplyLoop : LoopThread
         _state.Apply(_batch.AsSpan(0, count), _results.AsSpan(0, count), _changes, Meters is { WantsApplied: true } ? _onCommand : null);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
         Publish();
+        Traces?.Applied(_root.Index, count, begun);
         long bytes = 0;
         for (int i = 0; i < count; i++)
         {

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Consensus;
 
@@ -40,6 +41,9 @@ internal sealed class LogWriter(IRaftLog log, SyncTimes? syncs, Action<long> onP
 
     /// <summary>Metrics. Optional; set before the start.</summary>
     public ServerMeters? Meters { get; set; }
+
+    /// <summary>Entries of traced writes. Optional; set before the start.</summary>
+    public TracedEntries? Traces { get; set; }
 
     /// <summary>Called when old entries could not be deleted. Set before the start.</summary>
     public Action<IOException>? CompactionFailed { get; set; }
@@ -110,6 +114,7 @@ internal sealed class LogWriter(IRaftLog log, SyncTimes? syncs, Action<long> onP
         double took = ServerMeters.Since(begun);
         Meters?.DispatchLog.Record(took);
         syncs?.Add(took);
+        Traces?.Synced(_batch[^1].Index, _batch.Count, begun);
         _batch.Clear();
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Praetor.Core.State;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Consensus;
 
@@ -19,11 +20,15 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
     /// <summary>Start of the proposal, a timestamp of <see cref="Stopwatch"/>.</summary>
     public long RentedAt { get; private set; }
 
-    public static Proposal Rent(CommandBuffer command)
+    /// <summary>The span of the write; null if it is not traced.</summary>
+    public TraceSpan? Trace { get; private set; }
+
+    public static Proposal Rent(CommandBuffer command, TraceSpan? trace)
     {
         if (!s_pool.TryDequeue(out Proposal? proposal))
             proposal = new Proposal();
         proposal.Command = command;
+        proposal.Trace = trace;
         proposal.RentedAt = Stopwatch.GetTimestamp();
         return proposal;
     }
@@ -33,6 +38,7 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
     /// <summary>Completes the proposal and runs the proposer's continuation within this call. Call only on a pool thread.</summary>
     public void CompleteHere(CommandResult result)
     {
+        Trace?.Dispose();
         _result.RunContinuationsAsynchronously = false;
         _result.SetResult(result);
     }
@@ -40,6 +46,8 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
     /// <summary>Fails the proposal. The proposer's continuation runs on another thread.</summary>
     public void Fail(Exception cause)
     {
+        Trace?.HasFailed = true;
+        Trace?.Dispose();
         _result.RunContinuationsAsynchronously = true;
         _result.SetException(cause);
     }

@@ -8,6 +8,7 @@ using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Server;
 
@@ -26,6 +27,8 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
     public required SessionRenewals Sessions { get; init; }
 
     public required BootstrapPromises Bootstrap { get; init; }
+
+    public Tracer? Tracer { get; init; }
 
     /// <inheritdoc cref="ServerRuntime.HasHeardFrom"/>
     public bool HasHeardFrom(string serverId, TimeSpan within) => _heardMs.TryGetValue(serverId, out long heardMs) && raftLoop.NowMs - heardMs <= within.TotalMilliseconds;
@@ -58,6 +61,7 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
             return method switch
             {
                 ServerMethod.Propose => ResultCodec.Encode(await ProposeHereAsync(request).ConfigureAwait(false)),
+                ServerMethod.ProposeTraced when request.Length > TraceParent.Length => ResultCodec.Encode(await ProposeTracedAsync(request).ConfigureAwait(false)),
                 ServerMethod.ReadIndex when request.Length == 1 => BitConverter.GetBytes(await Reads.LeadersIndexAsync((ReadConsistency)request.Span[0]).ConfigureAwait(false)),
                 ServerMethod.Configuration => (await Membership.ConfigurationHereAsync().ConfigureAwait(false)).Encode(),
                 ServerMethod.RemoveServer => Encoding.UTF8.GetBytes(await Membership.RemoveHereAsync(Encoding.UTF8.GetString(request.Span)).ConfigureAwait(false) ?? ""),
@@ -111,6 +115,13 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
 
         RuntimeLog.SnapshotReceived(log, meta.Index, from.Id);
         raftLoop.Post(RaftEvent.SnapshotReceived(raftLoop.NowMs, meta.Index, meta.Term, servers));
+    }
+
+    private async ValueTask<CommandResult> ProposeTracedAsync(ReadOnlyMemory<byte> request)
+    {
+        using TraceSpan? span = Tracer?.Begin("write for follower", new TraceParent(Encoding.ASCII.GetString(request.Span[..TraceParent.Length])));
+        span?.MakeCurrent();
+        return await ProposeHereAsync(request[TraceParent.Length..]).ConfigureAwait(false);
     }
 
     private async ValueTask<CommandResult> ProposeHereAsync(ReadOnlyMemory<byte> request)

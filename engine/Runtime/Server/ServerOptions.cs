@@ -4,6 +4,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Server;
 
@@ -59,6 +60,9 @@ public sealed record ServerOptions
 
     /// <summary>Measures the syncs of the log. Null for a log in memory.</summary>
     public SyncTimes? Syncs { get; init; }
+
+    /// <summary>Traces requests. Null while traces are off.</summary>
+    public Tracer? Tracer { get; init; }
 
     /// <summary>Seed of the server's random numbers.</summary>
     public int Seed { get; init; }

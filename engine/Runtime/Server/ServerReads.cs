@@ -3,6 +3,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Server;
 
@@ -59,6 +60,7 @@ internal sealed class ServerReads
 
     private async ValueTask<StateRoot> ReadConfirmedAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
+        using TraceSpan? span = TraceSpan.Current?.Child("wait for read index");
         HoldTime hold = _consensus.Hold();
         long begun = Stopwatch.GetTimestamp();
         do

@@ -10,6 +10,7 @@ using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Server;
@@ -100,11 +101,13 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
             Reads = _reads,
             Membership = _membership,
             Sessions = _renewals,
+            Tracer = options.Tracer,
             Bootstrap = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time),
         };
         _meters = meter is null ? null : new ServerMeters(meter, this, options.Datacenter, time);
         _apply.Meters = _logWriter.Meters = _snapshots.Meters = _consensus.Meters = _meters;
         _raftLoop.Meters = _meters?.Raft;
+        _apply.Traces = _logWriter.Traces = options.Tracer is null ? null : new TracedEntries();
     }
 
     /// <summary>The newest published state.</summary>

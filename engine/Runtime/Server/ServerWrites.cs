@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Server;
 
@@ -61,6 +63,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     {
         if (leader.IsAlone)
             return await ProposeAloneAsync(command, cancellation).ConfigureAwait(false);
+        using TraceSpan? span = TraceSpan.Current?.Child("forward to leader", SpanKind.Client);
         (long number, long settled) = _writeNumbers.Begin();
         bool mayBeWritten = false;
         try
@@ -75,7 +78,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                     if (consensus.IsReadyLeader)
                         return await ProposeHere(forwarded).ConfigureAwait(false);
                     if (leader.Elsewhere is { } other)
-                        return ResultCodec.Decode((await leader.CallAsync(other, ServerMethod.Propose, forwarded.Memory, cancellation).ConfigureAwait(false)).Span);
+                        return ResultCodec.Decode((await SendAsync(other, forwarded.Memory, span, cancellation).ConfigureAwait(false)).Span);
                 }
                 catch (ServerErrorException refused) when (refused.Code is (byte)ServerError.Overloaded)
                 {
@@ -95,6 +98,12 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
 
         throw mayBeWritten ? new LeadershipLostException() : new NoLeaderException();
     }
+
+    /// <summary>A leader of the release before would refuse a traced write, so the trace ends here until all servers know the method.</summary>
+    private ValueTask<ReadOnlyMemory<byte>> SendAsync(ServerAddress to, ReadOnlyMemory<byte> command, TraceSpan? span, CancellationToken cancellation) =>
+        span is null || consensus.Root.FeatureLevel < FeatureLevel.Leases
+            ? leader.CallAsync(to, ServerMethod.Propose, command, cancellation)
+            : leader.CallAsync(to, ServerMethod.ProposeTraced, (byte[])[.. Encoding.ASCII.GetBytes(TraceParent.Of(span)), .. command.Span], cancellation);
 
     private async ValueTask<CommandResult> ProposeAloneAsync(CommandBuffer command, CancellationToken cancellation)
     {
@@ -125,7 +134,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
 
     private ValueTask<CommandResult> Submit(CommandBuffer command)
     {
-        Proposal proposal = Proposal.Rent(command);
+        Proposal proposal = Proposal.Rent(command, TraceSpan.Current?.Child("write"));
         consensus.Meters?.Proposals.Add(1);
         ValueTask<CommandResult> result = proposal.Task;
         if (!raftLoop.TryPropose(proposal, out bool overloaded))

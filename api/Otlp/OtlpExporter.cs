@@ -1,0 +1,117 @@
+using System.Diagnostics.Metrics;
+using System.Net.Http.Headers;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Praetor.Core;
+using Praetor.Runtime;
+using Praetor.Runtime.Tracing;
+
+namespace Praetor.Api.Otlp;
+
+/// <summary>Where spans go.</summary>
+/// <param name="Url">URL of the collector, with its path.</param>
+/// <param name="Headers">Headers of each request. Secret.</param>
+/// <param name="Resource">Describes this agent.</param>
+internal sealed record OtlpOptions(Uri Url, IReadOnlyDictionary<string, string> Headers, IReadOnlyList<SpanTag> Resource);
+
+/// <summary>Posts spans to a collector, one batch at a time. Spans that it does not take are counted and dropped. Thread-safe.</summary>
+internal sealed partial class OtlpExporter : IAsyncDisposable
+{
+    /// <summary>Limit of waiting spans, which hold about 2 MB.</summary>
+    public const int MaxQueued = 4096;
+
+    private const int MaxBatch = 512;
+
+    private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>A dead collector delays the end of the agent by this time at most.</summary>
+    private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
+
+    private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly LogPace _failures = new(1, pauseMs: 60_000);
+    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ActivityHeadersPropagator = null,
+        ConnectTimeout = s_timeout,
+    });
+
+    private readonly OtlpOptions _options;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly Task _sending;
+    private long _dropped;
+
+    /// <summary>Starts to send.</summary>
+    public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
+    {
+        (_options, _time, _log) = (options, time, log);
+        meter?.CreateObservableGauge("traces.dropped", () => Dropped);
+        _sending = BackgroundLoop.Run("traces", SendAllAsync, time, log, meter, _stopping.Token);
+    }
+
+    /// <summary>Number of spans lost since the start.</summary>
+    public long Dropped => Volatile.Read(ref _dropped);
+
+    /// <summary>Queues a span. Never waits.</summary>
+    public void Add(TraceSpan span)
+    {
+        if (!_queue.Writer.TryWrite(span))
+            Interlocked.Increment(ref _dropped);
+    }
+
+    /// <summary>Sends the queued spans and stops.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _queue.Writer.TryComplete();
+        await _sending.WaitAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _sending.ConfigureAwait(false);
+        _http.Dispose();
+        _stopping.Dispose();
+    }
+
+    private async Task SendAllAsync()
+    {
+        while (await _queue.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+        {
+            // No client waits for this, and a post for each span would cost more than the traced request.
+            if (_queue.Reader.Count < MaxBatch)
+                await Task.Delay(s_gathering, _time, _stopping.Token).ConfigureAwait(false);
+            var batch = new List<TraceSpan>();
+            while (batch.Count < MaxBatch && _queue.Reader.TryRead(out TraceSpan? span))
+                batch.Add(span);
+            if (await PostAsync(batch).ConfigureAwait(false) is not { } error)
+                continue;
+            long dropped = Interlocked.Add(ref _dropped, batch.Count);
+            if (_failures.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))
+                LogFailed(_log, dropped, error);
+        }
+    }
+
+    /// <summary>Returns null or the error. The body of the answer is not read.</summary>
+    private async Task<string?> PostAsync(List<TraceSpan> batch)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, _options.Url) { Content = new ByteArrayContent(OtlpJson.Encode(_options.Resource, batch)) };
+        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        foreach ((string name, string value) in _options.Headers)
+            request.Headers.TryAddWithoutValidation(name, value);
+        using var late = new CancellationTokenSource(s_timeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stopping.Token);
+        try
+        {
+            using HttpResponseMessage response = await _http.SendAsync(request, either.Token).ConfigureAwait(false);
+            return response.IsSuccessStatusCode ? null : $"status {(int)response.StatusCode}";
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            return failure is HttpRequestException ? failure.GetBaseException().Message : "no answer in time";
+        }
+    }
+
+    [LoggerMessage(14600, LogLevel.Warning, "The collector does not take traces: dropped_spans={Dropped} error={Error}")]
+    private static partial void LogFailed(ILogger logger, long dropped, string error);
+}
