@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Praetor.Core;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -32,14 +32,7 @@ internal sealed class LoginHttp : IDisposable
     /// <param name="cancellation">Cancelled when the client disconnects.</param>
     public LoginHttp(TimeProvider time, X509Certificate2Collection? authorities, CancellationToken cancellation)
     {
-        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, ActivityHeadersPropagator = null };
-        if (authorities is not null)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(authorities);
-            handler.SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = policy };
-        }
-
+        var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, ActivityHeadersPropagator = null, SslOptions = OfflineTrust.ClientOptions(authorities) };
         _client = new HttpMessageInvoker(handler);
         _time = time;
         _caller = cancellation;

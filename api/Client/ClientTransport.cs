@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
+using Praetor.Core;
 
 namespace Praetor.Api.Client;
 
@@ -20,17 +21,12 @@ internal static class ClientTransport
             return null;
         if (LoadTrust(settings, out var trust) is { } trustError)
             return trustError;
+        handler.SslOptions = OfflineTrust.ClientOptions(trust);
         if (settings.SkipVerify)
         {
 #pragma warning disable CA5359 // The operator asked for exactly this (CONSUL_HTTP_SSL_VERIFY=false).
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
-        }
-        else if (trust is not null)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(trust);
-            handler.SslOptions.CertificateChainPolicy = policy;
         }
 
         return LoadClientCertificate(settings, handler.SslOptions);

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Core;
 
 namespace Praetor.Api.CloudJoin;
 
@@ -107,8 +108,7 @@ internal sealed partial class CloudClient(TimeProvider time, Func<string, string
         var host = request.RequestUri!.Host;
         // A client for each request: joining is rare, and idle connections would only stay.
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = useProxy, ActivityHeadersPropagator = null };
-        if (tls is not null)
-            handler.SslOptions = tls;
+        handler.SslOptions = tls ?? OfflineTrust.ClientOptions();
         using var client = new HttpMessageInvoker(handler);
         using var late = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);

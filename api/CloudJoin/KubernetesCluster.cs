@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Praetor.Core;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.CloudJoin;
@@ -103,10 +104,10 @@ internal sealed class KubernetesCluster
 
     private static SslClientAuthenticationOptions TlsOf(string? authorityPem, string? certificatePem, string? keyPem, bool skipsVerify)
     {
-        var tls = new SslClientAuthenticationOptions();
+        var tls = OfflineTrust.ClientOptions();
         if (authorityPem is not null)
         {
-            tls.CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            tls.CertificateChainPolicy = OfflineTrust.Policy([]);
             tls.CertificateChainPolicy.CustomTrustStore.ImportFromPem(authorityPem);
         }
 

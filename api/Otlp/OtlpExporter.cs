@@ -37,6 +37,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
         UseCookies = false,
         ActivityHeadersPropagator = null,
         ConnectTimeout = s_timeout,
+        SslOptions = OfflineTrust.ClientOptions(),
     });
 
     private readonly OtlpOptions _options;

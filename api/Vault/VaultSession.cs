@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
 
@@ -152,12 +153,12 @@ internal sealed class VaultSession : IDisposable
 
     private static SslClientAuthenticationOptions TlsOf(VaultAccess access)
     {
-        var options = new SslClientAuthenticationOptions();
+        var options = OfflineTrust.ClientOptions();
         try
         {
             if (access.CaFile.Length > 0 || access.CaPath.Length > 0)
             {
-                var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+                var policy = OfflineTrust.Policy([]);
                 foreach (string file in access.CaFile.Length > 0 ? [access.CaFile] : Directory.GetFiles(access.CaPath))
                     policy.CustomTrustStore.ImportFromPemFile(file);
                 options.CertificateChainPolicy = policy;

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Processes;
 
@@ -92,7 +93,7 @@ public sealed class WatchRunner : IAsyncDisposable
 
     private async Task PostAsync(HttpHandlerSettings http, WatchResult result, CancellationToken cancellation)
     {
-        using var handler = new SocketsHttpHandler();
+        using var handler = new SocketsHttpHandler { SslOptions = OfflineTrust.ClientOptions() };
         if (http.SkipsVerify)
         {
 #pragma warning disable CA5359 // The operator asked for exactly this (tls_skip_verify).

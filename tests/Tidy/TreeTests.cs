@@ -63,6 +63,18 @@ public partial class TreeTests
         Assert.Empty(offenders);
     }
 
+    /// <summary>The default policy fetches the URLs in a peer's certificate. The listed files leave TLS, or its policy, to another class.</summary>
+    [Fact]
+    public void Tls_clients_take_their_policy_from_OfflineTrust()
+    {
+        IEnumerable<string> others =
+            from path in Sources("api", "engine", "transport")
+            let text = File.ReadAllText(path)
+            where text.Contains("new X509ChainPolicy", StringComparison.Ordinal) || (TlsClient().IsMatch(text) && !text.Contains("OfflineTrust.", StringComparison.Ordinal))
+            select Path.GetFileNameWithoutExtension(path);
+        Assert.Equal(["ClientTls", "DockerProbe", "GrpcProbe", "Http2Pool", "HttpProbe", "OfflineTrust"], others.Order(StringComparer.Ordinal));
+    }
+
     [Fact]
     public void Every_room_has_a_readme()
     {
@@ -134,6 +146,9 @@ public partial class TreeTests
 
         Assert.Empty(wrong);
     }
+
+    [GeneratedRegex(@"new (SocketsHttpHandler|HttpClientHandler|SslClientAuthenticationOptions|X509Chain\b|HttpClient(\(\)|\s))")]
+    private static partial Regex TlsClient();
 
     [GeneratedRegex("<ProjectReference Include=\"([^\"]+)\"")]
     private static partial Regex Reference();

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
-using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Peering;
 
@@ -15,7 +15,7 @@ public sealed class PeeringDialer(TimeProvider time)
     /// <inheritdoc cref="DialPeer"/>
     public async Task<IPeeringConnection> DialAsync(string address, string serverName, IReadOnlyList<string> roots, CancellationToken cancellation)
     {
-        X509ChainPolicy trust = TlsMaterial.OfflinePolicy();
+        X509ChainPolicy trust = OfflineTrust.Policy([]);
         SslStream? stream = null;
         try
         {

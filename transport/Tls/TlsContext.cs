@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Mesh;
 
@@ -98,7 +99,7 @@ public sealed class TlsContext
             ClientCertificateContext = material.Certificate,
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.CipherSuites,
-            CertificateChainPolicy = TlsMaterial.OfflinePolicy(),
+            CertificateChainPolicy = OfflineTrust.Policy([]),
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 !material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) ? throw CertificateRefusal.NotTrusted(certificate)
@@ -113,7 +114,7 @@ public sealed class TlsContext
         ClientCertificateRequired = material.Settings.VerifyIncoming,
         EnabledSslProtocols = material.Protocols,
         CipherSuitesPolicy = material.CipherSuites,
-        CertificateChainPolicy = TlsMaterial.OfflinePolicy(),
+        CertificateChainPolicy = OfflineTrust.Policy([]),
         AllowRenegotiation = false,
         RemoteCertificateValidationCallback = accept,
     };

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 
 namespace Praetor.Transport.Tls;
 
@@ -55,12 +56,6 @@ internal sealed class TlsMaterial
         return new TlsMaterial(settings, authorities, Certificate ?? CertificateOf(X509Certificate2.CreateFromPem(received.Chain, received.PrivateKey), received.Chain));
     }
 
-    /// <summary>
-    /// A policy without roots that fetches nothing. <see cref="SslStream"/> builds a chain before it asks its callback. By default it blocks a thread
-    /// to fetch the addresses in a stranger's certificate.
-    /// </summary>
-    public static X509ChainPolicy OfflinePolicy() => new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-
     public TlsMaterial WithoutCertificate() => new(Settings, _authorities, null);
 
     /// <summary>
@@ -77,8 +72,7 @@ internal sealed class TlsMaterial
         if (certificate is null)
             return false;
         using var chain = new X509Chain();
-        X509ChainPolicy policy = chain.ChainPolicy = OfflinePolicy();
-        policy.CustomTrustStore.AddRange(authorities);
+        X509ChainPolicy policy = chain.ChainPolicy = OfflineTrust.Policy(authorities);
         policy.ApplicationPolicy.Add(purpose);
         if (sent is not null)
             policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Http.Headers;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Acl;
 
 namespace Praetor.Api.Http.Ui;
@@ -36,6 +37,7 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
         UseProxy = true,
+        SslOptions = OfflineTrust.ClientOptions(),
         AllowAutoRedirect = false,
         UseCookies = false,
         AutomaticDecompression = System.Net.DecompressionMethods.None,

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 
 namespace Praetor.Api.Proxy.Security;
@@ -21,12 +22,7 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
     private static readonly ConcurrentDictionary<string, X509Certificate2[]> s_intermediates = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the rules for one handshake. TLS adds the key usage that the other side needs.</summary>
-    public static X509ChainPolicy PolicyOf(IEnumerable<X509Certificate2> roots)
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        policy.CustomTrustStore.AddRange(roots.ToArray());
-        return policy;
-    }
+    public static X509ChainPolicy PolicyOf(IEnumerable<X509Certificate2> roots) => OfflineTrust.Policy([.. roots]);
 
     /// <summary>Returns what is wrong with a chain, its host names aside; null if nothing is.</summary>
     public static string? FaultOf(X509Chain? chain, SslPolicyErrors errors) => chain is not { ChainElements.Count: > 0 } ? "no certificate"

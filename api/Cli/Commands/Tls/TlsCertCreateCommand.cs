@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Config;
+using Praetor.Core;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Cli.Commands.Tls;
@@ -156,10 +157,7 @@ internal sealed class TlsCertCreateCommand : CliCommand
     /// <summary>What a peer would say of it; null if it would be content.</summary>
     private static string? Refusal(X509Certificate2 certificate, X509Certificate2 ca)
     {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.Add(ca);
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        using var chain = new X509Chain { ChainPolicy = OfflineTrust.Policy([ca]) };
         return chain.Build(certificate) ? null : $"x509: {string.Join(' ', Array.ConvertAll(chain.ChainStatus, static status => status.StatusInformation.Trim()))}";
     }
 }

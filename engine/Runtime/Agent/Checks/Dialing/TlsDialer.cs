@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Agent.Checks.Dialing;
 
@@ -55,13 +56,7 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
         var agent = options.AgentTls?.Invoke();
         if (agent?.Certificate is { } certificate)
             settings.ClientCertificateContext = certificate;
-        if (agent?.Roots is { Count: > 0 } roots)
-        {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(roots);
-            settings.CertificateChainPolicy = policy;
-        }
-
+        settings.CertificateChainPolicy = OfflineTrust.Policy(agent?.Roots is { Count: > 0 } roots ? roots : null);
         return settings;
     }
 
