@@ -44,6 +44,7 @@ internal sealed class ServerFederation
         var rounds = new ReplicationRounds(host, Datacenters, context.Time, log);
         Keys = new KeyReplication(() => context.Current.KeyRules, server, Datacenters, rounds, ReplicationToken, context.Time, log);
         Keys.Observe(context.Meter);
+        context.OnReload(_ => Keys.OnReload());
         _gateways = new GatewayReports(server, Datacenters, rounds, config.PrimaryDatacenter, tokens.Callers, ReplicationToken, context.Time);
         callee.Serve(ServerMethod.ReportGateways, _gateways.AnswerAsync);
         ReplicatedTable[] copied = config.IsPrimary ? [] : config.Acl switch

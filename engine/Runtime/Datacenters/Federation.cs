@@ -31,6 +31,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     private readonly ConcurrentDictionary<string, Remote> _remotes = new(StringComparer.Ordinal);
     private readonly LogPace _pace = new(kinds: 2);
     private readonly ChangeSignal _joined = new();
+    private readonly TaskCompletionSource _firstOther = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<string, int> _streams = new(StringComparer.Ordinal);
 
     /// <summary>Streams to one datacenter at a time; 0 for no limit. Each takes a connection, and the server there must have one left for all other requests.</summary>
@@ -38,6 +39,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     /// <summary>Completes when a server joins the WAN pool, or returns to it: a failed request is worth another try.</summary>
     public Task NextJoin => _joined.Next;
+
+    /// <summary>Completes when the first server of another datacenter appears in the WAN pool.</summary>
+    internal Task FirstOther => _firstOther.Task;
 
     /// <summary>True if another datacenter has this name and at least one server that has not left.</summary>
     public bool Knows(string datacenter) => Find(datacenter) is not null;
@@ -81,7 +85,10 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>Handles a change of a member of the WAN pool.</summary>
     public void OnMember(MemberChange change)
     {
-        if (_remotes.TryGetValue(change.Member.Tags.GetValueOrDefault("dc", ""), out Remote? remote))
+        string datacenter = change.Member.Tags.GetValueOrDefault("dc", "");
+        if (datacenter != own)
+            _firstOther.TrySetResult();
+        if (_remotes.TryGetValue(datacenter, out Remote? remote))
             remote.Router.OnMember(change);
         if (change.Kind == MemberChangeKind.Joined)
             _joined.Raise();

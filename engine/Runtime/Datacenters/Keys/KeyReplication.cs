@@ -17,9 +17,10 @@ namespace Praetor.Runtime.Datacenters.Keys;
 /// <param name="log">Log.</param>
 public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRuntime server, Federation federation, ReplicationRounds rounds, Func<string> token, TimeProvider time, ILogger log)
 {
-    /// <summary>A reload or a restore that changes the rules is noticed within this time.</summary>
+    /// <summary>A leader with rules checks this often that they are in force. Without rules, the duty sleeps.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
 
+    private readonly ChangeSignal _reloaded = new();
     private volatile KeyCopy[] _copies = [];
 
     /// <summary>The running copies; empty on a server that does not lead.</summary>
@@ -36,17 +37,23 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
             () => Array.ConvertAll(_copies, copy => new Measurement<long>(value(copy), KeyValuePair.Create<string, object?>("prefix", copy.Rule.Destination))));
     }
 
+    /// <summary>Reads the configured rules again. Thread-safe.</summary>
+    public void OnReload() => _reloaded.Raise();
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            Task leadershipChange = server.NextLeadershipChange;
+            (Task restart, Task reload) = (rounds.NextRestart, _reloaded.Next);
             IReadOnlyList<KeyRule> wanted = rules();
-            if (server.IsReadyLeader && await SetAsync(wanted, cancellation).ConfigureAwait(false) && wanted.Count > 0)
-                await CopyAsync(wanted, leadershipChange, cancellation).ConfigureAwait(false);
-            else
+            bool leads = server.IsReadyLeader;
+            if (leads && !await SetAsync(wanted, cancellation).ConfigureAwait(false))
                 await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+            else if (leads && wanted.Count > 0)
+                await CopyAsync(wanted, restart, cancellation).ConfigureAwait(false);
+            else
+                await Task.WhenAny(restart, reload).WaitAsync(cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
     }
@@ -72,15 +79,15 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
         }
     }
 
-    /// <summary>Copies until the leader or the rules change. The fault of a copy ends the duty.</summary>
-    private async Task CopyAsync(IReadOnlyList<KeyRule> wanted, Task leadershipChange, CancellationToken cancellation)
+    /// <summary>Copies until the leader or the rules change, or the state is replaced. The fault of a copy ends the duty.</summary>
+    private async Task CopyAsync(IReadOnlyList<KeyRule> wanted, Task restart, CancellationToken cancellation)
     {
         using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         _copies = [.. wanted.Select(rule => new KeyCopy(rule, server, federation, token, time))];
         Task[] loops = [.. _copies.Select(copy => rounds.RunAsync(copy.Status, static () => true, (_, cancelled) => copy.PassAsync(cancelled), running.Token))];
-        Task end = Task.WhenAny([leadershipChange, .. loops]);
-        while (!end.IsCompleted && rules().SequenceEqual(wanted) && AreInForce(wanted))
-            await end.WaitAsync(s_period, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task end = Task.WhenAny([restart, .. loops]);
+        for (Task reload = _reloaded.Next; !end.IsCompleted && rules().SequenceEqual(wanted) && AreInForce(wanted); reload = _reloaded.Next)
+            await ((Task)Task.WhenAny(end, reload)).WaitAsync(s_period, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _copies = [];
         await running.CancelAsync().ConfigureAwait(false);
         try

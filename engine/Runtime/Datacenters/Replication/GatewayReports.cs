@@ -36,11 +36,17 @@ public sealed class GatewayReports(ServerRuntime server, Federation federation, 
     private bool IsPrimary => server.Datacenter == primary;
 
     /// <summary>Runs until cancelled. A primary does nothing until a secondary has reported.</summary>
-    public Task RunAsync(CancellationToken cancellation) => rounds.RunAsync(
-        new ReplicationStatus("mesh-gateways", primary),
-        () => IsPrimary ? server.Root.FederationStates.Index > 0 : federation.Knows(primary) && (callers is null || token().Length > 0),
-        ReportAsync,
-        cancellation);
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        // A lone datacenter sleeps. Its log or a restored archive may still hold reports, which must be pruned.
+        for (Task restart = rounds.NextRestart; !federation.FirstOther.IsCompleted && server.Root.FederationStates.Index == 0; restart = rounds.NextRestart)
+            await Task.WhenAny(restart, federation.FirstOther).WaitAsync(cancellation).ConfigureAwait(false);
+        await rounds.RunAsync(
+            new ReplicationStatus("mesh-gateways", primary),
+            () => IsPrimary ? server.Root.FederationStates.Index > 0 : federation.Knows(primary) && (callers is null || token().Length > 0),
+            ReportAsync,
+            cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Stores the report of another datacenter. Thread-safe.</summary>
     /// <exception cref="ServerErrorException">It is refused.</exception>

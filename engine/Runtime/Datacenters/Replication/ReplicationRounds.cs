@@ -13,6 +13,9 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(16);
 
+    /// <inheritdoc cref="IReplicaHost.NextRestart"/>
+    internal Task NextRestart => server.NextRestart;
+
     /// <summary>Runs until cancelled. Nothing is tried while <paramref name="mayRun"/> is false, for example without a token.</summary>
     internal async Task RunAsync(ReplicationStatus status, Func<bool> mayRun, ReplicationRound round, CancellationToken cancellation)
     {
