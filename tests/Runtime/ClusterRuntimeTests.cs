@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using Praetor.Core.Consensus;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
@@ -9,6 +10,7 @@ using Praetor.Core.State.Sessions;
 using Praetor.Runtime;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Tracing;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
 using Praetor.Storage.Snapshots;
@@ -250,6 +252,24 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
         StateRoot root = await _servers["s2"].ReadAsync(ReadConsistency.Default, CancellationToken.None);
         Assert.NotEmpty(acknowledged);
         Assert.All(acknowledged, key => Assert.True(root.Kv.TryGet(Encoding.UTF8.GetBytes(key), out _), key));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Federation, ServerMethod.Propose)]
+    [InlineData(FeatureLevel.Leases, ServerMethod.ProposeTraced)]
+    public async Task A_traced_write_reaches_a_leader_without_traces_by_a_method_that_all_servers_know(int level, ServerMethod method)
+    {
+        await StartThreeAsync();
+        await _servers["s1"].ProposeAsync(new SetFeatureLevel(level).Encode(), CancellationToken.None);
+        await EventuallyAsync(() => _servers.Values.All(server => server.Root.FeatureLevel == level));
+        using TraceSpan request = new Tracer(1, 1, static _ => { }, Random.Shared, TimeProvider.System).Begin("request", default)!;
+        request.MakeCurrent();
+        _network.Called.Clear();
+
+        foreach (ServerRuntime server in _servers.Values)
+            Assert.True((await PutAsync(server, IdOf(server), "v")).IsApplied);
+
+        Assert.Equal([method], _network.Called.Distinct());
     }
 
     private async Task WriteUntilAsync(int writer, List<string> acknowledged, CancellationToken over)

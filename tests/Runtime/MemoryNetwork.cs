@@ -13,6 +13,9 @@ internal sealed class MemoryNetwork
 
     private int _answersToLose;
 
+    /// <summary>The methods of all calls.</summary>
+    public ConcurrentQueue<ServerMethod> Called { get; } = new();
+
     /// <summary>So many calls will be carried out and their answers lost.</summary>
     public void LoseAnswers(int count) => Volatile.Write(ref _answersToLose, count);
 
@@ -43,6 +46,7 @@ internal sealed class MemoryNetwork
         public async ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
         {
             IRpcHandler server = network.Reach(from, to.Id) ?? throw new ServerCallException("no way", mayHaveRun: false);
+            network.Called.Enqueue(method);
             byte[] copy = request.ToArray();
             await Task.Yield();
             ReadOnlyMemory<byte> answer = await server.AnswerAsync(Caller, method, copy, cancellation);

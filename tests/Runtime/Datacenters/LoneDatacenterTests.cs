@@ -41,7 +41,7 @@ public sealed class LoneDatacenterTests : IAsyncLifetime
     [Fact]
     public async Task A_reload_starts_and_ends_a_copy()
     {
-        await ReloadAsync(new KeyRule("a/", "dc2", "a/"));
+        await ReloadAsync(new KeyRule("dc2", "a/", "a/"));
         await ReloadAsync();
     }
 
