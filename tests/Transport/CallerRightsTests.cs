@@ -44,7 +44,7 @@ public sealed class CallerRightsTests : IDisposable
         List<string> calls = [];
         List<string> streams = [];
         // Include unknown values around the known ones.
-        for (int method = 0; method <= 33; method++)
+        for (int method = 0; method <= (int)Enum.GetValues<ServerMethod>().Max() + 1; method++)
         {
             if (await IsAnsweredAsync(() => pair.Client.CallAsync(pair.To, (ServerMethod)method, default, TimeSpan.FromSeconds(30), default).AsTask()))
                 calls.Add($"{(ServerMethod)method}");
