@@ -56,15 +56,7 @@ internal static class OtlpJson
     private static void WriteObjects<T>(GoJsonWriter json, ReadOnlySpan<byte> name, IReadOnlyList<T> items, Action<T> writeMembers)
     {
         json.Name(name);
-        json.BeginArray();
-        foreach (T item in items)
-        {
-            json.BeginObject();
-            writeMembers(item);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        json.ObjectList(items, writeMembers);
     }
 
     private static string UnixNanoseconds(DateTimeOffset time) => ((time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick).ToString(CultureInfo.InvariantCulture);

@@ -78,6 +78,20 @@ public sealed partial class GoJsonWriter
         EndArray();
     }
 
+    /// <summary>Writes a list with one object for each item.</summary>
+    public void ObjectList<T>(IReadOnlyList<T> items, Action<T> writeMembers)
+    {
+        BeginArray();
+        foreach (T item in items)
+        {
+            BeginObject();
+            writeMembers(item);
+            EndObject();
+        }
+
+        EndArray();
+    }
+
     /// <summary>A map of strings by key (ordinal); null as null, empty as {}.</summary>
     public void StringMap(IReadOnlyDictionary<string, string>? map)
     {

@@ -127,14 +127,6 @@ internal sealed record AclGrants
         if (items.Count == 0)
             return;
         json.Name(name);
-        json.BeginArray();
-        foreach (T item in items)
-        {
-            json.BeginObject();
-            writeMembers(item);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        json.ObjectList(items, writeMembers);
     }
 }
