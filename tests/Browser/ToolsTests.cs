@@ -110,6 +110,24 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     });
 
     [Fact]
+    public Task The_editor_names_the_fields_of_the_object_at_the_cursor() => WalkAsync("config/service-resolver/helped?new=1", static async person =>
+    {
+        await person.FillAsync("Config entry", """{"Redirect": {"Service": "{"}, "Failover": {"v1": {"targets": [{}, {""");
+        await person.SeeRowAsync("Fields of Failover.v1.targets Service string ServiceSubset string");
+    });
+
+    [Fact]
+    public Task An_entry_is_written_in_HCL() => WalkAsync("config/service-defaults/typed?new=1", static async person =>
+    {
+        await person.FillAsync("Config entry", """kind = "service-defaults" name = "typed" max_inbound_connections = 7""");
+        await person.ClickAsync("Write");
+        await person.SeeAsync("Write this entry?");
+        await person.ClickAsync("Write");
+        await person.SeeAsync("The entry is in force.");
+        await person.SeeAsync("\"MaxInboundConnections\": 7");
+    });
+
+    [Fact]
     public Task A_token_is_made_from_a_template() => WalkAsync("acls/tokens/create", static async person =>
     {
         await person.ChooseAsync("Template", "service");

@@ -17,8 +17,16 @@ internal static class CheckEndpoint
 {
     private const int MaxTextBytes = 1024 * 1024;
 
-    /// <summary>Adds the route.</summary>
-    public static void Map(RouteTable routes) => routes.Map("POST", "/v1/internal/ui/check", AnswerAsync, RouteRules.State);
+    /// <summary>Adds the route, and the one that names the fields which the check accepts.</summary>
+    public static void Map(RouteTable routes)
+    {
+        routes.Map("POST", "/v1/internal/ui/check", AnswerAsync, RouteRules.State);
+        routes.Map("GET", "/v1/internal/ui/fields", DescribeAsync, RouteRules.State);
+    }
+
+    private static ValueTask DescribeAsync(ApiRequest request) => EntryKinds.Find(request.Query.Get("kind")) is { } kind
+        ? request.RespondJsonAsync(kind.Describe)
+        : request.RespondErrorAsync(400, "kind must be a kind of config entry");
 
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
@@ -33,6 +41,14 @@ internal static class CheckEndpoint
         if (kind is not ("hcl" or "json" or "acl-rules" or "config-entry"))
         {
             await request.RespondErrorAsync(400, "as must be hcl, json, acl-rules or config-entry").ConfigureAwait(false);
+            return;
+        }
+
+        if (kind == "config-entry" && request.Query.Has("convert"))
+        {
+            await (EntryOf(text, out string refusal) is { } entry
+                ? request.RespondJsonAsync(json => json.Raw(entry.Kind.Encode(entry, hasStatus: false)))
+                : request.RespondErrorAsync(400, refusal)).ConfigureAwait(false);
             return;
         }
 
@@ -85,17 +101,22 @@ internal static class CheckEndpoint
         }
     }
 
-    /// <summary>Reads an entry as <c>config write</c> does, in HCL or JSON, and checks it together with the others.</summary>
+    /// <summary>Reads an entry as <c>config write</c> does, in HCL or JSON.</summary>
+    private static ConfigEntry? EntryOf(string text, out string refusal)
+    {
+        refusal = new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document) ?? "";
+        return refusal.Length > 0 ? null : EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal);
+    }
+
+    /// <summary>Checks an entry together with the others.</summary>
     private static async ValueTask<(HclPosition, string)?> InEntryAsync(ApiRequest request, string text)
     {
-        if (new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document) is { } malformed)
-            return PlaceOf(malformed);
+        if (EntryOf(text, out string wrong) is not { } entry)
+            return PlaceOf(wrong.Trim());
         string? refusal;
         try
         {
-            refusal = EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out string wrong) is { } entry
-                ? await request.Services.Entries.CheckAsync(EntryChange.Set(entry), request.Caller, request.Aborted).ConfigureAwait(false)
-                : wrong;
+            refusal = await request.Services.Entries.CheckAsync(EntryChange.Set(entry), request.Caller, request.Aborted).ConfigureAwait(false);
         }
         catch (PermissionDeniedException denied)
         {

@@ -133,6 +133,7 @@ public sealed class RouteRightsTests
         PUT /v1/internal/service-virtual-ip||{"Service":"named","ManualVIPs":["10.0.0.1"]}|mesh:write
         GET /v1/internal/ui/catalog-overview|||403 Permission denied: token with AccessorID '' lacks permission 'operator:read'
         GET /v1/internal/ui/changes|||200 {"changes":[]}
+        GET /v1/internal/ui/fields|?kind=x||400 kind must be a kind of config entry
         POST /v1/internal/ui/check|?as=hcl|a = 1|200 []
         GET /v1/internal/ui/exported-services|?peer=x||200 []
         GET /v1/internal/ui/gateway-intentions/{rest}|named||service:read named

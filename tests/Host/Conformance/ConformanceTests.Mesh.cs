@@ -40,6 +40,7 @@ public sealed partial class ConformanceTests
         GET /v1/internal/mesh/plan/none||404|
         # the web UI
         GET /v1/internal/ui/changes||200|{"changes":[
+        GET /v1/internal/ui/fields?kind=service-splitter||200|{"Splits":[{"Weight":"number",
         POST /v1/internal/ui/check?as=hcl|a = 1|200|=[]
         GET /v1/internal/ui/kv/none||200|={"rows":[],"more":false}
         GET /v1/internal/ui/search?q=conf||200|{"matches":[

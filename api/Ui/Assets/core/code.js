@@ -113,13 +113,15 @@ function finder(area) {
 
 /**
  * A place to edit a text. Calls `changed(text, problems)` at each key and once more when it was checked.
- * @param {{text: string, language: string, label: string, changed: (text: string, problems: {line: number, column: number, text: string}[]) => void, save?: () => void}} options
+ * @param {{text: string, language: string, label: string, changed: (text: string, problems: {line: number, column: number, text: string}[]) => void, save?: () => void, help?: (beforeCursor: string) => unknown}} options
  */
-export function editor({ text, language, label, changed, save }) {
+export function editor({ text, language, label, changed, save, help }) {
   const lines = Object.assign(document.createElement('div'), { className: 'lines', ariaHidden: 'true', textContent: numbers(text) });
   const area = Object.assign(document.createElement('textarea'), { value: text, spellcheck: false, ariaLabel: label });
   const host = document.createElement('div'), bar = finder(area);
-  render(html`${bar}<div class="code">${lines}${area}</div>`, host);
+  const hints = Object.assign(document.createElement('div'), { className: 'hints' });
+  render(html`${bar}<div class="code">${lines}${area}</div>${hints}`, host);
+  if (help) for (const move of ['input', 'keyup', 'click']) area.addEventListener(move, () => render(html`${help(area.value.slice(0, area.selectionStart))}`, hints));
   // A textarea turns every line end into LF.
   const hasCrLf = text.includes('\r\n') && !/(?<!\r)\n/.test(text);
   const typed = () => hasCrLf ? area.value.replaceAll('\n', '\r\n') : area.value;

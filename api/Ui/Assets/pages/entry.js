@@ -1,8 +1,9 @@
 // One config entry, as text. The agent checks it with all others before it is written.
-import { datacenter, del, facts, get, ofPrimary, put } from '../core/api.js';
+import { datacenter, del, facts, get, ofPrimary, post, put } from '../core/api.js';
 import { code, editor } from '../core/code.js';
 import { attempt, command, confirm, show } from '../core/dialog.js';
 import { difference } from '../core/diff.js';
+import { fieldHelp } from '../core/fields.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
 import { go, link } from '../core/router.js';
@@ -24,6 +25,7 @@ async function load(place) {
   state = {};
   const { kind, name } = place.values;
   try {
+    state.fields = await get(`internal/ui/fields?kind=${encodeURIComponent(kind)}`, { signal: place.signal });
     // While the primary is away, its copy can still be read.
     state.entry = await get(ofPrimary(path(place)), { signal: place.signal }).catch(failure => failure.status === 404 ? Promise.reject(failure) : get(path(place), { signal: place.signal }));
   } catch (failure) {
@@ -37,11 +39,14 @@ async function load(place) {
 
 function edit(place, text = written(state.entry)) {
   Object.assign(state, { text, problems: [] });
-  state.editor = editor({ text, language: 'config-entry', label: 'Config entry', save: () => save(place), changed: (next, problems) => { Object.assign(state, { text: next, problems }); place.redraw(); } });
+  state.editor = editor({ text, language: 'config-entry', label: 'Config entry', save: () => save(place), help: before => fieldHelp(state.fields, before),
+    changed: (next, problems) => { Object.assign(state, { text: next, problems }); place.redraw(); } });
   place.redraw();
 }
 
 async function save(place) {
+  // The API takes JSON only.
+  if (!/^\s*\{/.test(state.text) && !await attempt(async () => state.editor.replace(written(await post('internal/ui/check?as=config-entry&convert', state.text))))) return;
   const before = state.entry ? written(state.entry) : '', target = `config?cas=${state.entry?.ModifyIndex ?? 0}`;
   if (!await show('Write this entry?', close => html`${difference(before, state.text)}${command('PUT', target, state.text)}
     ${datacenter.name === facts.primaryDatacenter ? '' : html`<p class="banner">It is written in the primary datacenter ${facts.primaryDatacenter}, and copied to all others.</p>`}<footer><button type="button" @click=${() => close(false)}>Go on editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;

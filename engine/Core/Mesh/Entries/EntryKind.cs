@@ -28,6 +28,9 @@ public abstract class EntryKind
     /// <param name="reader">Collects the problems.</param>
     public abstract ConfigEntry Read(SortedList<string, object?> document, DocumentReader reader);
 
+    /// <summary>Writes names and types of the fields that a client can set, besides kind, name and meta (ui 2.2).</summary>
+    public abstract void Describe(GoJsonWriter json);
+
     /// <summary>Writes the members of an entry up to <c>Meta</c>, into an object that is already open.</summary>
     /// <param name="json">Receives the members.</param>
     /// <param name="entry">The entry.</param>
@@ -58,6 +61,9 @@ public sealed class EntryKind<T>(string name, EntryRights rights, ObjectFields<T
         Fields.ReadMembers(entry, document, "", reader, key => ReadCommon(entry, key, document[key], reader));
         return entry;
     }
+
+    /// <inheritdoc/>
+    public override void Describe(GoJsonWriter json) => Fields.Describe(json);
 
     internal override void WriteMembers(GoJsonWriter json, ConfigEntry entry, bool hasStatus = true)
     {

@@ -16,6 +16,9 @@ public abstract class FieldType<T>
     /// <summary>True if the value is absent unless its style shows it.</summary>
     internal abstract bool IsEmpty(T value);
 
+    /// <summary>Writes the type for editors (ui 2.2).</summary>
+    internal abstract void Describe(GoJsonWriter json);
+
     /// <summary>Adds the field to the selectors of filters. Types that filters cannot select do nothing.</summary>
     internal virtual void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, T> get)
     {
@@ -36,6 +39,8 @@ internal static class FieldTypes
 
     private sealed class TextType : FieldType<string>
     {
+        internal override void Describe(GoJsonWriter json) => json.String("string");
+
         internal override string Read(object? value, string path, DocumentReader reader) => Documents.Text(value, path, reader);
 
         internal override void Write(GoJsonWriter json, string value, FieldStyle style) => json.String(value);
@@ -47,6 +52,8 @@ internal static class FieldTypes
 
     private sealed class FlagType : FieldType<bool>
     {
+        internal override void Describe(GoJsonWriter json) => json.String("boolean");
+
         internal override bool Read(object? value, string path, DocumentReader reader) => Documents.Flag(value, path, reader);
 
         internal override void Write(GoJsonWriter json, bool value, FieldStyle style) => json.Bool(value);
@@ -58,6 +65,8 @@ internal static class FieldTypes
 
     private sealed class NumberType : FieldType<long>
     {
+        internal override void Describe(GoJsonWriter json) => json.String("integer");
+
         internal override long Read(object? value, string path, DocumentReader reader) => Documents.Number(value, path, reader);
 
         internal override void Write(GoJsonWriter json, long value, FieldStyle style) => json.Number(value);
@@ -69,6 +78,8 @@ internal static class FieldTypes
 
     private sealed class RealType : FieldType<double>
     {
+        internal override void Describe(GoJsonWriter json) => json.String("number");
+
         internal override double Read(object? value, string path, DocumentReader reader) => Documents.Real(value, path, reader);
 
         internal override void Write(GoJsonWriter json, double value, FieldStyle style) => json.Number(value);
@@ -81,6 +92,8 @@ internal static class FieldTypes
     /// <summary>Nanoseconds.</summary>
     private sealed class DurationType : FieldType<long>
     {
+        internal override void Describe(GoJsonWriter json) => json.String("duration");
+
         internal override long Read(object? value, string path, DocumentReader reader) => Documents.Duration(value, path, reader);
 
         internal override void Write(GoJsonWriter json, long value, FieldStyle style)
@@ -99,6 +112,8 @@ internal static class FieldTypes
     /// <summary>A number whose 0 is different from "not given".</summary>
     private sealed class OptionalType(FieldType<long> number) : FieldType<long?>
     {
+        internal override void Describe(GoJsonWriter json) => number.Describe(json);
+
         internal override long? Read(object? value, string path, DocumentReader reader) => number.Read(value, path, reader);
 
         internal override void Write(GoJsonWriter json, long? value, FieldStyle style) => number.Write(json, value ?? 0, style);
@@ -110,6 +125,8 @@ internal static class FieldTypes
     private sealed class JsonType : FieldType<string?>
     {
         private const int MaxDepth = 32;
+
+        internal override void Describe(GoJsonWriter json) => json.String("object");
 
         internal override string? Read(object? value, string path, DocumentReader reader)
         {
@@ -139,6 +156,13 @@ internal static class FieldTypes
 /// <summary>A list. An empty one is stored as null.</summary>
 internal sealed class ListType<T>(FieldType<T> item) : FieldType<IReadOnlyList<T>?>
 {
+    internal override void Describe(GoJsonWriter json)
+    {
+        json.BeginArray();
+        item.Describe(json);
+        json.EndArray();
+    }
+
     internal override IReadOnlyList<T>? Read(object? value, string path, DocumentReader reader)
     {
         IReadOnlyList<object?> items = Documents.Items(value);
@@ -173,6 +197,14 @@ internal sealed class ListType<T>(FieldType<T> item) : FieldType<IReadOnlyList<T
 /// <summary>A map by text, sorted by key (ordinal). An empty one is stored as null.</summary>
 internal sealed class MapType<T>(FieldType<T> item) : FieldType<IReadOnlyDictionary<string, T>?>
 {
+    internal override void Describe(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.Name("*"u8);
+        item.Describe(json);
+        json.EndObject();
+    }
+
     internal override IReadOnlyDictionary<string, T>? Read(object? value, string path, DocumentReader reader)
     {
         if (value is null)

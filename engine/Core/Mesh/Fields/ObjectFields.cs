@@ -150,6 +150,18 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
         to.Object(name, owner => get(owner) ?? absent, Selectors);
     }
 
+    internal override void Describe(GoJsonWriter json)
+    {
+        json.BeginObject();
+        foreach (Field field in _fields.FindAll(static each => !each.Style.HasFlag(FieldStyle.FromServers)))
+        {
+            json.Name(field.Name);
+            field.Describe(json);
+        }
+
+        json.EndObject();
+    }
+
     /// <summary>Creates selectors of all these fields, to which others can be added.</summary>
     public SelectorSchema<T> CreateSelectors()
     {
@@ -186,6 +198,8 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
 
         public abstract void Write(GoJsonWriter json, T from);
 
+        public abstract void Describe(GoJsonWriter json);
+
         public abstract void Select(SelectorSchema<T> to);
     }
 
@@ -208,6 +222,8 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
             json.Name(_name);
             type.Write(json, value, Style);
         }
+
+        public override void Describe(GoJsonWriter json) => type.Describe(json);
 
         public override void Select(SelectorSchema<T> to) => type.Select(to, Name, get);
     }
