@@ -33,6 +33,7 @@ public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<Shar
     [InlineData("GET", "/v1/catalog/node/s1")]
     [InlineData("GET", "/v1/health/service/consul?passing")]
     [InlineData("GET", "/v1/health/state/any")]
+    [InlineData("GET", "/v1/health/services?service=consul")]
     [InlineData("GET", "/v1/health/node/s1?filter=Nonsense")]
     [InlineData("GET", "/v1/status/leader")]
     [InlineData("GET", "/v1/status/peers")]

@@ -54,7 +54,10 @@ public static class CatalogEndpoints
         query = null;
         if (!RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
             return false;
-        query = new ServiceNamesQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/services", request.Query));
+        query = new ServiceNamesQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/services", request.Query))
+        {
+            DependsOnNodes = request.Query.Has("node-meta") || request.Query.HasValue("filter"),
+        };
         return true;
     }
 

@@ -9,18 +9,20 @@ namespace Praetor.Api.Http.Catalog;
 /// <summary>catalog/services: every service name with the tags of its instances, in the order in which they are first met.</summary>
 internal sealed class ServiceNamesQuery(NodeMetaFilter nodeMeta, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
+    /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
+    public required bool DependsOnNodes { get; init; }
+
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 
     public override bool Cacheable => true;
 
     public override string ShareKey => shareKey;
 
-    /// <summary>With node metadata, a change of a node may change the answer too.</summary>
     public override long IndexOf(StateRoot root) =>
-        nodeMeta.IsEmpty ? root.Catalog.ServicesIndex : Math.Max(root.Catalog.ServicesIndex, root.Catalog.NodesIndex);
+        DependsOnNodes ? Math.Max(root.Catalog.ServicesIndex, root.Catalog.NodesIndex) : root.Catalog.ServicesIndex;
 
     public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) =>
-        nodeMeta.IsEmpty ? [] : [WatchTopic.Table(WatchTable.Nodes)];
+        DependsOnNodes ? [WatchTopic.Table(WatchTable.Nodes)] : [];
 
     public override DerivedAnswers Shared(StateRoot root) => root.Catalog.ServicesDerived;
 

@@ -10,7 +10,7 @@ namespace Praetor.Api.Http.Catalog;
 internal static class ShareKeys
 {
     /// <summary>Parameters that change which rows an answer holds, or in which form.</summary>
-    private static readonly string[] s_relevant = ["tag", "node-meta", "filter", "passing"];
+    private static readonly string[] s_relevant = ["tag", "node-meta", "filter", "passing", "service"];
 
     /// <summary>The name of an answer of a kind to the parameters of a request.</summary>
     public static string Of(string kind, QueryParameters query)

@@ -17,6 +17,7 @@ public static class HealthEndpoints
         MapRead(routes, "/v1/health/node/", TryMakeNode);
         MapRead(routes, "/v1/health/checks/", TryMakeChecks);
         MapRead(routes, "/v1/health/state/", TryMakeState);
+        MapInstances(routes, "/v1/health/services", TryMakeServices, meters: "");
         MapInstances(routes, "/v1/health/service/", TryMakeService, "health.service");
         MapInstances(routes, "/v1/health/connect/", TryMakeConnect, "health.connect");
         MapInstances(routes, "/v1/health/ingress/", TryMakeIngress, "health.ingress");
@@ -65,6 +66,28 @@ public static class HealthEndpoints
         if (!TryReadSelection(request, useTags: true, out string service, out InstanceSelection? selection, out refusal))
             return false;
         query = new InstancesQuery(service, CatalogJson.CheckServiceNode, selection, "health/service", request) { Source = InstanceSource.Service, WithChecks = true };
+        return true;
+    }
+
+    private static bool TryMakeServices(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
+    {
+        query = null;
+        if (!TryReadPassing(request.Query, out bool onlyPassing, out refusal) || !TryReadRows(request.Query, useTags: true, onlyPassing, out InstanceSelection? selection, out refusal))
+            return false;
+        IReadOnlyList<string> names = request.Query.All("service");
+        string format = request.Query.Get("format");
+        string? wrong = format is not ("" or "prometheus") ? "Invalid value for ?format: only prometheus is known"
+            : names.Count > ManyServicesQuery.MaxNames ? $"At most {ManyServicesQuery.MaxNames} services can be named; use ?filter for more"
+            : names.Contains("") ? "Missing service name"
+            : null;
+        if (wrong is not null)
+        {
+            refusal = new Refusal(400, wrong);
+            return false;
+        }
+
+        InstanceForm form = format.Length == 0 ? CatalogJson.CheckServiceNode : new PrometheusTargets(request.Options.Datacenter).Write;
+        query = new ManyServicesQuery(names, form, selection, ShareKeys.Of("health/services", format, request.Query)) { IsForWan = WanAddresses.AreWanted(request) };
         return true;
     }
 
@@ -120,9 +143,15 @@ public static class HealthEndpoints
             return false;
         }
 
-        if (!RowFilters.TryRead(request.Query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal))
+        return TryReadRows(request.Query, useTags, onlyPassing, out selection, out refusal);
+    }
+
+    private static bool TryReadRows(QueryParameters query, bool useTags, bool onlyPassing, [NotNullWhen(true)] out InstanceSelection? selection, out Refusal refusal)
+    {
+        selection = null;
+        if (!RowFilters.TryRead(query, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out refusal))
             return false;
-        selection = new InstanceSelection(useTags ? request.Query.All("tag") : [], NodeMetaFilter.Read(request.Query), filter.Matches, onlyPassing);
+        selection = new InstanceSelection(useTags ? query.All("tag") : [], NodeMetaFilter.Read(query), filter.Matches, onlyPassing);
         return true;
     }
 

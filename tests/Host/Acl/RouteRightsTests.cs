@@ -122,6 +122,7 @@ public sealed class RouteRightsTests
         GET /v1/health/ingress/{rest}|named||403 Permission denied
         GET /v1/health/node/{rest}|named||200 []
         GET /v1/health/service/{rest}|named||200 []
+        GET /v1/health/services|||200 []
         GET /v1/health/state/{rest}|any||200 []
         POST /v1/internal/acl/authorize||[{"Resource":"key","Segment":"a","Access":"read"}]|200 [{"Resource":"key","Segment":"a","Access":"read","Allow":false}]
         PUT /v1/internal/connect/sign||{csr}|service:write named

@@ -57,6 +57,11 @@ public sealed partial class ConformanceTests
         GET /v1/health/service/conf-web?passing||200|[{"Node":
         GET /v1/health/service/conf-web?passing=x||400|=Invalid value for ?passing
         GET /v1/health/service/||400|=Missing service name
+        GET /v1/health/services?passing&service=conf-web||200|[{"Node":
+        GET /v1/health/services?format=prometheus||200|[{"targets":
+        GET /v1/health/services?format=xml||400|Invalid value for ?format
+        GET /v1/health/services?service=||400|=Missing service name
+        GET /v1/health/services?passing=x||400|=Invalid value for ?passing
         GET /v1/health/connect/conf-web||200|=[]
         GET /v1/health/ingress/conf-web||200|=[]
         GET /v1/health/connect/||400|=Missing service name

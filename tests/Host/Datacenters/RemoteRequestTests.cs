@@ -212,6 +212,8 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
         {
             Assert.Equal(["a", "b", "c"], (await agent.JsonAsync("/v1/catalog/services?dc=*")).GetProperty("wide").EnumerateArray().Select(static tag => tag.GetString()));
             Assert.Equal(["wide-1 dc1", "wide-2 dc2"], (await agent.JsonAsync("/v1/health/service/wide?dc=*&passing")).EnumerateArray().Select(static row => $"{row.GetProperty("Node").GetProperty("Node")} {row.GetProperty("Node").GetProperty("Datacenter")}"));
+            Assert.Equal("dc1 dc2", Http.Catalog.CatalogServer.Pluck(await agent.GetAsync("/v1/health/services?dc=*&service=wide&format=prometheus"), "labels.__meta_consul_dc"));
+            Assert.Equal("wide-2", Http.Catalog.CatalogServer.Pluck(await agent.GetAsync("/v1/health/services?dc=dc2&service=wide"), "Node.Node"));
             Assert.Equal((500, "No path to datacenter"), StatusOf(await agent.GetAsync("/v1/kv/x?dc=*")));
         }
     }

@@ -32,6 +32,9 @@ public sealed class ImportedReadsTests
             GET /v1/catalog/connect/web?peer=east||200|{"PeerMeta":{"SNI":["web.default.default.west.external.td2.consul"],"SpiffeID":["spiffe://td2.consul/ns/default/dc/dc9/svc/web"],"Protocol":"tcp"}}
             GET /v1/catalog/connect/web||200|=[]
             GET /v1/health/ingress/web?peer=east||200|=[]
+            GET /v1/health/services||200|"Address":"10.0.0.1"
+            GET /v1/health/services?peer=east||200|"Address":"10.9.0.1"
+            GET /v1/health/services?peer=east&service=web&format=prometheus||200|"__meta_consul_peer":"east"
             GET /v1/catalog/services||200|={"web":[]}
             GET /v1/catalog/services?peer=east||200|={"web":[],"web-sidecar-proxy":[]}
             GET /v1/catalog/node/n1?peer=east||200|10.9.0.1

@@ -59,6 +59,9 @@ public sealed class CatalogTables
     /// <summary>Answers derived from all checks and their nodes. Replaced when one of them changes.</summary>
     public DerivedAnswers ChecksDerived { get => _viewer is null ? field : new DerivedAnswers(); internal init; } = new();
 
+    /// <summary>Answers derived from all three tables. Null for a caller with limited rights, whose answers must not be shared.</summary>
+    public DerivedAnswers? Derived { get => _viewer is null ? field : null; } = new();
+
     /// <summary>The tables without the limits of a caller.</summary>
     internal CatalogTables Complete => _complete ?? this;
 
