@@ -11,6 +11,9 @@ public sealed class DnsSettings(ConfigReader keys)
     public IReadOnlyList<string> Domains => [.. new[] { Domain, AltDomain }.Select(static domain => domain.Trim('.')).Where(static domain => domain.Length > 0)];
     public bool AllowStale { get; } = keys.Flag("dns_config.allow_stale", true);
     public TimeSpan MaxStale { get; } = keys.Duration("dns_config.max_stale", TimeSpan.FromHours(87600));
+    /// <summary>0 switches answers from the last known state off.</summary>
+    public TimeSpan LastKnownMaxAge { get; } = keys.Duration("dns_config.last_known.max_age", TimeSpan.FromHours(24));
+    public TimeSpan LastKnownTtl { get; } = keys.Duration("dns_config.last_known.ttl", TimeSpan.FromSeconds(5));
     public TimeSpan NodeTtl { get; } = keys.Duration("dns_config.node_ttl");
     /// <summary>TTL by name, "*" or "prefix*".</summary>
     public IReadOnlyDictionary<string, TimeSpan> ServiceTtl { get; } = keys.Map("dns_config.service_ttl")

@@ -27,6 +27,9 @@ internal static partial class DnsLog
     [LoggerMessage(8609, LogLevel.Warning, "Query results too stale, re-requesting")]
     public static partial void TooStale(ILogger logger);
 
+    [LoggerMessage(8650, LogLevel.Warning, "DNS answers from the last known state, because no {Missing} answers: age={AgeS}s ttl={TtlS}s{More}")]
+    public static partial void LastKnown(ILogger logger, string missing, long ageS, uint ttlS, string more);
+
     [LoggerMessage(8610, LogLevel.Error, "all resolvers failed for question from client: question={Question} type={Type}")]
     public static partial void AllRecursorsFailed(ILogger logger, string question, ushort type);
 

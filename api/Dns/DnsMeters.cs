@@ -14,6 +14,7 @@ public sealed class DnsMeters
     private readonly Histogram<double> _domain;
     private readonly Histogram<double> _reverse;
     private readonly Counter<long> _stale;
+    private readonly Counter<long> _lastKnown;
     private readonly KeyValuePair<string, object?> _node;
 
     /// <summary>Creates the instruments in a meter.</summary>
@@ -23,6 +24,7 @@ public sealed class DnsMeters
         _domain = meter.CreateHistogram<double>("dns.domain_query", "ms");
         _reverse = meter.CreateHistogram<double>("dns.ptr_query", "ms");
         _stale = meter.CreateCounter<long>("dns.stale_queries");
+        _lastKnown = meter.CreateCounter<long>("dns.last_known_answers");
         _node = KeyValuePair.Create<string, object?>("node", node);
     }
 
@@ -31,6 +33,9 @@ public sealed class DnsMeters
 
     /// <summary>Counts an answer from a state without recent contact to a leader.</summary>
     internal void AnsweredStale() => _stale.Add(1);
+
+    /// <summary>Counts an answer from the last known state (dns 10.1).</summary>
+    internal void AnsweredLastKnown() => _lastKnown.Add(1);
 
     /// <summary>Records an answered query. Queries for <c>arpa</c> count as PTR; those for names outside the domain do not count.</summary>
     internal void Answered(long begun, ZoneKind zone, RecordType type)

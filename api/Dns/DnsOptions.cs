@@ -6,11 +6,17 @@ namespace Praetor.Api.Dns;
 /// </summary>
 public sealed record DnsOptions
 {
-    /// <summary>True if any server may answer from its local state; false requires a known leader.</summary>
+    /// <summary>True if any server may answer from its local state; false asks the leader first.</summary>
     public bool AllowStale { get; init; } = true;
 
     /// <summary>Maximum age of the local state. With an older state, the server asks the leader. No effect on a single server.</summary>
     public TimeSpan MaxStale { get; init; } = TimeSpan.FromHours(87_600);
+
+    /// <summary>Maximum age of the last known state, which answers while no leader or no server does (dns 10.1); 0 switches that off.</summary>
+    public TimeSpan LastKnownMaxAge { get; init; } = TimeSpan.FromHours(24);
+
+    /// <summary>TTL of all records in such an answer.</summary>
+    public TimeSpan LastKnownTtl { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>TTL of node, NS, .addr and .virtual records.</summary>
     public TimeSpan NodeTtl { get; init; }

@@ -21,6 +21,7 @@ internal sealed class ClientAgent : IDatacenter
 {
     private readonly AgentContext _context;
     private readonly ServerRouter _servers;
+    private readonly RemoteCallers? _tokens;
     private readonly AgentCallers? _callers;
     private readonly OwnRequests _own;
 
@@ -33,7 +34,8 @@ internal sealed class ClientAgent : IDatacenter
         _servers = new ServerRouter(pools.Servers, calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter);
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled);
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
-        _callers = context.Config.Acl.Enabled ? new AgentCallers(RemoteTokens.Of(context, ResolveAsync), context.Tokens, context.Config.NodeName) : null;
+        _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync) : null;
+        _callers = _tokens is not null ? new AgentCallers(_tokens, context.Tokens, context.Config.NodeName) : null;
         SetRate(context.Config);
         context.OnReload(SetRate);
         Telemetry.Observe(context, static () => null);
@@ -79,13 +81,16 @@ internal sealed class ClientAgent : IDatacenter
         };
     }
 
-    public IDnsListener ListenDns(DnsServerOptions options) => DnsForwarder.Start(options, _servers, _context.Time, _context.LogOf("agent.dns"));
+    public IDnsListener ListenDns(DnsServerOptions options) => DnsForwarder.Start(options, _servers, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => _own.SendAsync(request, cancellation);
 
     public Task BeforeLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     public Task AfterLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>The rights of the DNS token for the time in which no server answers (dns 10.1).</summary>
+    private Core.Acl.Caller? LastKnownCaller(string token) => _tokens is null ? Core.Acl.Caller.Unrestricted : _context.Config.Acl.DownPolicy == "deny" ? null : _tokens.FindCached(token);
 
     private async Task<TokenAnswer> ResolveAsync(string secret)
     {

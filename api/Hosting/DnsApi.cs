@@ -52,6 +52,8 @@ internal static class DnsApi
     {
         AllowStale = config.Dns.AllowStale,
         MaxStale = config.Dns.MaxStale,
+        LastKnownMaxAge = config.Dns.LastKnownMaxAge,
+        LastKnownTtl = config.Dns.LastKnownTtl,
         NodeTtl = config.Dns.NodeTtl,
         ServiceTtl = config.Dns.ServiceTtl,
         EnableTruncate = config.Dns.EnableTruncate,

@@ -199,6 +199,8 @@ public sealed class ReferenceTests
         new("recursors", ConfigType.StringList, static c => c.Addresses.Recursors, "", "[\"1.2.3.4\"]", IsReloadable: true),
         new("dns_config.allow_stale", ConfigType.Bool, static c => c.Dns.AllowStale, "true", "false", IsReloadable: true),
         new("dns_config.max_stale", ConfigType.String, static c => c.Dns.MaxStale, "87600h0m0s", "\"1m\"", IsReloadable: true),
+        new("dns_config.last_known.max_age", ConfigType.String, static c => c.Dns.LastKnownMaxAge, "24h0m0s", "\"1m\"", IsReloadable: true),
+        new("dns_config.last_known.ttl", ConfigType.String, static c => c.Dns.LastKnownTtl, "5s", "\"1m\"", IsReloadable: true),
         new("dns_config.node_ttl", ConfigType.String, static c => c.Dns.NodeTtl, "0s", "\"1m\"", IsReloadable: true),
         new("dns_config.service_ttl", ConfigType.StringMap, static c => c.Dns.ServiceTtl.GetValueOrDefault("*"), "0s", "{\"*\":\"1m\"}", IsReloadable: true),
         new("dns_config.enable_truncate", ConfigType.Bool, static c => c.Dns.EnableTruncate, "false", "true", IsReloadable: true),

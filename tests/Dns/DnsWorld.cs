@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Answers;
@@ -23,10 +24,10 @@ internal sealed class DnsWorld
     private readonly Responder _responder;
     private long _index;
 
-    public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null)
+    public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null, ILogger? log = null)
     {
         Callers = callers;
-        Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1", options?.WanAddressesOutside ?? ""), "n1", State(), options ?? new DnsOptions(), Time, NullLogger.Instance) { Token = () => Token };
+        Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1", options?.WanAddressesOutside ?? ""), "n1", State(), options ?? new DnsOptions(), Time, log ?? NullLogger.Instance) { Token = () => Token };
         _responder = new Responder(Backend, seed);
     }
 
@@ -35,6 +36,8 @@ internal sealed class DnsWorld
     public DnsBackend Backend { get; }
 
     public bool HasLeader { get; set; } = true;
+
+    public bool HasHadLeader { get; set; } = true;
 
     /// <summary>Address of who asks.</summary>
     public byte[] Client { get; set; } = [];
@@ -52,7 +55,7 @@ internal sealed class DnsWorld
     public bool IsFresh { get; set; } = true;
 
     /// <summary>What answers are made from.</summary>
-    public DnsState State() => new(() => Root(), () => HasLeader) { CallerOf = Callers is { } callers ? callers.CallerOf : null, SinceLeader = () => SinceLeader, IsFresh = () => IsFresh, ReadFreshAsync = cancellation => ReadFreshAsync(cancellation) };
+    public DnsState State() => new(() => Root(), () => HasLeader) { CallerOf = Callers is { } callers ? callers.CallerOf : null, SinceLeader = () => SinceLeader, HasHadLeader = () => HasHadLeader, IsFresh = () => IsFresh, ReadFreshAsync = cancellation => ReadFreshAsync(cancellation) };
 
     /// <summary>Asks the leader; it is as new as this server.</summary>
     public Func<CancellationToken, ValueTask<StateRoot>> ReadFreshAsync { get; set; } = static _ => throw new InvalidOperationException("nobody asks");

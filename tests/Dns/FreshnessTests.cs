@@ -6,6 +6,7 @@ using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Sockets;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Dns;
 
@@ -82,10 +83,53 @@ public class FreshnessTests
         Assert.Equal(1, _asked);
     }
 
-    [Fact]
-    public async Task Losing_the_leader_during_a_query_gives_SERVFAIL()
+    [Theory]
+    [InlineData(false, 3600)]
+    [InlineData(true, 10)]
+    [InlineData(true, 3600)]
+    public void Without_a_leader_the_last_known_state_answers_and_TTL_and_log_say_so(bool allowStale, int maxStaleS)
+    {
+        var log = new RecordedLog();
+        DnsWorld world = new DnsWorld(new DnsOptions { AllowStale = allowStale, MaxStale = TimeSpan.FromSeconds(maxStaleS) }, log: log).Node("n1", "10.0.0.1").Service("n1", "web");
+        (world.HasLeader, world.IsFresh, world.SinceLeader) = (false, false, TimeSpan.FromMinutes(1));
+
+        DnsMessage reply = world.Ask(new DnsQuery("web.service.consul", "SRV") { EdnsSize = 1232 });
+        world.Ask("n1.node.consul");
+
+        Assert.Equal("5 5 0", $"{reply.Answers[0].Ttl} {reply.Additional[0].Ttl} {reply.EdnsFlags}");
+        Assert.Equal("DNS answers from the last known state, because no leader answers: age=60s ttl=5s", Assert.Single(log.Lines).Text);
+    }
+
+    [Theory]
+    [InlineData(true, 25)]
+    [InlineData(false, 0)]
+    public void A_state_that_is_too_old_or_of_unknown_age_does_not_replace_the_leader(bool hasHadLeader, int hours)
     {
         DnsWorld world = Follower(new DnsOptions { AllowStale = false });
+        (world.HasLeader, world.HasHadLeader, world.SinceLeader) = (false, hasHadLeader, TimeSpan.FromHours(hours));
+        Assert.Equal("SERVFAIL", world.Ask("n1.node.consul").Code);
+    }
+
+    [Theory]
+    [InlineData("n1.node.consul", "NOERROR n1.node.consul. 5 A 10.0.0.1")]
+    [InlineData("web.service.consul", "SERVFAIL ")]
+    public async Task A_silent_leader_is_given_one_second(string name, string expected)
+    {
+        DnsWorld world = Follower(new DnsOptions { AllowStale = false });
+        world.ReadFreshAsync = async cancellation =>
+        {
+            world.Time.Advance(TimeSpan.FromSeconds(1));
+            await Task.Delay(TimeSpan.FromMinutes(1), cancellation);
+            return s_leader.Root();
+        };
+        DnsMessage reply = await AskAsync(world, name);
+        Assert.Equal(expected, $"{reply.Code} {string.Join(' ', reply.Answers)}");
+    }
+
+    [Fact]
+    public async Task Without_last_known_answers_losing_the_leader_during_a_query_gives_SERVFAIL()
+    {
+        DnsWorld world = Follower(new DnsOptions { AllowStale = false, LastKnownMaxAge = TimeSpan.Zero });
         world.ReadFreshAsync = static _ => throw new NoLeaderException();
         DnsMessage reply = await AskAsync(world, "n1.node.consul");
         Assert.Equal(("SERVFAIL", true), (reply.Code, reply.AA));

@@ -179,9 +179,9 @@ public class OtherNamesTests
     }
 
     [Fact]
-    public void Without_stale_answers_all_queries_need_a_leader()
+    public void Without_stale_and_last_known_answers_all_queries_need_a_leader()
     {
-        DnsWorld world = new DnsWorld(new DnsOptions { AllowStale = false }).Node("n1", "10.0.0.1");
+        DnsWorld world = new DnsWorld(new DnsOptions { AllowStale = false, LastKnownMaxAge = TimeSpan.Zero }).Node("n1", "10.0.0.1");
         Assert.Equal("NOERROR", world.Ask("n1.node.consul").Code);
         world.HasLeader = world.IsFresh = false;
         Assert.Equal("SERVFAIL", world.Ask("n1.node.consul").Code);

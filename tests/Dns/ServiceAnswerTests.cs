@@ -84,11 +84,31 @@ public class ServiceAnswerTests
     }
 
     [Fact]
-    public void Without_a_leader_virtual_addresses_are_not_answered()
+    public void Without_a_leader_only_known_virtual_addresses_are_answered()
     {
         DnsWorld world = new DnsWorld().Node("n1", "10.0.0.1").Service("n1", "web-proxy", proxyFor: "web");
         world.HasLeader = world.IsFresh = false;
-        Assert.Equal("SERVFAIL", world.Ask("web.virtual.consul").Code);
+        Assert.Equal(["240.0.0.1"], world.Ask("web.virtual.consul").AnswerData);
+        Assert.Equal("SERVFAIL", world.Ask("db.virtual.consul").Code);
+    }
+
+    [Theory]
+    [InlineData("A", "10.0.0.", "service")]
+    [InlineData("AAAA", "fd00::", "service")]
+    [InlineData("A", "10.0.0.", "query")]
+    public void An_address_comes_first_as_often_as_its_weight_says(string type, string network, string kind)
+    {
+        DnsWorld world = new DnsWorld().Node("n1", "10.9.0.1").Query(new() { Name = "web", Service = new() { Name = "web" } })
+            .Service("n1", "web", id: "1", address: network + "1", weights: new(6, 1))
+            .Service("n1", "web", id: "2", address: network + "2", weights: new(100, 3), status: "warning")
+            .Service("n1", "web", id: "3", address: network + "3")
+            .Service("n1", "web", id: "4", address: network + "4", weights: new(100, 0), status: "warning");
+
+        string[][] answers = [.. Enumerable.Range(0, 2000).Select(_ => world.Ask(new DnsQuery($"web.{kind}.consul", type) { EdnsSize = 1232 }).AnswerData.ToArray())];
+
+        foreach ((string host, int expected) in new[] { ("1", 1200), ("2", 600), ("3", 200) })
+            Assert.InRange(answers.Count(answer => answer[0] == network + host), expected - 130, expected + 130);
+        Assert.All(answers, answer => Assert.Equal(network + "4", answer[3]));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Praetor.Api.Hosting;
@@ -77,6 +78,31 @@ public sealed class ClientDnsTests
         Assert.Equal(["192.0.2.7"], (await DnsClient.AskAsync(DnsOf(client), new DnsQuery("1.0.0.10.in-addr.arpa", "PTR"))).AnswerData);
         DnsMessage failed = await DnsClient.AskAsync(DnsOf(client), new DnsQuery("web.service.consul"));
         Assert.Equal(("SERVFAIL", true, "web.service.consul. A 1"), (failed.Code, failed.AA, failed.Question));
+    }
+
+    [Fact]
+    public async Task Names_are_answered_after_the_loss_of_the_majority_and_then_of_all_servers()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 2, clients: 1, """
+            {"dns_config": {"allow_stale": false, "last_known": {"ttl": "7s"}}, "acl": {"enabled": true, "default_policy": "allow"}}
+            """);
+        HostedAgent leader = await cluster.LeaderAsync(), client = cluster.Agents[2];
+        long whileLeading = TimeProvider.System.GetTimestamp();
+        await RegisterAsync(client, """{"Node": "n1", "Address": "10.0.0.1"}""");
+        static Task UntilTtlAsync(HostedAgent agent, int ttlS) => agent.UntilAsync(
+            async () => (await DnsClient.AskAsync(DnsOf(agent), new DnsQuery("n1.node.consul"))).Answers is [{ Data: "10.0.0.1" } record] && record.Ttl == ttlS, $"answer with TTL {ttlS}");
+        await UntilTtlAsync(client, 0);
+
+        await cluster.Agents.First(agent => agent != leader).StopAsync();
+        await UntilTtlAsync(leader, 7);
+        await UntilTtlAsync(client, 7);
+
+        // The time in which a server led does not count for the age of its state.
+        string ageMs = (await leader.GetAsync("/v1/catalog/nodes?stale")).Header("X-Consul-LastContact")!;
+        Assert.InRange(double.Parse(ageMs, CultureInfo.InvariantCulture), 0, TimeProvider.System.GetElapsedTime(whileLeading).TotalMilliseconds);
+
+        await leader.StopAsync();
+        await UntilTtlAsync(client, 7);
     }
 
     [Fact]

@@ -101,6 +101,7 @@ internal static partial class AgentSchema
             Bools("allow_stale", "enable_truncate", "only_passing", "disable_compression", "use_cache", "enable_additional_node_meta_txt", "prefer_namespace"),
             Strings("max_stale", "node_ttl", "cache_max_age", "recursor_strategy", "recursor_timeout"),
             Maps("service_ttl"), Ints("a_record_limit", "udp_answer_limit"),
+            Block("last_known", Strings("max_age", "ttl")),
             Block("failover", Uints("nearest_n"), Lists("datacenters")),
             Block("soa", Uints("refresh", "retry", "expire", "min_ttl"))),
     ];

@@ -11,6 +11,7 @@ public sealed class AnswerSettings
     {
         Options = options;
         NodeTtlS = Seconds(options.NodeTtl);
+        LastKnownTtlS = Seconds(options.LastKnownTtl);
         foreach ((string key, TimeSpan ttl) in options.ServiceTtl)
         {
             if (key.EndsWith('*'))
@@ -26,6 +27,9 @@ public sealed class AnswerSettings
 
     /// <summary><c>node_ttl</c> in seconds.</summary>
     public uint NodeTtlS { get; }
+
+    /// <summary><c>last_known.ttl</c> in seconds.</summary>
+    public uint LastKnownTtlS { get; }
 
     /// <summary>
     /// The <c>service_ttl</c> of a service in seconds: that of the exact key, otherwise of the longest prefix, otherwise 0. Keys are

@@ -46,7 +46,7 @@ public sealed class InstanceAnswers
     /// <summary>SRV port.</summary>
     public ushort Port { get; }
 
-    /// <summary>SRV weight, which depends on the state of the checks (dns 5).</summary>
+    /// <summary>Weight in SRV records and for the order of addresses. It depends on the state of the checks (dns 5).</summary>
     public ushort Weight { get; }
 
     /// <summary>Tags in lower case.</summary>

@@ -45,6 +45,8 @@ public sealed class ServiceAnswers
             SrvIds[i] = Number(srvs, (instance.Node.Record.Name, instance.AnyText, instance.Port));
         }
         IdCount = Math.Max(addresses.Count, srvs.Count);
+        InstanceAnswers[] usable = Array.FindAll(Instances, static each => each.Instance.NotCritical);
+        HasUnequalWeights = Array.Exists(usable, each => each.Weight != usable[0].Weight);
     }
 
     /// <summary>The instances.</summary>
@@ -55,6 +57,9 @@ public sealed class ServiceAnswers
 
     /// <summary>Upper limit of all numbers.</summary>
     public int IdCount { get; }
+
+    /// <summary>True if the instances that are not critical differ in weight.</summary>
+    public bool HasUnequalWeights { get; }
 
     /// <summary>True for the instances of a peer.</summary>
     public bool IsImported { get; }

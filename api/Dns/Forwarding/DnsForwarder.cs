@@ -11,7 +11,6 @@ using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Dns.Forwarding;
 
@@ -32,6 +31,8 @@ public sealed class DnsForwarder : IDnsListener
     private readonly DnsBackend _backend;
     private readonly ResponderPool _responders;
     private readonly DeferredAnswers _answers;
+    private readonly LastReplies _last;
+    private readonly ServerQuestions _questions;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _room = new(MaxUnderWay);
@@ -40,10 +41,16 @@ public sealed class DnsForwarder : IDnsListener
     private readonly List<Task> _udpLoops = [];
     private byte[] _settings;
 
-    private DnsForwarder(DnsServerOptions options, DnsZone zone, ServerRouter servers, TimeProvider time, ILogger logger)
+    private DnsForwarder(DnsServerOptions options, DnsZone zone, ServerRouter servers, Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
     {
         // A client agent has no state. This backend only answers queries that need none.
-        _backend = new DnsBackend(zone, options.Agent, new DnsState(static () => throw new InvalidOperationException("no state"), static () => false), options.Options, time, logger);
+        _backend = new DnsBackend(zone, options.Agent, new DnsState(static () => throw new InvalidOperationException("no state"), static () => false), options.Options, time, logger)
+        {
+            Meters = options.Meters,
+            Token = options.Token,
+        };
+        _last = new LastReplies(_backend, callerOf);
+        _questions = new ServerQuestions(CallAsync, _last, time);
         _responders = new ResponderPool(_backend, options.Seed);
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
@@ -53,12 +60,12 @@ public sealed class DnsForwarder : IDnsListener
         _settings = DnsQueryCodec.EncodeSettings(options.Domain, options.AltDomain, options.Options);
     }
 
-    /// <summary>Binds all addresses and starts to answer.</summary>
+    /// <summary>Binds all addresses and starts to answer. <paramref name="callerOf"/> gives the rights for <see cref="LastReplies"/>.</summary>
     /// <exception cref="SocketException">An address cannot be bound.</exception>
     /// <exception cref="ArgumentException">A domain or the datacenter cannot be written as DNS labels.</exception>
-    public static DnsForwarder Start(DnsServerOptions options, ServerRouter servers, TimeProvider time, ILogger logger)
+    public static DnsForwarder Start(DnsServerOptions options, ServerRouter servers, Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
     {
-        var forwarder = new DnsForwarder(options, new DnsZone(options.Domain, options.AltDomain, options.Datacenter), servers, time, logger);
+        var forwarder = new DnsForwarder(options, new DnsZone(options.Domain, options.AltDomain, options.Datacenter), servers, callerOf, time, logger);
         foreach ((Socket udp, Socket tcp) in BoundSockets.Bind(options.Addresses))
             forwarder.Listen(udp, tcp);
         return forwarder;
@@ -68,6 +75,9 @@ public sealed class DnsForwarder : IDnsListener
     public void Reload(DnsOptions options)
     {
         _backend.Reload(options);
+        // Replies are no longer updated, so they must not come back when this is switched on again.
+        if (options.LastKnownMaxAge <= TimeSpan.Zero)
+            _last.Clear();
         Volatile.Write(ref _settings, DnsQueryCodec.EncodeSettings(_options.Domain, _options.AltDomain, options));
     }
 
@@ -148,22 +158,22 @@ public sealed class DnsForwarder : IDnsListener
         }
     }
 
-    /// <summary>Returns the reply, or SERVFAIL if no server answers.</summary>
+    /// <summary>Returns the reply, or SERVFAIL if no server answers and no last reply is known.</summary>
     private async ValueTask<PooledReply> AskAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
     {
         if (AnswerAlone(packet.Span, asker.Transport) is { } alone)
             return alone;
-        byte[] request = DnsQueryCodec.EncodeQuery(Volatile.Read(ref _settings), new DnsClientInfo(asker.Transport, asker.Address, _options.Agent, _options.Token(), asker.Reader), packet.Span, resolved);
-        try
-        {
-            ReadOnlyMemory<byte> answer = await _servers.AskAsync(ServerMethod.Dns, request, isRead: true, wait: TimeSpan.Zero, CallTimeout, cancellation).ConfigureAwait(false);
-            return DnsQueryCodec.DecodeAnswer(answer.Span, IDnsAnswers.LengthBytes);
-        }
-        catch (Exception failed) when (failed is IOException or OverloadedException or InvalidDataException)
-        {
-            using LentResponder lent = _responders.Take();
-            return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), IDnsAnswers.LengthBytes);
-        }
+        if (await _questions.AskAsync(packet, asker with { Token = _options.Token() }, resolved, cancellation).ConfigureAwait(false) is { } reply)
+            return reply;
+        using LentResponder lent = _responders.Take();
+        return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), IDnsAnswers.LengthBytes);
+    }
+
+    private async ValueTask<PooledReply> CallAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
+    {
+        byte[] request = DnsQueryCodec.EncodeQuery(Volatile.Read(ref _settings), new DnsClientInfo(asker.Transport, asker.Address, _options.Agent, asker.Token, asker.Reader), packet.Span, resolved);
+        ReadOnlyMemory<byte> answer = await _servers.AskAsync(ServerMethod.Dns, request, isRead: true, wait: TimeSpan.Zero, CallTimeout, cancellation).ConfigureAwait(false);
+        return DnsQueryCodec.DecodeAnswer(answer.Span, IDnsAnswers.LengthBytes);
     }
 
     private PooledReply? AnswerAlone(ReadOnlySpan<byte> packet, DnsTransport transport)

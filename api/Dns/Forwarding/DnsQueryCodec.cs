@@ -46,6 +46,8 @@ internal static class DnsQueryCodec
         writer.Int(options.FailoverNearest);
         writer.TextList(options.FailoverDatacenters);
         writer.Text(options.WanAddressesOutside);
+        writer.Int(options.LastKnownMaxAge.Ticks);
+        writer.Int(options.LastKnownTtl.Ticks);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -86,6 +88,8 @@ internal static class DnsQueryCodec
             FailoverNearest = reader.AtEnd ? 0 : reader.Int32(),
             FailoverDatacenters = !reader.AtEnd && reader.TextList() is { Length: > 0 } datacenters ? datacenters : [],
             WanAddressesOutside = reader.AtEnd ? "" : reader.Text(),
+            LastKnownMaxAge = new TimeSpan(reader.AtEnd ? 0 : reader.Int()),
+            LastKnownTtl = new TimeSpan(reader.AtEnd ? 0 : reader.Int()),
         });
     }
 

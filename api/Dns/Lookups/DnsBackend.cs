@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
+using Praetor.Api.Dns.Wire;
 using Praetor.Core;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -14,6 +15,7 @@ namespace Praetor.Api.Dns.Lookups;
 /// <param name="logger">Log.</param>
 public sealed class DnsBackend(DnsZone zone, string agent, DnsState state, DnsOptions options, TimeProvider time, ILogger logger)
 {
+    private readonly LogPace _lastKnownPace = new(kinds: 1, pauseMs: 10_000);
     private volatile AnswerSettings _settings = new(options);
 
     /// <summary>Served domains.</summary>
@@ -42,6 +44,22 @@ public sealed class DnsBackend(DnsZone zone, string agent, DnsState state, DnsOp
 
     /// <summary>The current options.</summary>
     public AnswerSettings Settings => _settings;
+
+    /// <summary>True if the local state may answer in place of the leader's (dns 10.1).</summary>
+    internal bool MayUseLastKnown => State.HasHadLeader() && State.SinceLeader() < Settings.Options.LastKnownMaxAge;
+
+    /// <summary>Marks a reply as one from the last known state: by its TTLs, in the log and in the metrics (dns 10.1).</summary>
+    /// <param name="reply">The encoded reply.</param>
+    /// <param name="questionBytes">Length of its question.</param>
+    /// <param name="missing">What did not answer: leader or server.</param>
+    /// <param name="age">Age of the state.</param>
+    internal void MarkLastKnown(Span<byte> reply, int questionBytes, string missing, TimeSpan age)
+    {
+        RecordTtls.SetAll(reply, questionBytes, Settings.LastKnownTtlS);
+        Meters?.AnsweredLastKnown();
+        if (_lastKnownPace.MayWrite(0, (long)Time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            DnsLog.LastKnown(Logger, missing, (long)age.TotalSeconds, Settings.LastKnownTtlS, LogPace.More(leftOut));
+    }
 
     /// <summary>Applies new options from the next query on.</summary>
     public void Reload(DnsOptions options) => _settings = new AnswerSettings(options);

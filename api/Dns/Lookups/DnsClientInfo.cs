@@ -40,4 +40,5 @@ internal readonly record struct LateAsker(DnsTransport Transport, byte[] Address
 /// <param name="Hosts">Hosts resolved by recursors; null if none were queried.</param>
 /// <param name="Fresh">A state at least as new as the leader's; null if the leader was not asked.</param>
 /// <param name="Elsewhere">Result of a prepared query in other datacenters; null if they were not asked.</param>
-public readonly record struct ResolvedInputs(ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null);
+/// <param name="IsLeaderSilent">True if the leader was asked, and did not answer in time.</param>
+public readonly record struct ResolvedInputs(ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false);

@@ -26,6 +26,9 @@ public enum LookupOutcome : byte
 
     /// <summary>SERVFAIL, because the DNS token lacks the right that the name needs (acl 8).</summary>
     Denied,
+
+    /// <summary>SERVFAIL, because a datacenter that may have the name did not answer in time (datacenters 11.2).</summary>
+    Uncertain,
 }
 
 /// <summary>The state and the options of one query. Reused for each query.</summary>

@@ -71,10 +71,10 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         }
 
         if (result.Instances.Count == 0)
-            return LookupOutcome.NotFound;
+            return result.IsUncertain ? LookupOutcome.Uncertain : LookupOutcome.NotFound;
 
         DnsZone zone = result.Datacenter.Length > 0 ? new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, result.Datacenter, backend.Zone.WanAddressesOutside) : backend.Zone;
-        services.Add(scope, question, new ServiceAnswers(result.Instances, zone), TtlS(scope, query), answers, additional, depth);
+        services.Add(scope, question, new ServiceAnswers(result.Instances, zone), isSorted: query.Service.Near.Length > 0, TtlS(scope, query), answers, additional, depth);
         return LookupOutcome.NoData;
     }
 

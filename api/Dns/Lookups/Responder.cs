@@ -44,6 +44,7 @@ public sealed class Responder
     private readonly Question _question = new();
     private LookupScope? _scope;
     private int _missing;
+    private bool _isLastKnown;
 
     /// <summary>Creates a responder.</summary>
     /// <param name="backend">State and options.</param>
@@ -91,6 +92,7 @@ public sealed class Responder
 
         long begun = _backend.Meters?.Begin() ?? 0;
         _missing = 0;
+        _isLastKnown = false;
         _scope?.FailedQuery = null;
         try
         {
@@ -110,6 +112,8 @@ public sealed class Responder
         if (gathered.Hosts is null && _scope is { Wanted.Count: > 0 })
             return NeedsHosts;
         int length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, asker.Transport, reply);
+        if (_isLastKnown && _reply.Code == ResponseCode.NoError)
+            _backend.MarkLastKnown(reply[..length], request.Question.Length, "leader", _backend.State.SinceLeader());
         if (_encoder.Kept < _reply.Answers.Count && _backend.Logger.IsEnabled(LogLevel.Debug))
             DnsLog.Truncated(_backend.Logger, asker.Transport.ToString(), NameText.ToText(request.Name), _encoder.Kept, _reply.Answers.Count, length);
         _backend.Meters?.Answered(begun, _question.Parts.Zone, request.Type);
@@ -209,13 +213,8 @@ public sealed class Responder
 
         LookupScope scope = PrepareScope(settings, request.Edns, asker, gathered);
         bool needsState = _question.Parts is not { Zone: ZoneKind.Catalog, Kind: NameKind.Invalid or NameKind.Address };
-        if (needsState && gathered.Fresh is null && MustAskLeader(settings))
-        {
-            _missing = NeedsFresh;
-            if (!_backend.State.KnowsLeader)
-                FillWithoutLeader(scope);
+        if (needsState && gathered.Fresh is null && MustAskLeader(settings) && !TryUseLastKnown(scope, gathered.IsLeaderSilent))
             return;
-        }
 
         if (needsState || IsAboutDomain)
         {
@@ -259,6 +258,18 @@ public sealed class Responder
         : _backend.State.CallerOf is not { } callerOf ? Authorizer.Everything
         : callerOf(asker.Reader)?.Authorizer ?? s_noRights;
 
+    /// <summary>True if the local state answers in place of the leader's (dns 10.1). Otherwise the leader must be asked, or the query has failed.</summary>
+    private bool TryUseLastKnown(LookupScope scope, bool isLeaderSilent)
+    {
+        if (_backend.State.KnowsLeader && !isLeaderSilent)
+            _missing = NeedsFresh;
+        else if (_backend.MayUseLastKnown)
+            _isLastKnown = true;
+        else
+            FillWithoutLeader(scope);
+        return _isLastKnown;
+    }
+
     /// <summary>Answers without waiting, because there is no leader. A reverse lookup then counts as "not found" (dns 8).</summary>
     private void FillWithoutLeader(LookupScope scope)
     {
@@ -301,14 +312,15 @@ public sealed class Responder
             DnsLog.InvalidName(_backend.Logger, NameText.ToText(_question.Name));
         }
 
-        if (outcome == LookupOutcome.Denied)
+        if (outcome is LookupOutcome.Denied or LookupOutcome.Uncertain)
         {
             _reply.Fail(ResponseCode.ServerFailure);
             return;
         }
 
         // Only a server in contact with a leader knows that a name does not exist. Clients would cache a wrong negative answer for minutes.
-        if (outcome == LookupOutcome.NotFound && !_backend.State.KnowsLeader)
+        bool lacksVirtual = _isLastKnown && _question.Parts.Kind == NameKind.Virtual && _reply.Answers.Count == 0;
+        if (lacksVirtual || (outcome == LookupOutcome.NotFound && (_isLastKnown || !_backend.State.KnowsLeader)))
         {
             _reply.Fail(ResponseCode.ServerFailure);
             return;
@@ -333,12 +345,13 @@ public sealed class Responder
         {
             if (age > s_staleAge)
                 _backend.Meters?.AnsweredStale();
+            _isLastKnown = age > ResponderPool.LeaderPatience && !state.KnowsLeader && settings.Options.LastKnownMaxAge > TimeSpan.Zero;
             return false;
         }
 
         if (state.IsFresh())
             return false;
-        if (settings.Options.AllowStale && isTooOld)
+        if (settings.Options.AllowStale && isTooOld && state.KnowsLeader)
             DnsLog.TooStale(_backend.Logger);
         return true;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime.Server;
 
@@ -9,6 +10,9 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary>A pool of responders with reply buffers; it grows to the number of concurrent answers. Thread-safe.</summary>
 internal sealed class ResponderPool(DnsBackend backend, ulong seed)
 {
+    /// <summary>An election takes less. After this time without a leader, the last known state answers (dns 10.1).</summary>
+    public static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentBag<LentResponder> _idle = [];
     private int _created;
 
@@ -34,7 +38,8 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                 switch (reply.Length)
                 {
                     case Responder.NeedsFresh:
-                        gathered = gathered with { Fresh = await backend.State.ReadFreshAsync(cancellation).ConfigureAwait(false) };
+                        StateRoot? fresh = await ReadFreshAsync(cancellation).ConfigureAwait(false);
+                        gathered = gathered with { Fresh = fresh, IsLeaderSilent = fresh is null };
                         break;
                     case Responder.NeedsFailover:
                         QueryResult found = await backend.State.Failover!.RunAsync(reply.Query!, asker.Token ?? backend.Token(), limit: 0, ReadConsistency.Stale, cancellation).ConfigureAwait(false);
@@ -57,6 +62,21 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                 DnsLog.AnswerFailed(backend.Logger, fault);
             using LentResponder lent = Take();
             return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), offset);
+        }
+    }
+
+    /// <summary>Returns a state as new as the leader's; null if the leader does not answer in time.</summary>
+    private async ValueTask<StateRoot?> ReadFreshAsync(CancellationToken cancellation)
+    {
+        using var timer = new CancellationTokenSource(backend.MayUseLastKnown ? LeaderPatience : Timeout.InfiniteTimeSpan, backend.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        try
+        {
+            return await backend.State.ReadFreshAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (Exception silent) when (silent is NoLeaderException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return null;
         }
     }
 

@@ -5,6 +5,10 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary>The instances selected for one answer, in random order. Also detects duplicates. Reused.</summary>
 public sealed class Selection
 {
+    /// <summary>Stands for a weight of 0. It is so small that these instances follow all others, in random order.</summary>
+    private const float LeastWeight = 1e-12f;
+
+    private long[] _draws = [];
     private int[] _chosen = new int[64];
     private int[] _marks = new int[64];
     private int _mark;
@@ -30,6 +34,23 @@ public sealed class Selection
                 _chosen[Count++] = i;
         }
         shuffler.Shuffle(_chosen.AsSpan(0, Count));
+    }
+
+    /// <summary>Orders the selected instances at random. The chance of each to come next is its share of the remaining weight (dns 5).</summary>
+    public void OrderByWeight(ServiceAnswers source, Shuffler shuffler)
+    {
+        if (_draws.Length < Count)
+            _draws = new long[_chosen.Length];
+        for (int i = 0; i < Count; i++)
+        {
+            // Each instance draws a waiting time with its weight as the rate. Positive floats sort as their bits do.
+            float wait = shuffler.Exponential() / Math.Max(source.Instances[_chosen[i]].Weight, LeastWeight);
+            _draws[i] = ((long)BitConverter.SingleToInt32Bits(wait) << 32) | (uint)_chosen[i];
+        }
+
+        _draws.AsSpan(0, Count).Sort();
+        for (int i = 0; i < Count; i++)
+            _chosen[i] = (int)(_draws[i] & int.MaxValue);
     }
 
     /// <summary>Decides whether an answer has an instance, and if not, why.</summary>

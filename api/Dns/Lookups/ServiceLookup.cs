@@ -59,16 +59,26 @@ public sealed class ServiceLookup
         if (selection.Count == 0)
             return LookupOutcome.NotFound;
 
+        Weigh(question, service.Answers, selection);
         AddRecords(scope, question, service.Answers, selection, scope.Settings.ServiceTtlS(service.LowerName), answers, additional, depth);
         return LookupOutcome.NoData;
     }
 
-    /// <summary>Adds instances in the given order.</summary>
-    internal void Add(LookupScope scope, Question question, ServiceAnswers instances, uint ttlS, RecordList answers, RecordList additional, int depth)
+    /// <summary>Adds instances in the given order if they are sorted; otherwise their weights count.</summary>
+    internal void Add(LookupScope scope, Question question, ServiceAnswers instances, bool isSorted, uint ttlS, RecordList answers, RecordList additional, int depth)
     {
         Selection selection = _selections[depth];
         selection.ChooseAll(instances);
+        if (!isSorted)
+            Weigh(question, instances, selection);
         AddRecords(scope, question, instances, selection, ttlS, answers, additional, depth);
+    }
+
+    /// <summary>SRV records carry their weights, which the client applies. Addresses have only their order.</summary>
+    private void Weigh(Question question, ServiceAnswers source, Selection selection)
+    {
+        if (source.HasUnequalWeights && question.Type != RecordType.Srv)
+            selection.OrderByWeight(source, _shuffler);
     }
 
     private void AddRecords(LookupScope scope, Question question, ServiceAnswers source, Selection selection, uint ttlS,

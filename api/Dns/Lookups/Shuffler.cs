@@ -4,6 +4,7 @@ namespace Praetor.Api.Dns.Lookups;
 public sealed class Shuffler(ulong seed)
 {
     private const ulong Step = 0x9E3779B97F4A7C15;
+    private const int Fractions = 1 << 22;
 
     private ulong _state = seed;
 
@@ -16,6 +17,9 @@ public sealed class Shuffler(ulong seed)
             (items[i], items[j]) = (items[j], items[i]);
         }
     }
+
+    /// <summary>Returns a positive number that is exponentially distributed, with a mean of 1.</summary>
+    public float Exponential() => -MathF.Log((Below(Fractions) + 0.5f) / Fractions);
 
     /// <summary>Returns a number from 0 to <paramref name="count"/> - 1. The bias is below count / 2^32.</summary>
     private int Below(int count)

@@ -222,6 +222,7 @@ internal sealed class ServerAgent : IDatacenter
         Others = _federation.Names,
         Failover = _federation.Failover,
         SinceLeader = () => _server.SinceLeaderContact,
+        HasHadLeader = () => _server.HasHadLeader,
         IsFresh = () => _server.IsFresh,
         ReadFreshAsync = cancellation => _server.ReadAsync(ReadConsistency.Default, cancellation),
     };

@@ -10,7 +10,7 @@ namespace Praetor.Api.Http.Catalog;
 internal sealed class ServiceNamesQuery(NodeMetaFilter nodeMeta, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
     /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
-    public required bool DependsOnNodes { get; init; }
+    public bool DependsOnNodes { get; init; }
 
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 

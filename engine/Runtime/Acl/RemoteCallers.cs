@@ -76,7 +76,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerAt(now);
     }
 
-    /// <summary>The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old.</summary>
+    /// <summary>The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old. It is the same object until the token or its rules change.</summary>
     public Caller? FindCached(string secret)
     {
         DateTimeOffset now = time.GetUtcNow();
@@ -102,7 +102,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         bool isCached = true;
         try
         {
-            found = EntryOf(await ask(secret).ConfigureAwait(false));
+            found = EntryOf(await ask(secret).ConfigureAwait(false), cached);
             isCached = found.Refusal.Length == 0;
         }
         catch (Exception failure)
@@ -134,13 +134,19 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         }
     }
 
-    private Entry EntryOf(TokenAnswer answer) => answer.Token is { } token
-        ? new Entry(new Caller(token.AccessorId, new Authorizer(token.Policies.Select(static policy => policy.Compile()), options.AllowsByDefault)), token.ExpirationTime)
-        : new Entry(Caller.Unrestricted) { Refusal = answer.Refusal };
+    private Entry EntryOf(TokenAnswer answer, Entry? cached) =>
+        answer.Token is not { } token ? new Entry(Caller.Unrestricted) { Refusal = answer.Refusal }
+        : cached?.Token is { } before && AreEqual(before, token) ? cached
+        : new Entry(new Caller(token.AccessorId, new Authorizer(token.Policies.Select(static policy => policy.Compile()), options.AllowsByDefault)), token);
+
+    private static bool AreEqual(ResolvedToken one, ResolvedToken other) => new TokenAnswer(one).Encode().AsSpan().SequenceEqual(new TokenAnswer(other).Encode());
 
     /// <summary>An answer. The times are guarded by the lock.</summary>
-    private sealed class Entry(Caller caller, DateTimeOffset? expirationTime = null)
+    private sealed class Entry(Caller caller, ResolvedToken? token = null)
     {
+        /// <summary>The token with its policies; null if it is refused or unknown.</summary>
+        public ResolvedToken? Token => token;
+
         /// <summary>Why the token is refused; empty if it is valid.</summary>
         public string Refusal { get; init; } = "";
 
@@ -148,7 +154,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
         public DateTimeOffset LastUse { get; set; }
 
-        public bool IsExpiredAt(DateTimeOffset now) => expirationTime <= now;
+        public bool IsExpiredAt(DateTimeOffset now) => token?.ExpirationTime <= now;
 
         /// <exception cref="UnknownTokenException">The token does not exist, or has expired.</exception>
         public Caller CallerAt(DateTimeOffset now) =>

@@ -22,11 +22,17 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
     /// <summary>Time for all datacenters together. DNS clients give up after five seconds.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
 
+    /// <summary>Time after which the next datacenter is asked, too. Gossip needs far longer to find that one has failed.</summary>
+    private static readonly TimeSpan s_headStart = TimeSpan.FromSeconds(1);
+
+    /// <summary>The same for <c>dns_config.failover</c>. Some resolvers give up after one second.</summary>
+    private static readonly TimeSpan s_dnsHeadStart = TimeSpan.FromMilliseconds(500);
+
     /// <summary>True if a query without a result here may have one elsewhere.</summary>
     public bool IsWorthwhile(PreparedQuery query) => Candidates(query.Service).Any(static target => target.Peer.Length == 0);
 
-    /// <summary>Asks the datacenters of the query in turn, until one has instances. Errors count as tries.</summary>
-    /// <param name="query">The query; not a template, or rendered.</param>
+    /// <summary>Asks the datacenters of the query in turn, until one has instances. Errors count as tries. A slow one can still answer while the next is asked.</summary>
+    /// <param name="query">The query; not a template, or rendered. One without an id stands for <c>dns_config.failover</c> (datacenters 11.2).</param>
     /// <param name="token">The caller's token, unless the query has its own. Secret.</param>
     /// <param name="limit">Maximum number of instances; 0 or less for all.</param>
     /// <param name="consistency">Consistency of the reads in the other datacenters.</param>
@@ -36,39 +42,30 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         string used = query.Token.Length > 0 ? query.Token : token;
         byte[] request = new RemoteQuery(query.Service, isLocalToken(used) ? "" : used, limit, consistency).Encode();
         using var timer = new CancellationTokenSource(s_patience, time);
-        FailoverTarget[] targets = [.. Candidates(query.Service)];
-        int tries = 0;
-        FailoverTarget last = new(query.Service.Peer, "");
-        foreach ((string peer, string datacenter) in targets)
+        using var search = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        bool isOfDns = query.Id.Length == 0;
+        List<FailoverTarget> targets = [.. Candidates(query.Service)];
+        int planned = targets.Count;
+        List<Task<QueryResult?>> tries = [];
+        QueryResult? found = null;
+        for (int i = 0; i < targets.Count && found is null && !search.IsCancellationRequested; i++)
         {
-            tries++;
-            // The caller has already found nothing among the imports of this peer.
-            if (peer.Length > 0)
-            {
-                last = new(peer, "");
-                continue;
-            }
-
-            // A silent datacenter must leave time for the next one.
-            using var share = new CancellationTokenSource(tries < targets.Length ? s_patience / 2 : s_patience, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, share.Token, cancellation);
-            try
-            {
-                ReadOnlyMemory<byte> answer = await federation.AskAsync(datacenter, ServerMethod.RunQuery, request, isRead: true, TimeSpan.Zero, s_patience, either.Token).ConfigureAwait(false);
-                ServiceInstance[] found = InstanceCodec.Decode(answer.Span);
-                last = new("", datacenter);
-                if (found.Length > 0)
-                    return new QueryResult(found, tries) { Datacenter = datacenter };
-            }
-            catch (Exception failed) when (failed is IOException or OverloadedException or InvalidDataException or OperationCanceledException && !cancellation.IsCancellationRequested)
-            {
-                federation.ReportFailedQuery(query.Service.Name, datacenter, failed is OperationCanceledException ? "no answer in time" : failed.Message);
-                if (timer.IsCancellationRequested)
-                    break;
-            }
+            Task headStart = Task.Delay(isOfDns ? s_dnsHeadStart : s_headStart, time, search.Token);
+            tries.Add(TryAsync(targets[i], i + 1, query.Service.Name, request, search.Token));
+            found = await FirstFoundAsync(tries, Task.WhenAny(tries[i], headStart)).ConfigureAwait(false);
+            bool hasAnswered = tries[i].IsCompleted && await tries[i].ConfigureAwait(false) is not null;
+            // For DNS, only datacenters that answer count as the nearest ones.
+            if (isOfDns && !hasAnswered && (i < query.Service.NearestN || i >= planned) && NearestBesides(targets) is { } spare)
+                targets.Add(new FailoverTarget("", spare));
         }
 
-        return new QueryResult([], tries) { Datacenter = last.Datacenter, Peer = last.Peer };
+        Task<QueryResult?[]> all = Task.WhenAll(tries);
+        found ??= await FirstFoundAsync(tries, all).ConfigureAwait(false);
+        await search.CancelAsync().ConfigureAwait(false);
+        QueryResult?[] answers = await all.ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        QueryResult last = Array.FindLast(answers, static answer => answer is not null) ?? new QueryResult([], 0) { Peer = query.Service.Peer };
+        return found ?? last with { Failovers = tries.Count, IsUncertain = isOfDns && timer.IsCancellationRequested };
     }
 
     /// <summary>Runs the query of another datacenter.</summary>
@@ -82,6 +79,55 @@ public sealed class QueryFailover(ServerRuntime server, Federation federation, I
         var query = new PreparedQuery { Service = asked.Service with { Near = "", Peer = "", FailoverTargets = null } };
         return InstanceCodec.Encode(QueryExecution.Run(root, query, new QuerySource("", null), asked.Limit, random).Instances);
     }
+
+    /// <summary>Returns the first answer with instances; null if there is none when <paramref name="end"/> completes.</summary>
+    private static async Task<QueryResult?> FirstFoundAsync(List<Task<QueryResult?>> tries, Task end)
+    {
+        while (true)
+        {
+            bool hasEnded = end.IsCompleted;
+            List<Task> open = [end];
+            foreach (Task<QueryResult?> each in tries)
+            {
+                if (!each.IsCompleted)
+                    open.Add(each);
+                else if (await each.ConfigureAwait(false) is { Instances.Count: > 0 } found)
+                    return found;
+            }
+
+            if (hasEnded)
+                return null;
+            await Task.WhenAny(open).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the answer of one target; null if it gives none before the search ends.</summary>
+    private async Task<QueryResult?> TryAsync(FailoverTarget target, int number, string service, byte[] request, CancellationToken search)
+    {
+        // The caller has already found nothing among the imports of this peer.
+        if (target.Peer.Length > 0)
+            return new QueryResult([], number) { Peer = target.Peer };
+        long begun = time.GetTimestamp();
+        try
+        {
+            ReadOnlyMemory<byte> answer = await federation.AskAsync(target.Datacenter, ServerMethod.RunQuery, request, isRead: true, TimeSpan.Zero, s_patience, search).ConfigureAwait(false);
+            return new QueryResult(InstanceCodec.Decode(answer.Span), number) { Datacenter = target.Datacenter };
+        }
+        catch (Exception failed) when (failed is IOException or OverloadedException or InvalidDataException)
+        {
+            federation.ReportFailedQuery(service, target.Datacenter, failed.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            // A datacenter that was asked just before the search ended is not at fault.
+            if (time.GetElapsedTime(begun) > s_dnsHeadStart / 2)
+                federation.ReportFailedQuery(service, target.Datacenter, "no answer in time");
+        }
+
+        return null;
+    }
+
+    private string? NearestBesides(List<FailoverTarget> targets) => federation.ByDistance().Skip(1).FirstOrDefault(name => !targets.Exists(target => target.Datacenter == name));
 
     /// <summary>The nearest datacenters, then those that the query names. Unknown ones are skipped, and do not count as tries.</summary>
     private IEnumerable<FailoverTarget> Candidates(QueriedService service)

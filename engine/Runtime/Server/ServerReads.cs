@@ -34,6 +34,9 @@ internal sealed class ServerReads
     /// <inheritdoc cref="ServerRuntime.IsFresh"/>
     public bool IsFresh => MayReadAtOnce(ReadConsistency.Default);
 
+    /// <inheritdoc cref="ServerRuntime.HasHadLeader"/>
+    public bool HasHadLeader => _hasHeardOfLeader;
+
     /// <summary>Updates the facts about consensus after each Raft turn. Called by the Raft loop.</summary>
     public void Publish(in ReadFacts known)
     {

@@ -249,6 +249,9 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// </summary>
     public bool IsFresh => _reads.IsFresh;
 
+    /// <summary>True if this server has known a leader since its start.</summary>
+    public bool HasHadLeader => _reads.HasHadLeader;
+
     /// <summary>Keeps the values of a root that was just read in the heap, until disposed.</summary>
     public IDisposable Pin(StateRoot root) => _apply.Pin(root);
 
@@ -392,7 +395,8 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
 
     private void OnTurn(Raft raft)
     {
-        Volatile.Write(ref _leaderContactMs, raft.LeaderContactMs);
+        // After it has stepped down, Raft reports the last contact before this server led. Its state is as new as its last turn as leader.
+        Volatile.Write(ref _leaderContactMs, Math.Max(_leaderContactMs, raft.LeaderContactMs));
         _reads.Publish(ReadFacts.Of(raft));
     }
 

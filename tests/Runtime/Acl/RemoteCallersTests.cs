@@ -41,6 +41,19 @@ public class RemoteCallersTests
         Assert.False(caller.Authorizer.AclRead);
     }
 
+    [Theory]
+    [InlineData("web", true)]
+    [InlineData("db", false)]
+    public async Task A_caller_stays_the_same_object_until_its_rules_change(string service, bool isSame)
+    {
+        RemoteCallers callers = Callers(DownPolicy.ExtendCache);
+        Caller before = await ResolveAsync(callers);
+        _time.Advance(s_ttl);
+        _answer = AnswerOf(service);
+
+        Assert.Equal((isSame, 2), (ReferenceEquals(before, await ResolveAsync(callers)), _asked));
+    }
+
     [Fact]
     public async Task An_outage_is_one_line_of_the_log_in_ten_seconds()
     {

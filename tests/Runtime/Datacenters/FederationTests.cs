@@ -26,19 +26,50 @@ public sealed class FederationTests
         Assert.Equal(["dc1", "near", "far", "also-unplaced", "unplaced"], Federation().ByDistance());
     }
 
-    [Fact]
-    public async Task A_silent_datacenter_is_logged_and_leaves_time_for_the_next_one()
+    [Theory]
+    [InlineData("query", 2, 1000)]
+    [InlineData("", 2, 500)]
+    [InlineData("", 1, 500)]
+    public async Task A_silent_datacenter_is_logged_and_leaves_time_for_the_next_one(string id, int nearest, int waitMs)
     {
-        _members = [Server("b1", "dc2"), Server("c1", "dc3")];
-        var failover = new QueryFailover(null!, Federation(), null, static _ => false, new Random(1), _time);
+        Task<QueryResult> found = FailOverAsync(id, nearest);
+        await CallAfterAsync(0);
+        (await CallAfterAsync(waitMs)).SetResult(OneInstance());
 
-        Task<QueryResult> found = failover.RunAsync(new PreparedQuery { Service = new() { NearestN = 2 } }, "", limit: 0, default, TestContext.Current.CancellationToken);
-        await _calls.NextAsync();
-        _time.Advance(TimeSpan.FromSeconds(2));
-        (await _calls.NextAsync().WaitAsync(TimeSpan.FromMinutes(1))).Answer.SetResult(InstanceCodec.Encode([]));
-
-        Assert.Equal("dc3", (await found).Datacenter);
+        Assert.Equal(("dc3", 2), ((await found).Datacenter, (await found).Failovers));
         Assert.True(_log.Contains("datacenter=dc2 error=no answer in time"));
+    }
+
+    [Theory]
+    [InlineData(0, "dc2")]
+    [InlineData(2, "dc4")]
+    public async Task Of_several_slow_datacenters_the_first_with_an_instance_wins(int answering, string datacenter)
+    {
+        Task<QueryResult> found = FailOverAsync("", nearest: 1);
+        TaskCompletionSource<ReadOnlyMemory<byte>>[] calls = [await CallAfterAsync(0), await CallAfterAsync(500), await CallAfterAsync(500)];
+        calls[answering].SetResult(OneInstance());
+
+        Assert.Equal(datacenter, (await found).Datacenter);
+    }
+
+    [Fact]
+    public async Task For_DNS_a_failed_datacenter_does_not_count_as_the_nearest_but_an_empty_one_does()
+    {
+        Task<QueryResult> found = FailOverAsync("", nearest: 1, MemberStatus.Failed);
+        (await CallAfterAsync(0)).SetResult(InstanceCodec.Encode([]));
+
+        Assert.Equal(("dc3", false), ((await found).Datacenter, (await found).IsUncertain));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("query", false)]
+    public async Task For_DNS_silence_does_not_mean_that_there_is_no_instance(string id, bool isUncertain)
+    {
+        Task<QueryResult> found = FailOverAsync(id, nearest: 1);
+        _time.Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(isUncertain, (await found).IsUncertain);
     }
 
     [Theory]
@@ -119,6 +150,21 @@ public sealed class FederationTests
 
     private static Task<ReadOnlyMemory<byte>> AskAsync(Federation federation, string datacenter) =>
         Task.Run(() => federation.AskAsync(datacenter, ServerMethod.Http, default, isRead: true, TimeSpan.Zero, TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken).AsTask());
+
+    private static byte[] OneInstance() => InstanceCodec.Encode([new ServiceInstance(new NodeRecord { Name = "n", Address = "10.0.0.1" }, new ServiceRecord { Id = "web", Name = "web" }, [])]);
+
+    private Task<QueryResult> FailOverAsync(string id, int nearest, MemberStatus ofNearest = MemberStatus.Alive)
+    {
+        _members = [Server("b1", "dc2", ofNearest), Server("c1", "dc3"), Server("d1", "dc4")];
+        return new QueryFailover(null!, Federation(), null, static _ => false, new Random(1), _time)
+            .RunAsync(new PreparedQuery { Id = id, Service = new() { NearestN = nearest } }, "", limit: 0, default, TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    private async Task<TaskCompletionSource<ReadOnlyMemory<byte>>> CallAfterAsync(int waitMs)
+    {
+        _time.Advance(TimeSpan.FromMilliseconds(waitMs));
+        return (await _calls.NextAsync().WaitAsync(TimeSpan.FromMinutes(1))).Answer;
+    }
 
     private Federation Federation() => new("dc1", new WanView(() => _members, () => _roundTrips), _calls, TimeSpan.FromSeconds(7), seed: 1, _time, _log) { MaxStreams = 1 };
 }

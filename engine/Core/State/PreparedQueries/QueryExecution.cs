@@ -21,6 +21,9 @@ public sealed record QueryResult(IReadOnlyList<ServiceInstance> Instances, int F
     /// <summary>The peer whose imports answered. Optional.</summary>
     public string Peer { get; init; } = "";
 
+    /// <summary>True if DNS failover found nothing, but a datacenter did not answer in time (datacenters 11.2).</summary>
+    public bool IsUncertain { get; init; }
+
     /// <summary>The datacenter that answered; empty for a peer.</summary>
     public string DatacenterOr(string local) => Peer.Length > 0 ? "" : Texts.FirstOf(Datacenter, local);
 
