@@ -22,7 +22,7 @@ public sealed partial class GuideTests
     [MemberData(nameof(Pages))]
     public async Task Commands_print_what_the_page_shows(string page)
     {
-        string[] tools = ["bash", "curl", "dig", "openssl", "python3"];
+        string[] tools = ["bash", "curl", "dig", "jq", "openssl", "python3"];
         string[] folders = Environment.GetEnvironmentVariable("PATH")!.Split(':');
         Assert.SkipUnless(tools.All(tool => folders.Any(folder => File.Exists(Path.Combine(folder, tool)))), "one of these tools is not installed: " + string.Join(' ', tools));
 

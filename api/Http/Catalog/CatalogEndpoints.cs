@@ -54,10 +54,7 @@ public static class CatalogEndpoints
         query = null;
         if (!RowFilters.TryRead(request.Query, CatalogSelectors.ServiceNode, out Filter<ServiceNodeRow>? filter, out refusal))
             return false;
-        query = new ServiceNamesQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("catalog/services", request.Query))
-        {
-            DependsOnNodes = request.Query.Has("node-meta") || request.Query.HasValue("filter"),
-        };
+        query = new ServiceNamesQuery(request.Query, filter, ShareKeys.Of("catalog/services", request.Query));
         return true;
     }
 

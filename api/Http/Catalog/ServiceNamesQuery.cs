@@ -7,10 +7,12 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Catalog;
 
 /// <summary>catalog/services: every service name with the tags of its instances, in the order in which they are first met.</summary>
-internal sealed class ServiceNamesQuery(NodeMetaFilter nodeMeta, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
+internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
+    private readonly NodeMetaFilter _nodeMeta = NodeMetaFilter.Read(parameters);
+
     /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
-    public bool DependsOnNodes { get; init; }
+    private bool DependsOnNodes { get; } = parameters.Has("node-meta") || parameters.HasValue("filter");
 
     public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
 
@@ -48,7 +50,7 @@ internal sealed class ServiceNamesQuery(NodeMetaFilter nodeMeta, Filter<ServiceN
             // Services come node by node.
             if (node is null || node.Name != service.Node)
                 node = catalog.FindNode(service.Node);
-            if (node is null || !nodeMeta.Matches(node) || !filter.Matches(new ServiceNodeRow(node, service)))
+            if (node is null || !_nodeMeta.Matches(node) || !filter.Matches(new ServiceNodeRow(node, service)))
                 continue;
             if (!tagsByName.TryGetValue(service.Name, out List<string>? tags))
                 tagsByName[service.Name] = tags = [];

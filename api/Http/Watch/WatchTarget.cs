@@ -43,7 +43,7 @@ internal abstract class WatchTarget
             case "service" when Has(request, "service", out string service, out refusal):
                 return TryReadService(request, service, out target, out refusal);
             case "services":
-                return TryMake(request, CatalogSelectors.ServiceNode, filter => new ServiceNamesQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("watch/services", request.Query)), out target, out refusal);
+                return TryMake(request, CatalogSelectors.ServiceNode, filter => new ServiceNamesQuery(request.Query, filter, ShareKeys.Of("watch/services", request.Query)), out target, out refusal);
             case "nodes":
                 return TryMake(request, CatalogSelectors.Node, filter => new NodeListQuery(NodeMetaFilter.Read(request.Query), filter, ShareKeys.Of("watch/nodes", request.Query)), out target, out refusal);
             case "checks":
