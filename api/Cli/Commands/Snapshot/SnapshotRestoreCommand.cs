@@ -51,7 +51,7 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
             if (answer.Error is { } error)
                 return io.Fail($"Error restoring snapshot: {error}");
             using var report = answer.ReadJson(out _);
-            if (report is not null)
+            if (report is not null && answer.Body.Length > 0)
                 ImportText.Print(io.Out, report.RootElement);
         }
 
