@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Praetor.Tests.Executable;
 
 namespace Praetor.Tests.Browser;
@@ -92,6 +93,24 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
             await person.ClickAsync("Save");
             await person.SeeAsync("Saved at index");
         });
+    }
+
+    [Fact]
+    public async Task An_archive_of_Consul_is_restored_with_a_list_of_what_is_left_out()
+    {
+        string address = AgentProcess.FreshAddress();
+        using AgentProcess agent = AgentProcess.LaunchAgent(address, ["-dev", $"-bind={address}", $"-client={address}"]);
+        await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Length > 3, "leader");
+        await chromium.WalkAsync(UiOf(agent), async person =>
+        {
+            await person.OpenAsync("dc1/operator");
+            await ChooseAsync(person, Fixture());
+            await person.FillAsync("Type restore", "restore");
+            await person.ClickAsync("Restore");
+            await person.SeeAsync("the service consul of the old servers: 1");
+        });
+
+        static string Fixture([CallerFilePath] string here = "") => Path.GetFullPath("../Reference/consul-snapshots/small.snap", Path.GetDirectoryName(here)!);
     }
 
     private static string UiOf(AgentProcess server) => $"http://{server.Address}:8500/ui/";
