@@ -25,9 +25,12 @@ internal sealed class ProductState
     {
         _machine = new StateMachine(_heap);
         _machine.Restore(snapshot, Changes);
+        IsFromSnapshotWithLeases = Root.Leases.Count > 0;
     }
 
     public StateRoot Root => _machine.Root;
+
+    public bool IsFromSnapshotWithLeases { get; }
 
     /// <summary>What the last command changed.</summary>
     public ChangeSet Changes { get; } = new();

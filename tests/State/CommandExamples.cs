@@ -7,6 +7,7 @@ using Praetor.Core.State.Coordinates;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
@@ -215,7 +216,7 @@ internal static class CommandExamples
         new() { Verb = TxnVerb.CheckSet, Check = s_check with { Node = "Node3" } },
     ];
 
-    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies());
+    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies()).Concat(Leases());
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(
@@ -273,6 +274,15 @@ internal static class CommandExamples
             ("all", Done(new DeleteFederationState("dc3").Encode())),
         ];
     }
+
+    private static IEnumerable<(string Name, byte[] Command)> Leases() =>
+    [
+        ("all", Done(new SetLeasedKey(30_000, new SetKey("leased"u8, 1, casIndex: 0, "value"u8)).Encode())),
+        ("node", Done(new RegisterLeased(1000, StateHarness.Node("Leased")).Encode())),
+        ("service", Done(new RegisterLeased(2000, StateHarness.Node("Made") with { Service = StateHarness.Service("job") }).Encode())),
+        ("all", Done(new ExpireLeases("restore-1", 512, [new(1000, 7), new(2000, 6)]).Encode())),
+        ("all", Done(new FencedWrite(new Fence(Bytes("held"), 1, 2, First), Done(new DeleteTree("gone/"u8).Encode())).Encode())),
+    ];
 
     private static IEnumerable<(string Name, byte[] Command)> Restores() =>
     [

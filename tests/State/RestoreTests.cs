@@ -307,7 +307,7 @@ public sealed class RestoreTests
 
     private static CommandBuffer Piece(string id, int number, byte[] piece) => new RestorePiece(id, number, piece).Encode();
 
-    private static void Restore(StateHarness state, StateHarness from)
+    internal static void Restore(StateHarness state, StateHarness from)
     {
         List<byte[]> pieces = Pieces(from);
         state.Apply(new BeginRestore("x", HighestIndex(from)).Encode());

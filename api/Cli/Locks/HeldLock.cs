@@ -26,6 +26,9 @@ internal sealed class HeldLock : IAsyncDisposable
     /// <summary>Completes when it is lost.</summary>
     public Task Lost { get; }
 
+    /// <summary>The key of a lock as it was acquired; null for a semaphore.</summary>
+    public LockEntry? Acquired { get; private init; }
+
     /// <summary>Waits until it is acquired.</summary>
     /// <returns>The lock; or null with what is wrong, or with null when the time is over or it was cancelled.</returns>
     public static async Task<(HeldLock? Held, string? Error)> AcquireAsync(ILockForm form, LockSession session, TimeProvider time, LockPatience patience, CancellationToken cancellation)
@@ -42,7 +45,7 @@ internal sealed class HeldLock : IAsyncDisposable
                     return (null, null);
                 var step = await form.TryAcquireAsync(session.Id, index, left < s_wait ? left : s_wait, either.Token).ConfigureAwait(false);
                 if (step.IsDone)
-                    return (new HeldLock(form, session, time, patience.MonitorRetries), null);
+                    return (new HeldLock(form, session, time, patience.MonitorRetries) { Acquired = step.Acquired }, null);
                 if (step.Error is { } error)
                     return (null, error);
                 index = step.WaitIndex;

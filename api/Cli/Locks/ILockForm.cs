@@ -4,7 +4,8 @@ namespace Praetor.Api.Cli.Locks;
 /// <param name="IsDone">It was acquired; or it is gone.</param>
 /// <param name="WaitIndex">If not: the key has to pass this index first; 0 for a pause.</param>
 /// <param name="Error">What will not pass; null for nothing.</param>
-internal readonly record struct LockStep(bool IsDone, long WaitIndex = 0, string? Error = null);
+/// <param name="Acquired">The key of a lock as it was acquired; null for a semaphore.</param>
+internal readonly record struct LockStep(bool IsDone, long WaitIndex = 0, string? Error = null, LockEntry? Acquired = null);
 
 /// <summary>A lock or a semaphore in the store. One attempt at a time.</summary>
 internal interface ILockForm

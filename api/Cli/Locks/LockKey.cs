@@ -18,16 +18,18 @@ internal sealed class LockKey(LockStore store, string key) : ILockForm
             if (entry.Flags != Use)
                 return new LockStep(false, Error: OtherUse);
             if (entry.Session == session)
-                return new LockStep(true);
+                return new LockStep(true, Acquired: entry);
             if (entry.Session.Length > 0)
                 return new LockStep(false, seen.Index);
         }
 
-        var (done, error) = await store.WriteAsync(key, "acquire", session, Use, default, cancellation).ConfigureAwait(false);
-        if (done || error is not null)
-            return new LockStep(done, Error: error is null ? null : $"failed to acquire lock: {error}");
-        // Somebody was faster, or a lock-delay is in effect: then nobody holds it, and only time helps.
+        var (_, error) = await store.WriteAsync(key, "acquire", session, Use, default, cancellation).ConfigureAwait(false);
+        if (error is not null)
+            return new LockStep(false, Error: $"failed to acquire lock: {error}");
         var after = await store.ReadAsync(key, isPrefix: false, 0, wait, isConsistent: true, cancellation).ConfigureAwait(false);
+        if (after.Entries is [var acquired] && acquired.Session == session)
+            return new LockStep(true, Acquired: acquired);
+        // Another session was faster, or a lock-delay is in effect: then the key has no holder, and only time helps.
         return new LockStep(false, after.Entries is [{ Session.Length: > 0 }] ? after.Index : 0, after.Error);
     }
 

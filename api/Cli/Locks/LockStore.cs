@@ -10,7 +10,8 @@ namespace Praetor.Api.Cli.Locks;
 /// <param name="Session">Who holds it; empty for nobody.</param>
 /// <param name="ModifyIndex">For compare-and-set.</param>
 /// <param name="Value">Its value.</param>
-internal sealed record LockEntry(string Key, ulong Flags, string Session, long ModifyIndex, byte[] Value);
+/// <param name="Fence">Identifies the current acquisition (leases 2).</param>
+internal sealed record LockEntry(string Key, ulong Flags, string Session, long ModifyIndex, byte[] Value, string Fence);
 
 /// <summary>An answer of the store: an error that may pass, one that will not, or what was asked for.</summary>
 /// <param name="Entries">What is there; empty if there was an error.</param>
@@ -54,5 +55,5 @@ internal sealed class LockStore(ConsulClient client)
     }
 
     private static LockEntry Read(JsonElement entry) => new(entry.Text("Key"), ulong.TryParse(entry.Text("Flags"), out var flags) ? flags : 0, entry.Text("Session"), entry.Number("ModifyIndex"),
-        entry.Field("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : []);
+        entry.Field("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : [], $"{entry.Text("LockIndex")}:{entry.Text("CreateIndex")}:{entry.Text("Session")}");
 }

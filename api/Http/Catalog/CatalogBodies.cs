@@ -27,6 +27,7 @@ public static class CatalogBodies
                 case "nodemeta": given.Node = given.Node with { Meta = json.ReadStringMap() }; break;
                 case "locality": given.Node = given.Node with { Locality = ServiceBodies.ReadLocality(ref json) }; break;
                 case "skipnodeupdate": given.SkipNodeUpdate = json.ReadBool(given.SkipNodeUpdate); break;
+                case "lease": given.LeaseText = json.ReadString(given.LeaseText); break;
                 case "service": ReadService(ref json, given); break;
                 case "check": given.Check = ReadCheck(ref json, given); break;
                 case "checks": ReadChecks(ref json, given); break;

@@ -1,5 +1,6 @@
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -28,6 +29,7 @@ public static partial class CatalogJson
             Locality(json, node.Locality);
         }
 
+        json.MemberIfNotEmpty("Lease"u8, Lease.Format(node.LeaseMs));
         json.Member("CreateIndex"u8, node.CreateIndex);
         json.Member("ModifyIndex"u8, node.ModifyIndex);
         json.EndObject();
@@ -67,6 +69,7 @@ public static partial class CatalogJson
         json.Name("Connect"u8);
         Connect(json, service);
         json.Member("PeerName"u8, service.PeerName);
+        json.MemberIfNotEmpty("Lease"u8, Lease.Format(service.LeaseMs));
         json.Member("CreateIndex"u8, service.CreateIndex);
         json.Member("ModifyIndex"u8, service.ModifyIndex);
         json.EndObject();
@@ -113,6 +116,7 @@ public static partial class CatalogJson
         else
             Locality(json, service.Locality);
         json.MemberIfNotEmpty("PeerName"u8, service.PeerName);
+        json.MemberIfNotEmpty("ServiceLease"u8, Lease.Format(service.LeaseMs));
         json.Member("CreateIndex"u8, service.CreateIndex);
         json.Member("ModifyIndex"u8, service.ModifyIndex);
         json.EndObject();

@@ -1,6 +1,7 @@
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Leases;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Server;
@@ -8,7 +9,7 @@ using Praetor.Runtime.Server;
 namespace Praetor.Api.Http.Catalog;
 
 /// <summary>
-/// catalog/register and catalog/deregister (http-agent 5.2, 5.3). What would change nothing is answered without a log entry. No state.
+/// catalog/register and catalog/deregister (http-agent 5.2, 5.3). What would change nothing is answered without a log entry, unless it renews a lease. No state.
 /// </summary>
 internal static class CatalogWrites
 {
@@ -20,7 +21,10 @@ internal static class CatalogWrites
         if (await ReadAsync(request, CatalogBodies.ReadRegister, static body => (body.Datacenter, body.Refusal())).ConfigureAwait(false) is not { } given)
             return;
         RegisterRequest registration = given.ToRequest(request.Options.Datacenter);
-        await WriteAsync(request, registration, catalog => catalog.IsUnchangedBy(registration)).ConfigureAwait(false);
+        if (given.LeaseMs is > 0 and int ttlMs)
+            await WriteAsync(request, new RegisterLeased(ttlMs, registration), static _ => false).ConfigureAwait(false);
+        else
+            await WriteAsync(request, registration, catalog => catalog.IsUnchangedBy(registration)).ConfigureAwait(false);
     }
 
     public static async ValueTask DeregisterAsync(ApiRequest request)

@@ -1,4 +1,5 @@
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Api.Http.Catalog;
 
@@ -19,6 +20,12 @@ public sealed class RegisterBody
 
     /// <summary>Leave an existing node untouched.</summary>
     public bool SkipNodeUpdate { get; set; }
+
+    /// <summary>The lease as given; empty for none.</summary>
+    public string LeaseText { get; set; } = "";
+
+    /// <summary>Its time to live; 0 for none.</summary>
+    public int LeaseMs => LeaseText.Length > 0 && Lease.Parse(LeaseText, out int ttlMs) is null ? ttlMs : 0;
 
     /// <summary>The service as given.</summary>
     public ServiceRecord? Service { get; set; }
@@ -54,7 +61,9 @@ public sealed class RegisterBody
 
         if (Service is not null && MetadataRules.ServiceError(Service.Kind, Service.Meta) is { } metaError)
             return $"failed inserting service: Invalid Service Meta for node {Node.Name} and serviceID {IdOf(Service)}: {metaError}";
-        return null;
+        if (LeaseText.Length == 0)
+            return null;
+        return Service is null && SkipNodeUpdate ? "Must provide service for a lease if SkipNodeUpdate is set" : Lease.Parse(LeaseText, out _);
     }
 
     /// <summary>The request with all defaults; call it only when <see cref="Refusal"/> is null.</summary>

@@ -15,10 +15,10 @@ internal static class KvDelete
         bool recurse = query.Has("recurse");
         if (!recurse && request.TailBytes.IsEmpty)
             return request.RespondErrorAsync(400, "Missing key name");
-        if (!WriteCondition.TryRead(query, out long? casIndex, out refusal))
+        if (!WriteCondition.TryRead(query, out long? casIndex, out refusal) || !Fences.TryRead(query, recurse ? [] : request.TailBytes, out Fence? fence, out refusal))
             return request.RefuseAsync(refusal);
-        CommandBuffer command = query.Has("purge") ? request.Authorized(new PurgeKeys(request.TailBytes, recurse))
-            : recurse ? request.Authorized(new DeleteTree(request.TailBytes)) : request.Authorized(new DeleteKey(request.TailBytes, casIndex));
+        CommandBuffer command = query.Has("purge") ? request.Authorized(fence, new PurgeKeys(request.TailBytes, recurse))
+            : recurse ? request.Authorized(fence, new DeleteTree(request.TailBytes)) : request.Authorized(fence, new DeleteKey(request.TailBytes, casIndex));
         return WriteAsync(request, command, isConditional: casIndex is not null);
     }
 

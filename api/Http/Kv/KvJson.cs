@@ -3,6 +3,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Api.Http.Kv;
 
@@ -48,6 +49,7 @@ internal static class KvJson
     {
         if (entry.Session is { } session)
             json.Member("Session"u8, session);
+        json.MemberIfNotEmpty("Lease"u8, Lease.Format(entry.Lease.TtlMs));
         json.Member("CreateIndex"u8, entry.CreateIndex);
         json.Member("ModifyIndex"u8, entry.ModifyIndex);
         WriterJson.Write(json, writer);

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Api.Http.Kv;
 
@@ -20,9 +21,12 @@ internal static class KvPut
             return request.RespondErrorAsync(400, "Missing key name");
         ulong flags = 0;
         long? casIndex = null;
+        int ttlMs = 0;
+        Fence? fence = null;
         QueryParameters query = request.Query;
         bool hasParameters = query.Count > 0;
-        if (hasParameters && !TryReadConditions(query, out flags, out casIndex, out Refusal refusal))
+        if (hasParameters && !(TryReadConditions(query, out flags, out casIndex, out Refusal refusal)
+            && TryReadTtl(query, out ttlMs, out refusal) && Fences.TryRead(query, request.TailBytes, out fence, out refusal)))
             return request.RefuseAsync(refusal);
         long limit = request.Options.KvMaxValueSizeBytes;
         if (request.ContentLength > limit)
@@ -31,10 +35,11 @@ internal static class KvPut
         if (hasParameters && LockOf(query) is (var acquires, { } session))
         {
             var fields = new LockFields(request.TailBytes, flags, session);
-            return WriteAsync(request, acquires ? request.Authorized(new AcquireKey(fields), capacity) : request.Authorized(new ReleaseKey(fields), capacity), isConditional: true);
+            return WriteAsync(request, acquires ? request.Authorized(fence, new AcquireKey(fields), capacity) : request.Authorized(fence, new ReleaseKey(fields), capacity), isConditional: true);
         }
 
-        return WriteAsync(request, request.Authorized(new SetKey(request.TailBytes, flags, casIndex), capacity), isConditional: casIndex is not null);
+        var set = new SetKey(request.TailBytes, flags, casIndex);
+        return WriteAsync(request, ttlMs > 0 ? request.Authorized(fence, new SetLeasedKey(ttlMs, set), capacity) : request.Authorized(fence, set, capacity), isConditional: casIndex is not null);
     }
 
     /// <summary>Conflicting flags, then flags, then cas.</summary>
@@ -50,6 +55,15 @@ internal static class KvPut
             return false;
         }
         return WriteCondition.TryRead(query, out casIndex, out refusal);
+    }
+
+    /// <summary>Reads <c>ttl</c> (leases 1.1); 0 if it is not given.</summary>
+    private static bool TryReadTtl(QueryParameters query, out int ttlMs, out Refusal refusal)
+    {
+        (ttlMs, refusal) = (0, default);
+        if (query.TryGet("ttl", out string? text) && !KvConflicts.Has(query, ["ttl", "acquire", "release"], out refusal) && Lease.Parse(text, out ttlMs) is { } error)
+            refusal = new Refusal(400, error);
+        return refusal.Text is null;
     }
 
     /// <summary>The session that acquires or releases; null if it is a plain write.</summary>
@@ -89,5 +103,6 @@ internal static class KvResult
     /// <summary><c>true</c>, for conditional writes <c>true</c> or <c>false</c>, or the refusal.</summary>
     public static ValueTask AnswerAsync(ApiRequest request, CommandResult result, bool isConditional) => result.Outcome == CommandOutcome.Refused
         ? request.RespondErrorAsync(500, $"raft apply failed: {result.Refusal}")
+        : result.Outcome == CommandOutcome.FencedOff ? request.RespondErrorAsync(409, result.Refusal!)
         : request.RespondBoolAsync(!isConditional || result.IsApplied);
 }

@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Kv;
 using Praetor.Core.Acl;
 
 namespace Praetor.Api.Http.Pipeline;
@@ -59,6 +60,9 @@ public sealed record RouteRules
     /// <summary>Errors with status 500 have index and leader headers (http-core 1.5).</summary>
     public bool HasErrorMetadata { get; init; }
 
+    /// <summary>The handler honours a fence. Other routes refuse one, because its sender relies on it (leases 2).</summary>
+    public bool TakesFence { get; init; }
+
     /// <summary>The answer to an unknown token, if it is not the usual 403 (acl 4).</summary>
     public Refusal? UnknownToken { get; init; }
 
@@ -84,6 +88,12 @@ public sealed record RouteRules
         request.ReadOptions = options;
         if (HasDatacenter && request.Query.Count > 0 && !request.TryReachDatacenter(CommonParameters.DatacenterOf(request.Query), out refusal))
             return false;
+        if (request.Query.Count > 0 && !TakesFence && !IsPublic && Fences.AreIn(request.Query))
+        {
+            refusal = new Refusal(400, "Only writes of keys and transactions can have a fence");
+            return false;
+        }
+
         if (Right is not { } right)
             return true;
         // Rights to agents apply to this agent.

@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
+using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
@@ -18,7 +20,7 @@ public static class TxnEndpoints
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
     /// <summary>Maps the route.</summary>
-    public static void Map(RouteTable routes) => routes.Map("PUT", "/v1/txn", AnswerAsync, RouteRules.State);
+    public static void Map(RouteTable routes) => routes.Map("PUT", "/v1/txn", AnswerAsync, RouteRules.State with { TakesFence = true });
 
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
@@ -28,6 +30,8 @@ public static class TxnEndpoints
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
         if (refused.Count > 0)
             await RespondAsync(request, options, new TxnOutcome([], refused), body.IsRead).ConfigureAwait(false);
+        else if (body.IsRead && Fences.AreIn(request.Query))
+            await request.RespondErrorAsync(400, "A transaction without writes cannot have a fence: use the verb check-session").ConfigureAwait(false);
         else if (body.IsRead)
             await ReadStateAsync(request, options, ForCaller(request, body.Ops)).ConfigureAwait(false);
         else
@@ -89,8 +93,10 @@ public static class TxnEndpoints
 
     private static async ValueTask WriteAsync(ApiRequest request, QueryOptions options, IReadOnlyList<TxnOp> ops)
     {
-        if (await request.ApplyAsync(request.Authorized(new RunTxn(ops)), "raft apply failed: ").ConfigureAwait(false) is { } result)
-            await RespondAsync(request, options, TxnOutcome.Decode(result.Payload), isRead: false).ConfigureAwait(false);
+        if (!Fences.TryRead(request.Query, [], out Fence? fence, out Refusal refusal))
+            await request.RefuseAsync(refusal).ConfigureAwait(false);
+        else if (await request.ApplyAsync(request.Authorized(fence, new RunTxn(ops)), "raft apply failed: ").ConfigureAwait(false) is { } result)
+            await RespondAsync(request, options, result.Outcome == CommandOutcome.FencedOff ? new TxnOutcome([], [(0, result.Refusal!)]) : TxnOutcome.Decode(result.Payload), isRead: false).ConfigureAwait(false);
     }
 
     /// <summary>The errors of operations that the caller may not run, or whose object the caller does not see. Any of them ends the transaction before it begins.</summary>

@@ -11,6 +11,9 @@ public enum CommandOutcome : byte
 
     /// <summary>Refused, with a text for the client.</summary>
     Refused,
+
+    /// <summary>Not applied, because its fence no longer holds; with a text for the client.</summary>
+    FencedOff,
 }
 
 /// <summary>Result of one applied command.</summary>

@@ -1,5 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.Kv;
 
 namespace Praetor.Core.State;
 
@@ -44,6 +45,8 @@ public static class CommandTable
                 return IsWellFormed(ForwardedCommand.Read(ref reader).Command);
             if (kind == (byte)CommandKind.ClientWrite)
                 return IsWellFormed(ClientWrite.Read(ref reader).Command);
+            if (kind == (byte)CommandKind.Fenced)
+                return IsWellFormed(FencedWrite.Read(ref reader).Command);
             if (s_byKind[kind] is not { } type)
                 return false;
             type.Check(ref reader);

@@ -69,7 +69,8 @@ public static class CommandEncoding
         return buffer;
     }
 
-    private static void Append<T>(this CommandBuffer buffer, T command) where T : ICommand<T>, allows ref struct
+    /// <summary>Encodes a command behind a header.</summary>
+    public static void Append<T>(this CommandBuffer buffer, T command) where T : ICommand<T>, allows ref struct
     {
         var writer = new FieldWriter(buffer);
         writer.Byte((byte)T.Kind);

@@ -2,7 +2,7 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Core.State;
 
-/// <summary>The snapshot format of a table. Its records may be read in any order and from several parts.</summary>
+/// <summary>The snapshot format of a table. Its records may be read in any order and from several parts; only a lease must follow its object.</summary>
 internal interface ISnapshotTable
 {
     /// <summary>All types of records that <see cref="Write"/> writes.</summary>

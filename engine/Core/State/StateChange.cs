@@ -109,6 +109,9 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     {
         foreach (IndexDifference<KvEntry> key in OrderedIndexDifference.Between(before.Entries, after.Kv.Entries))
         {
+            // The renewal of a lease is no change.
+            if (key.After is { Lease.TtlMs: > 0 } && key.Before?.ModifyIndex == key.After.ModifyIndex)
+                continue;
             Writer writer = key.After?.Writer ?? after.History.OfKey(key.Key.Span).LastOrDefault()?.Writer ?? default;
             string what = key.After is null ? "deleted" : key.Before is null ? "created" : key.Before.Session != key.After.Session ? key.After.Session is null ? "released" : "locked" : "written";
             yield return new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(key.Key.Span), "", "", what, key.After?.ModifyIndex ?? after.Kv.TableIndex) { By = writer.AccessorId ?? "" };

@@ -6,6 +6,7 @@ using Praetor.Core.State.Coordinates;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
@@ -41,6 +42,7 @@ internal static class StateRegistry
         new PeeringSnapshot(),
         new KeyReplicaSnapshot(),
         new FederationStateSnapshot(),
+        new LeaseSnapshot(),
     ];
 
     /// <summary>All commands that the log may contain.</summary>
@@ -95,6 +97,10 @@ internal static class StateRegistry
         new CommandType<SetPeering>(),
         new CommandType<RemovePeering>(),
         new CommandType<ImportServices>(),
+        new CommandType<SetLeasedKey>(),
+        new CommandType<RegisterLeased>(),
+        new CommandType<ExpireLeases>(),
+        new CommandType<FencedWrite>(),
     ];
 }
 
@@ -302,6 +308,18 @@ public enum CommandKind : byte
 
     /// <summary>Services of a peer.</summary>
     PeeringImport = 130,
+
+    /// <summary>KV set with a lease, or its renewal.</summary>
+    KvSetLeased = 140,
+
+    /// <summary>Catalog register with a lease, or its renewal.</summary>
+    CatalogRegisterLeased = 141,
+
+    /// <summary>Leases are over.</summary>
+    LeasesExpire = 142,
+
+    /// <summary>A write on condition that a lock has not changed hands.</summary>
+    Fenced = 143,
 }
 
 /// <summary>Tags of snapshot records. Stored on disk: existing values never change.</summary>
@@ -352,5 +370,6 @@ internal enum SnapshotTag : byte
     KeyReplica = 51,
     FederationState = 52,
     FederationStatesIndex = 53,
+    Lease = 60,
     End = 255,
 }

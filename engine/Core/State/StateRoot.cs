@@ -10,6 +10,7 @@ using Praetor.Core.State.Coordinates;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
@@ -57,6 +58,9 @@ public sealed record StateRoot
 
     /// <summary>Sessions and lock-delays.</summary>
     public SessionTable Sessions { get; init; } = SessionTable.Empty;
+
+    /// <summary>The order in which leased keys, nodes and services expire.</summary>
+    public LeaseTable Leases { get; init; } = LeaseTable.Empty;
 
     /// <summary>Prepared queries.</summary>
     public QueryTable Queries { get; init; } = QueryTable.Empty;
@@ -146,6 +150,9 @@ public sealed class StateBatch
     /// <summary>The client whose command is being applied, for tables that keep it. Null for commands of the servers themselves.</summary>
     public Writer? Writer { get; internal set; }
 
+    /// <summary>True while a write behind a fence is applied.</summary>
+    internal bool IsFenced { get; set; }
+
     /// <summary>Decodes an accessor. Most writes of a batch are by the same client, so this keeps the last one.</summary>
     internal string TextOf(ReadOnlySpan<byte> accessorId) => Ascii.Equals(accessorId, _accessorId) ? _accessorId : _accessorId = Encoding.UTF8.GetString(accessorId);
 
@@ -172,6 +179,8 @@ public sealed class StateBatch
 
     internal SessionBatch Sessions => _tables.Sessions ??= new SessionBatch(Root.Sessions, Changes);
 
+    internal LeaseBatch Leases => _tables.Leases ??= new LeaseBatch(this);
+
     internal QueryBatch Queries => _tables.Queries ??= new QueryBatch(Root.Queries, Changes);
 
     internal NodeCoordinatesBatch Coordinates => _tables.Coordinates ??= new NodeCoordinatesBatch(Root.Coordinates, Changes);
@@ -194,6 +203,7 @@ public sealed class StateBatch
         Catalog = _tables.Catalog?.Commit() ?? Root.Catalog,
         Forwarded = _tables.Forwarded?.Commit() ?? Root.Forwarded,
         Sessions = _tables.Sessions?.Commit() ?? Root.Sessions,
+        Leases = _tables.Leases?.Commit() ?? Root.Leases,
         Queries = _tables.Queries?.Commit() ?? Root.Queries,
         Coordinates = _tables.Coordinates?.Commit() ?? Root.Coordinates,
         Acl = _tables.Acl?.Commit() ?? Root.Acl,
@@ -210,7 +220,7 @@ public sealed class StateBatch
     }
 
     /// <summary>Creates a batch on another root, whose changes are recorded separately and can be undone.</summary>
-    internal StateBatch Try(StateRoot root) => new(root, Heap, _versions, new ChangeSet(onTrial: true)) { Writer = Writer };
+    internal StateBatch Try(StateRoot root) => new(root, Heap, _versions, new ChangeSet(onTrial: true)) { Writer = Writer, IsFenced = IsFenced };
 
     /// <summary>Frees the values that a batch of <see cref="Try"/> has written to the heap.</summary>
     internal void Undo()
@@ -253,6 +263,7 @@ public sealed class StateBatch
         public CatalogBatch? Catalog;
         public ForwardedBatch? Forwarded;
         public SessionBatch? Sessions;
+        public LeaseBatch? Leases;
         public QueryBatch? Queries;
         public NodeCoordinatesBatch? Coordinates;
         public AclBatch? Acl;

@@ -8,6 +8,7 @@ using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
+using Praetor.Runtime.Leases;
 using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -29,6 +30,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     private readonly SnapshotTaker _snapshots;
     private readonly TombstoneReaper _reaper;
     private readonly SessionTimers _sessionTimers;
+    private readonly LeaseTimer _leaseTimer;
     private readonly AbandonedRestores _abandonedRestores;
     private readonly ServerMeters? _meters;
     private readonly Meter? _meter;
@@ -93,6 +95,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
         _abandon = time.CreateTimer(_ => AbandonUnlessLeader(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _reaper = new TombstoneReaper(this, time);
         _sessionTimers = new SessionTimers(this, time);
+        _leaseTimer = new LeaseTimer(this, time);
         _abandonedRestores = new AbandonedRestores(this, time);
         _renewals = new SessionRenewals(_consensus, _leader, _reads, _sessionTimers);
         _rpc = new ConsensusRpcHandler(options.ServerId, _consensus, _raftLoop, stores.Snapshots, logger)
@@ -350,6 +353,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
         await _stopping.CancelAsync().ConfigureAwait(false);
         _reaper.Dispose();
         _sessionTimers.Dispose();
+        _leaseTimer.Dispose();
         _abandonedRestores.Dispose();
         _meters?.Dispose();
         await _abandon.DisposeAsync().ConfigureAwait(false);

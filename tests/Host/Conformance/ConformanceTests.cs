@@ -34,7 +34,7 @@ public sealed partial class ConformanceTests
         private static int Number(string text) => int.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
     }
 
-    private static IEnumerable<Row> Rows => $"{CoreTable}\n{AgentTable}\n{MeshTable}".Split('\n').Where(static line => line.Trim().Length > 0 && !line.TrimStart().StartsWith('#')).Select(Row.Parse);
+    private static IEnumerable<Row> Rows => $"{LeaseTable}\n{CoreTable}\n{AgentTable}\n{MeshTable}".Split('\n').Where(static line => line.Trim().Length > 0 && !line.TrimStart().StartsWith('#')).Select(Row.Parse);
 
     [Theory]
     [InlineData(0)]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Praetor.Tests.Dns;
+using Praetor.Tests.Host.Leases;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Host.Datacenters;
@@ -35,6 +36,9 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
         foreach ((HostedAgent agent, string names) in new[] { (cluster.Server, "dc1 dc2"), (cluster.Client, "dc1 dc2"), (cluster.FarServer, "dc2 dc1"), (cluster.FarClient, "dc2 dc1") })
             Assert.Equal(names, string.Join(' ', (await agent.JsonAsync("/v1/catalog/datacenters")).EnumerateArray()));
     }
+
+    [Fact]
+    public Task Leases_and_fences_work_in_another_datacenter() => LeaseAgentTests.LeaseAndFenceAsync(cluster.Server, "dc2");
 
     [Fact]
     public async Task A_key_written_to_another_datacenter_is_there_and_not_here_6_7()

@@ -1,6 +1,7 @@
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Acl;
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Txn;
 using Praetor.Core.State;
@@ -29,6 +30,7 @@ internal sealed class RealCallers : IAsyncDisposable
             {
                 new AclEndpoints("extend-cache", "", Guid.NewGuid, new LoginMethods(TimeProvider.System)).Map(routes);
                 TxnEndpoints.Map(routes);
+                CatalogEndpoints.Map(routes);
             },
         });
         var callers = new RealCallers(server);

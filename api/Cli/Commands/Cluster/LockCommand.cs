@@ -44,7 +44,8 @@ internal sealed class LockCommand : ClientCommand
     /// <inheritdoc/>
     public override string Description => """
         Waits until it holds a lock, runs a child, and gives the lock back when the child has ended. A child whose
-        lock is lost is stopped. The lock is the key PREFIX/.lock.
+        lock is lost is stopped. The lock is the key PREFIX/.lock. The child finds the values for -fence and
+        -fence-key of kv put in PRAETOR_FENCE and PRAETOR_FENCE_KEY.
 
             $ consul lock service/web/leader ./run-as-leader
         """;
@@ -129,10 +130,11 @@ internal sealed class LockCommand : ClientCommand
         Tell(call, "Starting handler");
         var words = call.Arguments.Skip(1);
         var command = _shell.Get(call.Flags) ? ChildCommand.InShell(words) : new ChildCommand([.. words]);
+        KeyValuePair<string, string>[] fence = held.Acquired is { } entry ? [new("PRAETOR_FENCE", entry.Fence), new("PRAETOR_FENCE_KEY", entry.Key)] : [];
         ChildProcess child;
         try
         {
-            child = ChildProcess.Start(command with { InheritsOutput = true, InheritsInput = _passInput.Get(call.Flags), Environment = [KeyValuePair.Create("CONSUL_LOCK_HELD", "true")] });
+            child = ChildProcess.Start(command with { InheritsOutput = true, InheritsInput = _passInput.Get(call.Flags), Environment = [KeyValuePair.Create("CONSUL_LOCK_HELD", "true"), .. fence] });
         }
         catch (ChildStartException failure)
         {

@@ -1,18 +1,17 @@
 using System.Globalization;
 using Praetor.Api.Cli.Flags;
-using Praetor.Api.Client;
 
 namespace Praetor.Api.Cli.Commands.Kv;
 
 /// <summary>kv delete (cli 8.10).</summary>
-internal sealed class KvDeleteCommand : ClientCommand
+internal sealed class KvDeleteCommand : KvWriteCommand
 {
     private readonly BoolFlag _cas;
     private readonly UintFlag _modifyIndex;
     private readonly BoolFlag _recurse;
 
     /// <summary>Declares the flags.</summary>
-    public KvDeleteCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Namespace)
+    public KvDeleteCommand()
     {
         _cas = Declare(new BoolFlag("cas", "Deletes only if the key has not changed since -modify-index. The default value is false."));
         _modifyIndex = Declare(new UintFlag("modify-index", "ModifyIndex the key must have for -cas."));
@@ -54,7 +53,7 @@ internal sealed class KvDeleteCommand : ClientCommand
         using var client = Connect(call);
         if (client is null)
             return ExitCode.Failure;
-        var query = new ApiQuery(KvCommands.PathOf(key)).WithFlag("recurse", recurse)
+        var query = QueryOf(call, key).WithFlag("recurse", recurse)
             .WithOptional("cas", cas ? modifyIndex.ToString(CultureInfo.InvariantCulture) : null);
         var answer = await client.DeleteAsync(query, cancellation).ConfigureAwait(false);
         if (answer.Error is { } error)

@@ -3,11 +3,12 @@ using System.Text;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Kv;
 
 /// <summary>kv put (cli 8.10).</summary>
-internal sealed class KvPutCommand : ClientCommand
+internal sealed class KvPutCommand : KvWriteCommand
 {
     private readonly BoolFlag _acquire;
     private readonly BoolFlag _release;
@@ -16,9 +17,10 @@ internal sealed class KvPutCommand : ClientCommand
     private readonly UintFlag _modifyIndex;
     private readonly UintFlag _flags;
     private readonly BoolFlag _base64;
+    private readonly DurationFlag _ttl;
 
     /// <summary>Declares the flags.</summary>
-    public KvPutCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Namespace)
+    public KvPutCommand()
     {
         _acquire = Declare(new BoolFlag("acquire", "Takes the lock on the key, creating it if needed. Needs -session. The default value is false."));
         _base64 = Declare(new BoolFlag("base64", "Takes the data as base64 and stores what it decodes to. The default value is false."));
@@ -27,6 +29,7 @@ internal sealed class KvPutCommand : ClientCommand
         _modifyIndex = Declare(new UintFlag("modify-index", "ModifyIndex the key must have for -cas; 0 means the key must not exist."));
         _release = Declare(new BoolFlag("release", "Gives the lock on the key back. Needs -session. The default value is false."));
         _session = Declare(new StringFlag("session", "Session that takes or gives back the lock."));
+        _ttl = Declare(new DurationFlag("ttl", "Deletes the key unless it is written again within this time, from 1s to 168h. The default is to keep it."));
     }
 
     /// <inheritdoc/>
@@ -71,9 +74,11 @@ internal sealed class KvPutCommand : ClientCommand
 
     private ApiQuery BuildQuery(CliCall call, string key)
     {
-        var query = new ApiQuery(KvCommands.PathOf(key));
+        var query = QueryOf(call, key);
         if (_flags.Get(call.Flags) is > 0 and var flags)
             query.With("flags", flags.ToString(CultureInfo.InvariantCulture));
+        if (_ttl.IsSet(call.Flags))
+            query.With("ttl", GoDuration.Format(GoDuration.FromTimeSpan(_ttl.Get(call.Flags))));
         // The three conditions exclude each other; the first one given in this order counts.
         if (_cas.Get(call.Flags))
             query.With("cas", _modifyIndex.Get(call.Flags).ToString(CultureInfo.InvariantCulture));

@@ -56,7 +56,9 @@ async function begin(place, text = textOf(state.entry?.Value)) {
 const end = place => { state.editor = null; sessionStorage.removeItem(draftKey); place.redraw(); };
 
 /** Writes only over the version that was read. Flags stay as they were: a write without them would reset them. */
-const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(state.base)}`);
+// A write without the lease would make the key permanent.
+const leaseOf = entry => entry?.Lease ? `&ttl=${entry.Lease}` : '';
+const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(state.base)}${leaseOf(state.base)}`);
 
 /** Writes a whole value without the editor. */
 async function replace(place, value) {
@@ -76,7 +78,7 @@ async function write(place, text) {
   end(place);
   await load(place);
   // Undo can be pressed on another page, and after another write.
-  const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}&dc=${datacenter.name}`), old = before && textOf(before.Value);
+  const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}${leaseOf(before)}&dc=${datacenter.name}`), old = before && textOf(before.Value);
   say(`Saved at index ${state.entry?.ModifyIndex}.`, { request, undo: typeof old === 'string' && (() => attempt(() => put(back, old), 'The value before is back.')) });
   if (place.isNew) go(linkWith({ k: keyOf(place) }, 'key'));
 }

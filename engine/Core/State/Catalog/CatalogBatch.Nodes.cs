@@ -1,10 +1,14 @@
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Core.State.Catalog;
 
 /// <summary>Registration of nodes: names, ids, renames and takeovers (http-agent 5.2).</summary>
 internal sealed partial class CatalogBatch
 {
+    /// <summary>Id of the check that the nodes of agents have.</summary>
+    public const string AgentCheck = "serfHealth";
+
     /// <summary>True if the node exists, including writes of this batch.</summary>
     public bool HasNode(string name) => _nodes.TryGet(CatalogKey.Of(name), out _);
 
@@ -69,13 +73,25 @@ internal sealed partial class CatalogBatch
 
     /// <summary>A node owns its name only while its serfHealth check exists and is not critical.</summary>
     private bool IsAlive(NodeRecord node) =>
-        _checks.TryGet(CatalogKey.Of(node.Name, "serfHealth"), out CheckRecord? health) && health.Status != CheckStatus.Critical;
+        _checks.TryGet(CatalogKey.Of(node.Name, AgentCheck), out CheckRecord? health) && health.Status != CheckStatus.Critical;
 
-    private NodeRecord WriteNode(long index, NodeRecord given, NodePlan plan)
+    /// <summary>Sets, renews, ends or keeps the lease of a registration's node (leases 1.2). Returns its <see cref="NodeRecord.LeaseMs"/>.</summary>
+    private int LeaseNode(long index, RegisterRequest request, NodeRecord? existing, int leaseMs)
     {
-        if (plan.Keep)
-            return plan.Existing!.Node;
-        NodeRecord node = given with { CreateIndex = index, ModifyIndex = index };
+        int beforeMs = existing?.LeaseMs ?? 0;
+        if (beforeMs == 0 && leaseMs == 0)
+            return 0;
+        if (!request.DecidesNodeLease)
+            return existing is null ? Lease.WithServices : beforeMs;
+        ReplaceLease(LeaseKind.Node, CatalogKey.Of(request.Node.Name), beforeMs, new Lease(leaseMs, index));
+        return leaseMs;
+    }
+
+    private NodeRecord WriteNode(long index, NodeRecord given, NodePlan plan, int leaseMs)
+    {
+        if (plan.Keep && plan.Existing!.Node.LeaseMs == leaseMs)
+            return plan.Existing.Node;
+        NodeRecord node = (plan.Keep ? plan.Existing!.Node : given) with { LeaseMs = leaseMs, CreateIndex = index, ModifyIndex = index };
         if (plan.RenamedFrom is { } old)
         {
             RemoveNode(index, old);
@@ -84,7 +100,7 @@ internal sealed partial class CatalogBatch
 
         if (plan.Existing is { } existing)
         {
-            if (CatalogCodec.SameContent(existing.Node, node))
+            if (existing.Node.LeaseMs == leaseMs && CatalogCodec.SameContent(existing.Node, node))
                 return existing.Node;
             node = node with { CreateIndex = existing.Node.CreateIndex };
             _nodesByAddress.Remove(CatalogKey.Of(existing.Node.Address, existing.Node.Name));
@@ -123,6 +139,21 @@ internal sealed partial class CatalogBatch
         if (service.MeshDestination is { } destination)
             _endpoints.RestoreMember(destination, service);
         _servicesChanged = true;
+    }
+
+    /// <summary>Restores the lease of a node or service from a snapshot, if that exists.</summary>
+    public void RestoreLease(LeaseKind kind, ReadOnlySpan<byte> key, Lease lease)
+    {
+        if (kind == LeaseKind.Node && _nodes.TryGet(key, out NodeEntry? entry))
+        {
+            ReplaceLease(kind, key, entry.Node.LeaseMs, lease);
+            RestoreNode(entry.Node with { LeaseMs = lease.TtlMs }, entry.Index);
+        }
+        else if (kind == LeaseKind.Service && _services.TryGet(key, out ServiceRecord? service))
+        {
+            ReplaceLease(kind, key, service.LeaseMs, lease);
+            RestoreService(service with { LeaseMs = lease.TtlMs });
+        }
     }
 
     /// <summary>Restores a service name from a snapshot, with the index of its last change.</summary>

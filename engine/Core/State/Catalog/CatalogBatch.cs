@@ -1,5 +1,6 @@
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.History;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Core.State.Catalog;
 
@@ -31,7 +32,7 @@ internal sealed partial class CatalogBatch
     /// <summary>Begins a batch.</summary>
     /// <param name="tables">The current catalog.</param>
     /// <param name="changes">Receives what has changed.</param>
-    /// <param name="state">Keeps the history of checks; null for a trial whose result is thrown away.</param>
+    /// <param name="state">Keeps leases and the history of checks; null for a trial whose result is thrown away.</param>
     public CatalogBatch(CatalogTables tables, ChangeSet changes, StateBatch? state = null)
     {
         _state = state;
@@ -76,17 +77,19 @@ internal sealed partial class CatalogBatch
         };
     }
 
-    /// <summary>Executes catalog/register.</summary>
-    public CommandResult Register(long index, RegisterRequest request)
+    /// <summary>Executes catalog/register. A lease is for the service, or without one for the node.</summary>
+    public CommandResult Register(long index, RegisterRequest request, int leaseMs = 0)
     {
         if (PlanNode(request, out NodePlan plan) is { } nodeRefusal)
             return new CommandResult(index, CommandOutcome.Refused, nodeRefusal);
         if (UnknownService(request) is { } serviceRefusal)
             return new CommandResult(index, CommandOutcome.Refused, serviceRefusal);
+        if (leaseMs > 0 && (request.IsOfAgent || FindCheck(request.Node.Name, AgentCheck) is { ServiceId: "" }))
+            return new CommandResult(index, CommandOutcome.Refused, $"Node '{request.Node.Name}' belongs to an agent, and cannot have leases");
 
-        NodeRecord node = WriteNode(index, request.Node, plan);
+        NodeRecord node = WriteNode(index, request.Node, plan, LeaseNode(index, request, plan.Existing?.Node, leaseMs));
         if (request.Service is { } service)
-            WriteService(index, node, service);
+            WriteService(index, node, service, leaseMs);
         foreach (CheckRecord check in request.Checks)
             WriteCheck(index, node, check);
         return new CommandResult(index, CommandOutcome.Applied);
@@ -102,6 +105,8 @@ internal sealed partial class CatalogBatch
         {
             if (_services.TryGet(CatalogKey.Of(request.Node, request.ServiceId), out ServiceRecord? service))
                 RemoveService(index, service);
+            if (FindNode(request.Node) is { LeaseMs: Lease.WithServices } node && !HasServicesOn(node.Name))
+                RemoveNode(index, node);
         }
         else if (request.CheckId.Length > 0)
         {
@@ -123,7 +128,7 @@ internal sealed partial class CatalogBatch
         foreach (ServiceRecord instance in _groups.MembersOf(gateway))
         {
             if (instance.Kind == ServiceKinds.TerminatingGateway && FindNode(instance.Node) is { } node)
-                WriteService(index, node, VirtualIpBatch.WithoutLinks(instance));
+                WriteService(index, node, VirtualIpBatch.WithoutLinks(instance), leaseMs: null);
         }
     }
 
@@ -141,14 +146,29 @@ internal sealed partial class CatalogBatch
         return null;
     }
 
-    private void WriteService(long index, NodeRecord node, ServiceRecord given)
+    /// <summary>Returns the request that removes the node or service with a catalog key; null if it is missing.</summary>
+    public DeregisterRequest? RemovalOf(LeaseKind kind, ReadOnlySpan<byte> key) => kind == LeaseKind.Node
+        ? _nodes.TryGet(key, out NodeEntry? entry) ? new(entry.Node.Name, "", "") : null
+        : _services.TryGet(key, out ServiceRecord? service) ? new(service.Node, service.Id, "") : null;
+
+    private void ReplaceLease(LeaseKind kind, ReadOnlySpan<byte> key, int beforeMs, Lease after)
+    {
+        if (beforeMs > 0 || after.TtlMs > 0)
+            _state?.Leases.ReplaceInCatalog(kind, key, beforeMs, after);
+    }
+
+    /// <summary>Writes an instance. Its lease begins anew with <paramref name="leaseMs"/>, ends with 0, and runs on with null.</summary>
+    private void WriteService(long index, NodeRecord node, ServiceRecord given, int? leaseMs)
     {
         byte[] key = CatalogKey.Of(node.Name, given.Id);
         _services.TryGet(key, out ServiceRecord? old);
-        ServiceRecord service = _virtualIps.Take(index, given, replaced: old) with { Node = node.Name, CreateIndex = index, ModifyIndex = index };
+        int beforeMs = old?.LeaseMs ?? 0;
+        if (leaseMs is { } ttlMs)
+            ReplaceLease(LeaseKind.Service, key, beforeMs, new Lease(ttlMs, index));
+        ServiceRecord service = _virtualIps.Take(index, given, replaced: old) with { Node = node.Name, LeaseMs = leaseMs ?? beforeMs, CreateIndex = index, ModifyIndex = index };
         if (old is not null)
         {
-            if (CatalogCodec.SameContent(old, service))
+            if (beforeMs == service.LeaseMs && CatalogCodec.SameContent(old, service))
                 return;
             service = service with { CreateIndex = old.CreateIndex };
             LeaveGroups(index, old, replacement: service);
@@ -198,6 +218,7 @@ internal sealed partial class CatalogBatch
             RemoveService(index, service);
         _losses.Enqueue(new CatalogLoss(node.Name, null));
         _nodes.Remove(CatalogKey.Of(node.Name));
+        ReplaceLease(LeaseKind.Node, CatalogKey.Of(node.Name), node.LeaseMs, default);
         _nodesByAddress.Remove(CatalogKey.Of(node.Address, node.Name));
         if (node.Id.Length > 0)
             _nodesById.Remove(CatalogKey.Of(node.Id));
@@ -220,7 +241,9 @@ internal sealed partial class CatalogBatch
     /// <summary>Removes an instance that has no checks.</summary>
     public void RemoveUnchecked(long index, ServiceRecord service)
     {
-        _services.Remove(CatalogKey.Of(service.Node, service.Id));
+        byte[] key = CatalogKey.Of(service.Node, service.Id);
+        _services.Remove(key);
+        ReplaceLease(LeaseKind.Service, key, service.LeaseMs, default);
         _virtualIps.Leave(index, service);
         LeaveGroups(index, service, replacement: null);
         ServicesWritten(index, service.Node);

@@ -19,6 +19,11 @@ public sealed record RegisterRequest : IClientCommand<RegisterRequest>
     /// <summary>The checks; their Node may be empty.</summary>
     public IReadOnlyList<CheckRecord> Checks { get; init; } = [];
 
+    /// <summary>True if the request sets, renews or ends the lease of its node (leases 1.2). An agent that takes a node over ends it.</summary>
+    internal bool DecidesNodeLease => (Service is null && !SkipNodeUpdate) || IsOfAgent;
+
+    internal bool IsOfAgent => Checks.Any(static check => check is { CheckId: CatalogBatch.AgentCheck, ServiceId: "" });
+
     public static CommandKind Kind => CommandKind.CatalogRegister;
 
     public static CommandTimers Timers => new("catalog.register", "fsm.register");
@@ -48,9 +53,11 @@ public sealed record RegisterRequest : IClientCommand<RegisterRequest>
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => CatalogRights.Missing(rights, root.Catalog, this);
 
-    public CommandResult Apply(long index, StateBatch state)
+    public CommandResult Apply(long index, StateBatch state) => Apply(index, state, leaseMs: 0);
+
+    internal CommandResult Apply(long index, StateBatch state, int leaseMs)
     {
-        CommandResult result = state.Catalog.Register(index, this);
+        CommandResult result = state.Catalog.Register(index, this, leaseMs);
         state.FollowLosses(index);
         return result;
     }

@@ -12,7 +12,7 @@ public static class CatalogRights
     public static AclRight? Missing(Authorizer rights, CatalogTables catalog, RegisterRequest request)
     {
         NodeRecord? node = catalog.FindNode(request.Node.Name);
-        bool changesNode = node is null || (!request.SkipNodeUpdate && !CatalogCodec.SameContent(node, request.Node));
+        bool changesNode = node is null || (!request.SkipNodeUpdate && !CatalogCodec.SameContent(node, request.Node)) || (node.LeaseMs != 0 && request.DecidesNodeLease);
         if (changesNode && OfNode(rights, catalog, request.Node) is { } missing)
             return missing;
         if (request.Service is { } service && OfService(rights, catalog, service with { Node = request.Node.Name }) is { } lacking)

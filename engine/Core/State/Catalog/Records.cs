@@ -32,6 +32,8 @@ public sealed record NodeRecord
     public IReadOnlyDictionary<string, string>? Meta { get; init; }
     /// <summary>Region and zone.</summary>
     public Locality? Locality { get; init; }
+    /// <summary>Time to live, 0 without a lease, or <see cref="Leases.Lease.WithServices"/>. Not encoded.</summary>
+    public int LeaseMs { get; init; }
     /// <summary>The peer that it is imported from; empty in the local catalog. Not encoded.</summary>
     public string PeerName { get; init; } = "";
     /// <summary>Raft index of creation.</summary>
@@ -76,6 +78,8 @@ public sealed record ServiceRecord
     public ServiceProxy? Proxy { get; init; }
     /// <summary>Connect.Native.</summary>
     public bool ConnectNative { get; init; }
+    /// <summary>Time to live; 0 without a lease. Not encoded.</summary>
+    public int LeaseMs { get; init; }
     /// <summary>The peer that it is imported from; empty in the local catalog. Not encoded.</summary>
     public string PeerName { get; init; } = "";
     /// <summary>Raft index of creation.</summary>

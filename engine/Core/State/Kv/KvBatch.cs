@@ -4,6 +4,7 @@ using System.Numerics;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State.History;
+using Praetor.Core.State.Leases;
 using Praetor.Core.State.Replication;
 
 namespace Praetor.Core.State.Kv;
@@ -40,10 +41,10 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     public bool TryGet(ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out KvEntry entry) => _entries.TryGet(key, out entry);
 
     /// <summary>
-    /// Set or check-and-set (5.2). Keeps CreateIndex and Session, and sets LockIndex to 0. An identical write changes nothing.
+    /// Set or check-and-set (5.2). Keeps CreateIndex and Session, and sets LockIndex to 0. An identical write only renews the lease.
     /// </summary>
-    public CommandResult Set(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex) =>
-        ReplicaOf(key) is { } replica ? replica.Refuse(index) : Write(index, key, value, flags, casIndex);
+    public CommandResult Set(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex, Lease lease = default) =>
+        ReplicaOf(key) is { } replica ? replica.Refuse(index) : Write(index, key, value, flags, casIndex, lease);
 
     /// <summary>Makes a range of a copied prefix equal to that of its source (datacenters 11.1).</summary>
     public void Copy(long index, byte[] prefix, KeyRange range)
@@ -65,27 +66,62 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
             Write(index, first, range.Value, range.Flags, casIndex: null);
     }
 
-    private CommandResult Write(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex)
+    private CommandResult Write(long index, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong flags, long? casIndex, Lease lease = default)
     {
         _entries.TryGet(key, out KvEntry? old);
         if (casIndex is { } expected && (old?.ModifyIndex ?? 0) != expected)
             return new CommandResult(index, CommandOutcome.NotApplied);
         bool isSame = IsSame(old, value, flags);
-        if (isSame && old!.LockIndex == 0)
+        // A holder that writes the key of its lock must not break its fence (leases 2).
+        long lockIndex = state.IsFenced ? old?.LockIndex ?? 0 : 0;
+        if (isSame && old!.LockIndex == lockIndex && old.Lease.TtlMs == lease.TtlMs)
+        {
+            if (lease.TtlMs > 0)
+                Renew(key, lease);
             return new CommandResult(index, CommandOutcome.Applied);
+        }
 
         Put(key, new KvEntry
         {
             Version = Keep(value),
             CreateIndex = old?.CreateIndex ?? index,
             ModifyIndex = index,
+            LockIndex = lockIndex,
             Flags = flags,
             Session = old?.Session,
             ValueLength = value.Length,
             ValueSum = SumOf(value),
             Writer = Writer,
-        }, old, isSame);
+        }, old, isSame, lease);
         return new CommandResult(index, CommandOutcome.Applied);
+    }
+
+    /// <summary>Replaces the lease of a key without a new index, and wakes no watch. Ignores a missing key.</summary>
+    public void Renew(ReadOnlySpan<byte> key, Lease lease)
+    {
+        if (!_entries.TryGet(key, out KvEntry? entry))
+            return;
+        _entries.Set(key, entry.WithLease(lease));
+        ReplaceLease(key, entry, lease);
+    }
+
+    /// <summary>Deletes a key whose lease is over.</summary>
+    public void Expire(long index, ReadOnlySpan<byte> key)
+    {
+        if (_entries.TryGet(key, out KvEntry? entry))
+            RemoveWithTombstone(index, key.ToArray(), entry);
+    }
+
+    /// <summary>True if a deletion of the key, or of a prefix of it, is still remembered.</summary>
+    public bool HasTombstone(ReadOnlySpan<byte> key)
+    {
+        for (int length = 0; length <= key.Length && TreeTombstones.Count > 0; length++)
+        {
+            if (TreeTombstones.TryGet(key[..length], out _))
+                return true;
+        }
+
+        return Tombstones.TryGet(key, out _);
     }
 
     /// <summary>Delete (5.3). Deleting a missing key succeeds, with or without a condition.</summary>
@@ -146,7 +182,7 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
         if (old?.Session is not null && !isHolder)
             return new CommandResult(index, CommandOutcome.NotApplied);
         bool isSame = IsSame(old, value, flags);
-        if (isSame && isHolder)
+        if (isSame && isHolder && old!.Lease.TtlMs == 0)
             return new CommandResult(index, CommandOutcome.Applied);
         Put(key, new KvEntry
         {
@@ -253,8 +289,16 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
         return version;
     }
 
-    private void Put(ReadOnlySpan<byte> key, KvEntry entry, KvEntry? replaced, bool isSame)
+    private void ReplaceLease(ReadOnlySpan<byte> key, KvEntry? replaced, Lease lease)
     {
+        if (lease.TtlMs > 0 || replaced?.Lease.TtlMs > 0)
+            state.Leases.Replace(LeaseKind.Key, key, replaced?.Lease ?? default, lease);
+    }
+
+    private void Put(ReadOnlySpan<byte> key, KvEntry entry, KvEntry? replaced, bool isSame, Lease lease = default)
+    {
+        entry = entry.WithLease(lease);
+        ReplaceLease(key, replaced, lease);
         // Locks change more often than values, and would drive them out of the history.
         if (isSame && entry.Writer != replaced!.Writer)
             entry = entry with { Writer = replaced.Writer };
@@ -269,7 +313,7 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     {
         if (!state.History.IsOn || _isPurging)
             return entry.Version;
-        state.History.Add(HistoryKey.OfKey(key), new PastValue(entry, index, Writer));
+        state.History.Add(HistoryKey.OfKey(key), new PastValue(entry.WithLease(default), index, Writer));
         return 0;
     }
 
@@ -295,6 +339,7 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     private void Remove(long index, byte[] key, KvEntry entry)
     {
         _entries.Remove(key);
+        ReplaceLease(key, entry, default);
         if (entry.Session is { } holder)
             Held.Remove(HeldKeys.Of(holder, key));
         state.Changes.KvChanged(new KvChange(key, null, index), Retire(key, entry, index));

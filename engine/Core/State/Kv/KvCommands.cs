@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Core.State.Kv;
 
@@ -39,7 +40,9 @@ public readonly ref struct SetKey(ReadOnlySpan<byte> key, ulong flags, long? cas
 
     public AclRight? MissingRight(Authorizer rights, StateRoot root) => rights.MissingKey(AclLevel.Write, _key);
 
-    public CommandResult Apply(long index, StateBatch state) => state.Kv.Set(index, _key, _value, flags, casIndex);
+    public CommandResult Apply(long index, StateBatch state) => Apply(index, state, lease: default);
+
+    internal CommandResult Apply(long index, StateBatch state, Lease lease) => state.Kv.Set(index, _key, _value, flags, casIndex, lease);
 }
 
 /// <summary>

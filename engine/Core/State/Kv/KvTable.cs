@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Mvcc;
+using Praetor.Core.State.Leases;
 
 namespace Praetor.Core.State.Kv;
 
@@ -7,7 +8,7 @@ namespace Praetor.Core.State.Kv;
 /// The index entry of a key; its value is in the record heap under <see cref="Version"/>. It is a separate object, so that a write copies
 /// only references to its neighbours. Immutable.
 /// </summary>
-public sealed record KvEntry
+public record KvEntry
 {
     /// <summary>Record heap id of the value; 0 for an empty value, which has no record.</summary>
     public long Version { get; init; }
@@ -37,6 +38,19 @@ public sealed record KvEntry
 
     /// <summary>Who wrote the value, and when. Unknown if no history was kept at that time.</summary>
     public Writer Writer { get; init; }
+
+    /// <summary>The lease, or its default value. Only entries with a lease have memory for it.</summary>
+    public Lease Lease => this is Leased leased ? leased.Current : default;
+
+    /// <summary>The same entry with another lease, or with none.</summary>
+    internal KvEntry WithLease(Lease lease) => lease.TtlMs > 0 ? new Leased(this, lease) : this is Leased ? new KvEntry(this) : this;
+
+    private sealed record Leased : KvEntry
+    {
+        public Leased(KvEntry entry, Lease lease) : base(entry) => Current = lease;
+
+        public Lease Current { get; }
+    }
 }
 
 /// <summary>The KV store of one root, sorted by key bytes. Immutable.</summary>

@@ -1,0 +1,62 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Leases;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Runtime.Leases;
+
+/// <summary>
+/// Duty of the leader: the one timer of all leases. It writes one batch of expiries at a time, so that other writes get in between. Thread-safe.
+/// </summary>
+internal sealed class LeaseTimer : IDisposable
+{
+    private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
+
+    private readonly LeaseClock _clock = new();
+    private readonly Lock _gate = new();
+    private readonly ServerRuntime _server;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private bool _isWriting;
+
+    public LeaseTimer(ServerRuntime server, TimeProvider time)
+    {
+        (_server, _time) = (server, time);
+        _timer = time.CreateTimer(_ => Tick(), null, s_step, s_step);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Tick()
+    {
+        if (Look() is { } due && !Interlocked.Exchange(ref _isWriting, true))
+            _ = ExpireAsync(due);
+    }
+
+    private ExpireLeases? Look()
+    {
+        lock (_gate)
+            return _clock.Look(_server.ReadyTerm, _server.Root, _time.GetElapsedTime(0));
+    }
+
+    private async Task ExpireAsync(ExpireLeases first)
+    {
+        try
+        {
+            for (ExpireLeases? due = first; due is not null; due = Look())
+            {
+                // Never forwarded: another leader gives all owners their whole time again.
+                using CommandBuffer command = due.Encode();
+                if (!(await _server.Writes.ProposeHere(command).ConfigureAwait(false)).IsApplied)
+                    return;
+            }
+        }
+        catch (Exception failure) when (failure is NotLeaderException or ServerStoppedException || FailedWrite.CanRetry(failure))
+        {
+            // The leases stay in the state, where the next tick or the next leader finds them.
+        }
+        finally
+        {
+            Volatile.Write(ref _isWriting, false);
+        }
+    }
+}

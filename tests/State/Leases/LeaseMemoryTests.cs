@@ -1,0 +1,48 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
+using Praetor.Tests.Simulation;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.State.Leases;
+
+/// <summary>The memory of leases. PRAETOR_LEASES sets their number.</summary>
+[Collection(Alone.Name)]
+public sealed class LeaseMemoryTests
+{
+    private readonly int _count = ClusterSimulationTests.Setting("PRAETOR_LEASES", 30_000);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lease_costs_under_100_bytes(bool ofServices)
+    {
+        // Remains of earlier tests can be freed during a measurement.
+        long bytes = 0;
+        for (int attempt = 0; attempt < 3 && bytes is < 20 or >= 100; attempt++)
+            bytes = Measure(ofServices);
+
+        TestContext.Current.TestOutputHelper?.WriteLine($"{bytes} bytes for each of {_count} leases");
+        Assert.InRange(bytes, 20, 99);
+    }
+
+    private long Measure(bool ofServices)
+    {
+        var state = new StateHarness();
+        long Fill(bool isLeased)
+        {
+            for (int i = 0; i < _count; i++)
+            {
+                var set = new SetKey(StateHarness.Bytes($"service/workers/{i:D8}"), 0, null);
+                RegisterRequest service = StateHarness.Node($"node-{i / 10:D5}") with { Service = StateHarness.Service("web", $"web-{i % 10:D4}") };
+                state.Apply(ofServices ? isLeased ? new RegisterLeased(30_000, service).Encode() : service.Encode() : isLeased ? new SetLeasedKey(30_000, set).Encode() : set.Encode());
+            }
+
+            return GC.GetTotalMemory(forceFullCollection: true);
+        }
+
+        long plain = Fill(isLeased: false);
+        return (Fill(isLeased: true) - plain) / state.Root.Leases.Count;
+    }
+}
