@@ -175,9 +175,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// </summary>
     public Task NextLeadershipChange => _consensus.LeadershipChanged.Next;
 
-    /// <summary>
-    /// Id of this server's cluster. Empty if the server belongs to none, or to one formed by a release without cluster ids.
-    /// </summary>
+    /// <summary>Id of this server's cluster. Empty if the server belongs to none, or to one formed by a release without cluster ids.</summary>
     public string ClusterId => _consensus.Now.Servers.ClusterId;
 
     /// <summary>Id for a cluster that this server forms.</summary>
@@ -275,9 +273,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<RaftConfiguration> ConfigurationAsync(bool isStale, CancellationToken cancellation) => _membership.ConfigurationAsync(isStale, cancellation);
 
-    /// <summary>
-    /// Adds, promotes or demotes one server; only on the leader. Returns null if the change has begun, otherwise the reason.
-    /// </summary>
+    /// <summary>Adds, promotes or demotes one server; only on the leader. Returns null if the change has begun, otherwise the reason.</summary>
     public Task<string?> ChangeServersAsync(ClusterConfiguration servers) => _membership.ChangeAsync(servers);
 
     /// <summary>Removes a server. Returns null if the change has begun, otherwise the reason.</summary>
@@ -294,9 +290,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <summary>Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.</summary>
     public Task<string?> BootstrapAsync(ClusterConfiguration servers) => _raftLoop.RequestAsync(RaftEvent.Bootstrap(_raftLoop.NowMs, servers));
 
-    /// <summary>
-    /// Calls a remote leader until it answers or the hold time has passed. Use it only for requests that are safe to repeat.
-    /// </summary>
+    /// <summary>Calls a remote leader until it answers or the hold time has passed. Use it only for requests that are safe to repeat.</summary>
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
     public Task<ReadOnlyMemory<byte>> AskLeaderAsync(ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
         _leader.AskAsync(static () => throw new NotLeaderException(), static answer => answer, method, request, cancellation);
@@ -343,9 +337,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
         _rpc.TakeStreamAsync(from, method, header, body, reply, cancellation);
 
-    /// <summary>
-    /// Stops the loops in the order of the data flow and releases all waiting calls. The caller owns the stores and closes them.
-    /// </summary>
+    /// <summary>Stops the loops in the order of the data flow and releases all waiting calls. The caller owns the stores and closes them.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -404,9 +396,7 @@ public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
         _reads.Publish(ReadFacts.Of(raft));
     }
 
-    /// <summary>
-    /// After a loss of leadership, pending writes are answered when their result is known, but at the latest after the hold time.
-    /// </summary>
+    /// <summary>After a loss of leadership, pending writes are answered when their result is known, but at the latest after the hold time.</summary>
     private void AbandonUnlessLeader()
     {
         if (_consensus.Now.Role != RaftRole.Leader)
