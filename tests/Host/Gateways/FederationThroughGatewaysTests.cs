@@ -37,7 +37,7 @@ public sealed class FederationThroughGatewaysTests(GatedDatacenters sites) : ICl
     [Fact]
     public async Task A_mesh_gateway_leads_server_names_to_instances_and_to_other_datacenters_and_closes_unknown_ones_59()
     {
-        using NamedApp near = new("near"), far = new("far");
+        using NamedApp near = NamedApp.Echoing("near"), far = NamedApp.Echoing("far");
         await sites.Primary.SidecarAsync("pay", 21059, near.Port);
         await sites.Secondary.SidecarAsync("pay", 21059, far.Port);
         string domain = await sites.Primary.TrustDomainAsync();
@@ -54,7 +54,7 @@ public sealed class FederationThroughGatewaysTests(GatedDatacenters sites) : ICl
     [InlineData("remote", 9061)]
     public async Task A_caller_reaches_another_datacenter_through_gateways_only_60(string mode, int port)
     {
-        using var app = new NamedApp("far");
+        using var app = NamedApp.Echoing("far");
         await sites.Secondary.RegisterAsync($"stock-{mode}-proxy", port,
             $"'Kind':'connect-proxy','TaggedAddresses':{{'wan':{{'Address':'{sites.Secondary.Address}','Port':1}}}},'Proxy':{{'DestinationServiceName':'stock-{mode}','LocalServicePort':{app.Port}}}");
         await sites.Primary.SidecarAsync(mode, port + 100, 1, $"'DestinationName':'stock-{mode}','Datacenter':'dc2','LocalBindPort':{port},'MeshGateway':{{'Mode':'{mode}'}}");

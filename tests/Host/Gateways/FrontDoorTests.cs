@@ -11,7 +11,7 @@ namespace Praetor.Tests.Host.Gateways;
 /// <summary>One agent that runs proxies, with the HTTP service shop in its mesh. Each test adds a gateway of its own.</summary>
 public sealed class SmallCompany : IAsyncLifetime
 {
-    private readonly NamedApp _shop = new("shop");
+    private readonly NamedApp _shop = NamedApp.Echoing("shop");
     private AgentCluster? _cluster;
 
     internal Certificates Authority { get; } = new();
@@ -112,7 +112,7 @@ public sealed class FrontDoorTests(SmallCompany company) : IClassFixture<SmallCo
         string wrongFile = Path.Combine(company.Authority.Folder, "wrong.pem");
         File.Copy(wrong.CaFile, wrongFile);
         (string certificate, string key) = company.Authority.Issue("bank.example", "bank");
-        using var app = new NamedApp("bank", X509Certificate2.CreateFromPemFile(certificate, key));
+        using var app = NamedApp.Echoing("bank", X509Certificate2.CreateFromPemFile(certificate, key));
         await OutsideAsync("bank", app, 9063);
         async Task UntilLinkGivesAsync(string roots, string name, string answer)
         {
@@ -129,7 +129,7 @@ public sealed class FrontDoorTests(SmallCompany company) : IClassFixture<SmallCo
     [Fact]
     public async Task A_terminating_gateway_refuses_a_denied_caller_before_it_connects_64()
     {
-        using var app = new NamedApp("mail");
+        using var app = NamedApp.Echoing("mail");
         await Agent.WriteAsync("{'Kind':'service-intentions','Name':'mail','Sources':[{'Name':'spam','Action':'deny'}]}", "{'Kind':'terminating-gateway','Name':'mail-gate','Services':[{'Name':'mail'}]}");
         await OutsideAsync("mail", app, 9064);
         await UntilAsync("200 mail /", () => Agent.CallAsync(9064));

@@ -70,7 +70,7 @@ public sealed class PeeringThroughGatewaysTests(GatedPeers peers) : IClassFixtur
     [Fact]
     public async Task A_tcp_service_of_a_peer_sees_the_certificate_of_the_caller()
     {
-        using var app = new NamedApp("db");
+        using var app = NamedApp.Echoing("db");
         await peers.East.WriteAsync("{'Kind':'service-intentions','Name':'db','Sources':[{'Name':'job','Peer':'other','Action':'allow'},{'Name':'thief','Action':'allow'}]}");
         await peers.East.SidecarAsync("db", 21001, app.Port);
         await peers.West.SidecarAsync("job", 21001, 1, "'DestinationName':'db','DestinationPeer':'other','LocalBindPort':9001,'MeshGateway':{'Mode':'local'}");
@@ -84,7 +84,7 @@ public sealed class PeeringThroughGatewaysTests(GatedPeers peers) : IClassFixtur
     [Fact]
     public async Task An_http_service_trusts_only_its_gateway_to_name_the_caller_of_a_peer_65()
     {
-        using var app = new NamedApp("shop");
+        using var app = NamedApp.Echoing("shop");
         await peers.East.WriteAsync("{'Kind':'service-defaults','Name':'shop','Protocol':'http'}", "{'Kind':'service-intentions','Name':'shop','Sources':[{'Name':'web','Peer':'other','Action':'allow'}]}");
         await peers.East.SidecarAsync("shop", 21002, app.Port);
         await peers.West.SidecarAsync("web", 21002, 1, "'DestinationName':'shop','DestinationPeer':'other','LocalBindPort':9002");
