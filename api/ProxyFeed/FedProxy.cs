@@ -101,7 +101,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                 ProxySetup? setup = composer.Compose(_inUse);
                 if (setup is not null)
                     await UseAsync(setup).ConfigureAwait(false);
-                await inputs.DropUnusedAsync().ConfigureAwait(false);
+                await inputs.EndRoundAsync().ConfigureAwait(false);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
                     Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct(StringComparer.Ordinal)]);
                 await inputs.ChangeAsync(stopping).ConfigureAwait(false);

@@ -8,14 +8,17 @@ internal delegate Task Follower(Action<Followed> publish, CancellationToken stop
 /// <summary>The inputs of one proxy. An input is followed from the first round that asks for it to the first round that does not. For one caller at a time.</summary>
 internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
 {
-    /// <summary>A change waits this long for a new input. A datacenter that never answers must not hold back a new intention.</summary>
+    /// <summary>A change waits this long for new inputs, however many follow each other. A datacenter that never answers must not hold back a new intention.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, Input> _inputs = new(StringComparer.Ordinal);
     private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    /// <summary>True if a new input may still get its first value in time.</summary>
-    public bool IsWaiting => _inputs.Values.Any(static input => input.State == Followed.Pending && !input.IsLate);
+    /// <summary>Cancelled when the current wait has lasted long enough. Null between waits.</summary>
+    private CancellationTokenSource? _patience;
+
+    /// <summary>True if a new input of this round may still get its first value in time.</summary>
+    public bool IsWaiting => _patience is { IsCancellationRequested: false } && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true } && input.State == Followed.Pending);
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<string> Failures => _inputs.Values.Select(static input => input.State.Failure is { } failure ? $"{input.Subject}: {failure.Text}" : null).OfType<string>();
@@ -27,7 +30,12 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
     public Followed Get(string subject, string key, Follower follow)
     {
         if (!_inputs.TryGetValue(key, out Input? input))
-            _inputs[key] = input = new Input(subject, follow, () => _changes.Writer.TryWrite(key), time);
+        {
+            _inputs[key] = input = new Input(subject, follow, Wake);
+            if (_patience is null)
+                (_patience = new CancellationTokenSource(s_patience, time)).Token.Register(Wake);
+        }
+
         input.IsUsed = true;
         return input.State;
     }
@@ -39,11 +47,21 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
             (input.State, input.IsUsed) = (input.Latest, false);
     }
 
-    /// <summary>Stops following the inputs that this round did not ask for.</summary>
-    public async Task DropUnusedAsync()
+    /// <summary>Ends a round, and stops following the inputs that it did not ask for.</summary>
+    public async Task EndRoundAsync()
     {
+        if (_patience is { } over && !IsWaiting)
+        {
+            // The time may have run out after the round decided to wait, and disposing can drop the callback.
+            if (over.IsCancellationRequested)
+                Wake();
+            over.Dispose();
+            _patience = null;
+        }
+
         foreach ((string key, Input input) in _inputs)
         {
+            input.IsNew &= _patience is not null;
             if (!input.IsUsed && _inputs.Remove(key))
                 await input.DisposeAsync().ConfigureAwait(false);
         }
@@ -54,26 +72,22 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _patience?.Dispose();
         BeginRound();
-        await DropUnusedAsync().ConfigureAwait(false);
+        await EndRoundAsync().ConfigureAwait(false);
     }
+
+    private void Wake() => _changes.Writer.TryWrite("");
 
     private sealed class Input : IAsyncDisposable
     {
         private readonly CancellationTokenSource _stopping = new();
-        private readonly ITimer _patience;
         private readonly Task _running;
         private volatile Followed _latest = Followed.Pending;
-        private volatile bool _isLate;
 
-        public Input(string subject, Follower follow, Action changed, TimeProvider time)
+        public Input(string subject, Follower follow, Action changed)
         {
             Subject = subject;
-            _patience = time.CreateTimer(_ =>
-            {
-                _isLate = true;
-                changed();
-            }, null, s_patience, Timeout.InfiniteTimeSpan);
             _running = Task.Run(() => follow(state =>
             {
                 _latest = state;
@@ -85,7 +99,8 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
 
         public Followed Latest => _latest;
 
-        public bool IsLate => _isLate;
+        /// <summary>True until the end of the wait in which it was started.</summary>
+        public bool IsNew { get; set; } = true;
 
         /// <summary>The state at the start of the round.</summary>
         public Followed State { get; set; } = Followed.Pending;
@@ -94,7 +109,6 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
 
         public async ValueTask DisposeAsync()
         {
-            _patience.Dispose();
             await _stopping.CancelAsync().ConfigureAwait(false);
             await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _stopping.Dispose();

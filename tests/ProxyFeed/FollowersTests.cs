@@ -53,7 +53,37 @@ public sealed class FollowersTests
         await inputs.ChangeAsync(TestContext.Current.CancellationToken);
         Assert.False(inputs.IsWaiting);
         inputs.BeginRound();
-        await inputs.DropUnusedAsync();
+        await inputs.EndRoundAsync();
         Assert.True(following!.IsCanceled);
+    }
+
+    [Fact]
+    public async Task A_change_does_not_wait_for_an_input_that_it_no_longer_needs()
+    {
+        await using var inputs = new FollowedInputs(_time);
+        Assert.True(await WaitsAsync(inputs, "a"));
+        Assert.False(await WaitsAsync(inputs));
+    }
+
+    [Fact]
+    public async Task Silent_inputs_that_follow_each_other_share_one_wait()
+    {
+        await using var inputs = new FollowedInputs(_time);
+        Assert.True(await WaitsAsync(inputs, "a"));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(await WaitsAsync(inputs, "b"));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal((false, false, true), (await WaitsAsync(inputs, "c"), await WaitsAsync(inputs, "c"), await WaitsAsync(inputs, "d")));
+    }
+
+    /// <summary>Runs a round that asks for inputs that never answer.</summary>
+    private static async Task<bool> WaitsAsync(FollowedInputs inputs, params string[] keys)
+    {
+        inputs.BeginRound();
+        foreach (string key in keys)
+            inputs.Get(key, key, static (_, stopping) => Task.Delay(Timeout.Infinite, stopping));
+        bool isWaiting = inputs.IsWaiting;
+        await inputs.EndRoundAsync();
+        return isWaiting;
     }
 }
