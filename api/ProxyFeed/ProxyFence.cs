@@ -17,6 +17,9 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
     /// <summary>For a proxy in a process of its own, which the operating system confines.</summary>
     public static readonly ProxyFence None = new(null, static _ => false);
 
+    /// <summary>True for the ports to which a mesh gateway passes the TLS of other datacenters and of peers.</summary>
+    public Func<int, bool> IsForGateways { get; init; } = static _ => false;
+
     /// <summary>Returns why a file or socket must not be used; null if it may, or if the path is empty.</summary>
     public string? RefusalOf(string? path) => directories is null || string.IsNullOrEmpty(path) || directories.Any(directory => IsBelow(path, directory)) ? null
         : $"{GoQuote.Quote(path)} is not below a directory of connect.proxy_paths, or is reached by a link";
@@ -49,9 +52,9 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
 
     private string? RefusalOfPort(int port) => port > 0 && isReserved(port) ? $"port {port} belongs to the agent" : null;
 
-    /// <summary>A mesh gateway passes TLS on to the servers. A host name may stand for this machine.</summary>
+    /// <summary>A host name may stand for this machine.</summary>
     private string? RefusalOf(PlanEndpoint endpoint, string kind) => endpoint.Port <= 0 ? RefusalOf(endpoint.Address)
-        : kind == ServiceKinds.MeshGateway || (IPAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
+        : (kind == ServiceKinds.MeshGateway && IsForGateways(endpoint.Port)) || (IPAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
         : RefusalOfPort(endpoint.Port);
 
     private static bool LeadsToLoopback(IPAddress address) => address.IsIPv4MappedToIPv6 ? LeadsToLoopback(address.MapToIPv4())

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.State.Catalog;
 using Praetor.Tests.Support;
 
@@ -202,4 +203,10 @@ public sealed class BalancingTests : ProxyTest
         Volatile.Write(ref stops, true);
         await Task.WhenAll(callers);
     }
+
+    [Theory]
+    [InlineData("exposed_cluster_80", true)]
+    [InlineData("exposed_cluster_80.default.dc1.internal.td.consul", false)]
+    public void A_service_cannot_escape_limits_and_ejection_by_its_name(string cluster, bool isExempt) =>
+        Assert.Equal(isExempt, new Praetor.Api.Proxy.Clusters.Cluster(new(cluster), new(["a", "1", "b", "2"]), TimeProvider.System, NullLogger.Instance).IsLocal);
 }

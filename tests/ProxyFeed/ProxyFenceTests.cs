@@ -9,7 +9,7 @@ namespace Praetor.Tests.ProxyFeed;
 /// <summary>What a plan may use of the agent's machine (mesh 14).</summary>
 public sealed class ProxyFenceTests
 {
-    private static readonly ProxyFence s_fence = new(["/srv/mesh/"], static port => port == 8500);
+    private static readonly ProxyFence s_fence = new(["/srv/mesh/"], static port => port is 8300 or 8500) { IsForGateways = static port => port == 8300 };
 
     [Theory]
     [InlineData("/srv/mesh/a/b.sock", true)]
@@ -30,6 +30,16 @@ public sealed class ProxyFenceTests
     public void No_call_is_passed_to_a_port_of_the_agent_on_loopback(string address, bool passes)
     {
         ProxyPlan plan = PlanReader.Read(Encoding.UTF8.GetBytes($$"""{"ID":"p","Clusters":[{"Endpoints":[{"Address":"{{address}}","Port":8500}]}]}"""));
+        Assert.Equal(passes, s_fence.Confine(plan).Clusters[0].Endpoints.Count == 1);
+    }
+
+    [Theory]
+    [InlineData("mesh-gateway", 8300, true)]
+    [InlineData("mesh-gateway", 8500, false)]
+    [InlineData("connect-proxy", 8300, false)]
+    public void A_mesh_gateway_leads_to_the_port_of_servers_but_not_to_the_api(string kind, int port, bool passes)
+    {
+        ProxyPlan plan = PlanReader.Read(Encoding.UTF8.GetBytes($$"""{"ID":"p","Kind":"{{kind}}","Clusters":[{"Endpoints":[{"Address":"127.0.0.1","Port":{{port}}}]}]}"""));
         Assert.Equal(passes, s_fence.Confine(plan).Clusters[0].Endpoints.Count == 1);
     }
 

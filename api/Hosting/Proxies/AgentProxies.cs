@@ -27,7 +27,7 @@ internal sealed class AgentProxies : IAsyncDisposable
         _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
         PortSettings ports = context.Config.Ports;
         int[] own = [ports.Dns, ports.Http, ports.Https, ports.GrpcTls, ports.Server, ports.SerfLan, ports.SerfWan];
-        _fence = new ProxyFence(context.Config.Mesh.ProxyPaths, port => Array.IndexOf(own, port) >= 0);
+        _fence = new ProxyFence(context.Config.Mesh.ProxyPaths, port => Array.IndexOf(own, port) >= 0) { IsForGateways = port => port == ports.Server || port == ports.GrpcTls };
     }
 
     /// <summary>Opens the proxies of the last run. That needs neither a server nor any other part of the agent. Null if the agent runs no proxies.</summary>
