@@ -41,7 +41,7 @@ internal sealed class LiveProxyEndpoints
         if (await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) is not { } body || ObjectOf(body) is null)
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
         else
-            await request.RespondStatusAsync(_reports.TryPut(new ProxyReport(proxy.Node, proxy.Id, service, body, request.Services.Time.GetUtcNow())) ? 200 : 429).ConfigureAwait(false);
+            await request.RespondStatusAsync(_reports.TryPut(new ProxyReport(proxy.Node, proxy.Id, service, request.Caller.AccessorId, body, request.Services.Time.GetUtcNow())) ? 200 : 429).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)

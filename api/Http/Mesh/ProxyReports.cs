@@ -4,9 +4,10 @@ namespace Praetor.Api.Http.Mesh;
 /// <param name="Node">Its node.</param>
 /// <param name="Id">Its id.</param>
 /// <param name="Service">The service that it stands for, or the name of a gateway.</param>
+/// <param name="Sender">Accessor of the token that sent it.</param>
 /// <param name="Json">The report: an object.</param>
 /// <param name="Arrived">When it came.</param>
-internal sealed record ProxyReport(string Node, string Id, string Service, byte[] Json, DateTimeOffset Arrived)
+internal sealed record ProxyReport(string Node, string Id, string Service, string Sender, byte[] Json, DateTimeOffset Arrived)
 {
     /// <summary>About the memory that it takes.</summary>
     public int SizeBytes => Json.Length + (2 * (Node.Length + Id.Length)) + 256;
@@ -23,10 +24,11 @@ internal sealed class ProxyReports
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ProxyReport> _reports = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _bytesBySender = new(StringComparer.Ordinal);
     private DateTimeOffset _swept;
     private long _sizeBytes;
 
-    /// <summary>Replaces the report of a proxy. False if there is no room.</summary>
+    /// <summary>Replaces the report of a proxy. False if there is no room: a token may grow to half of what the others leave.</summary>
     public bool TryPut(ProxyReport report)
     {
         lock (_gate)
@@ -34,10 +36,14 @@ internal sealed class ProxyReports
             if (report.Arrived - _swept > Lifetime)
                 Sweep(report.Arrived);
             string key = $"{report.Node}\0{report.Id}";
-            long sizeBytes = _sizeBytes + report.SizeBytes - (_reports.GetValueOrDefault(key)?.SizeBytes ?? 0);
-            if (sizeBytes > MaxBytes)
+            ProxyReport? old = _reports.GetValueOrDefault(key);
+            long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);
+            if (growthBytes > 0 && _bytesBySender.GetValueOrDefault(report.Sender) + growthBytes > MaxBytes - _sizeBytes - growthBytes)
                 return false;
-            (_reports[key], _sizeBytes) = (report, sizeBytes);
+            if (old is not null)
+                Count(old.Sender, -old.SizeBytes);
+            Count(report.Sender, report.SizeBytes);
+            _reports[key] = report;
             return true;
         }
     }
@@ -49,13 +55,20 @@ internal sealed class ProxyReports
             return [.. _reports.Values.Where(report => report.Service.Equals(service, StringComparison.OrdinalIgnoreCase) && now - report.Arrived <= Lifetime)];
     }
 
+    private void Count(string sender, long bytes)
+    {
+        _sizeBytes += bytes;
+        if ((_bytesBySender[sender] = _bytesBySender.GetValueOrDefault(sender) + bytes) == 0)
+            _bytesBySender.Remove(sender);
+    }
+
     private void Sweep(DateTimeOffset now)
     {
         _swept = now;
         foreach ((string key, ProxyReport report) in _reports)
         {
             if (now - report.Arrived > Lifetime && _reports.Remove(key))
-                _sizeBytes -= report.SizeBytes;
+                Count(report.Sender, -report.SizeBytes);
         }
     }
 }

@@ -9,10 +9,19 @@ public sealed class ProxyReportsTests
     public void Reports_take_bounded_memory_and_old_ones_make_room()
     {
         var reports = new ProxyReports();
-        var first = new ProxyReport("n", "a", "web", new byte[ProxyReports.MaxBytes / 2], DateTimeOffset.UnixEpoch);
+        var first = new ProxyReport("n", "a", "web", "token", new byte[ProxyReports.MaxBytes / 3], DateTimeOffset.UnixEpoch);
         DateTimeOffset later = first.Arrived + (2 * ProxyReports.Lifetime);
         Assert.Equal((true, true, false), (reports.TryPut(first), reports.TryPut(first), reports.TryPut(first with { Id = "b" })));
         Assert.Empty(reports.Of("web", later));
         Assert.True(reports.TryPut(first with { Id = "b", Arrived = later }));
+    }
+
+    [Fact]
+    public void One_token_cannot_take_the_room_of_the_others()
+    {
+        var reports = new ProxyReports();
+        var report = new ProxyReport("n", "a", "web", "modest", new byte[ProxyReports.MaxBytes / 100], DateTimeOffset.UnixEpoch);
+        Assert.Equal(49, Enumerable.Range(0, 100).Count(id => reports.TryPut(report with { Id = $"{id}", Sender = "greedy" })));
+        Assert.True(reports.TryPut(report));
     }
 }
