@@ -22,6 +22,9 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
     private Dictionary<string, ClusterStatus> _before = [];
     private long _beforeAt = time.GetTimestamp();
 
+    /// <summary>How the problem of a closed listener begins, given its name or only its id. <c>connect explain</c> looks for it.</summary>
+    public static string ProblemOf(string listener) => $"listener {listener}:";
+
     public async Task RunAsync(CancellationToken stopping)
     {
         string? reported = null;
@@ -29,7 +32,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         {
             await Task.Delay(look == 0 ? s_look / 4 : s_look, time, stopping).ConfigureAwait(false);
             ProxyStatus status = proxy.Status;
-            string[] problems = [.. status.Listeners.Where(static each => each.Error.Length > 0).Select(static each => $"listener {each.Name}: {each.Error}").Concat(proxy.Problems).Take(MaxItems)];
+            string[] problems = [.. status.Listeners.Where(static each => each.Error.Length > 0).Select(static each => $"{ProblemOf(each.Name)} {each.Error}").Concat(proxy.Problems).Take(MaxItems)];
             string trouble = string.Join('\n', problems.Concat(status.Clusters.Select(static cluster => $"{cluster.LastError.Length > 0} {cluster.Instances.Count(IsInUse)}")));
             if (trouble == reported && look % LooksPerReport != 0)
                 continue;

@@ -23,6 +23,20 @@ public sealed class ConnectCommandTests
         Assert.Equal((exitCode, output, ""), await RunAsync(agent, "connect", "explain", "web", "api"));
     }
 
+    [Theory]
+    [InlineData("api", "api", "api", 2)]
+    [InlineData("api", "api", "api-2", 0)]
+    [InlineData("peer:east/api", "api?peer=east", "api?peer=east", 2)]
+    public async Task Explain_fails_only_if_every_proxy_of_the_caller_lacks_the_listener(string destination, string first, string second, int expected)
+    {
+        await using var agent = new FakeAgent();
+        agent.Answer("GET /v1/internal/mesh/explain", """{"Arrives":true,"Obstacles":[]}""");
+        agent.Answer("GET /v1/internal/mesh/live/web", $$"""[{"Problems":["listener {{first}}:127.0.0.1:1: in use"]},{"Problems":["listener {{second}}:127.0.0.1:1: in use"]}]""");
+
+        (int exitCode, string output, _) = await RunAsync(agent, "connect", "explain", "-format=json", "web", destination);
+        Assert.Equal((expected, expected == 0), (exitCode, output.Contains("\"Arrives\": true", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Get_config_prints_the_settings_indented_by_tabs()
     {

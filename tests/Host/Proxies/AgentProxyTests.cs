@@ -155,6 +155,14 @@ public sealed class AgentProxyTests(ProxyDatacenters mesh) : IDisposable
     }
 
     [Fact]
+    public async Task Explain_says_that_a_call_does_not_arrive_if_the_port_of_the_upstream_is_taken()
+    {
+        await mesh.Server.SidecarAsync("taken", _app.Port);
+        await mesh.Client.SidecarAsync("to-taken", 1, $"'Upstreams':[{{'DestinationName':'taken','LocalBindPort':{_app.Port} }}]");
+        await UntilTextAsync(async () => (await mesh.Server.RunAsync("connect", "explain", "to-taken", "taken")).Output, "to-taken does not reach taken\nObstacles:\n   the caller's proxies report");
+    }
+
+    [Fact]
     public async Task The_metrics_of_the_agent_count_the_traffic_of_its_proxies()
     {
         await ReachAsync("counted");

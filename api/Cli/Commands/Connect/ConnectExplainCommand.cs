@@ -52,14 +52,29 @@ internal sealed class ConnectExplainCommand : ClientCommand
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)
             return call.Io.Fail($"Error explaining the call: {error}");
-        var proxies = new List<JsonElement>();
-        foreach (string service in call.Arguments.Distinct(StringComparer.OrdinalIgnoreCase))
-            proxies.AddRange(await LiveProxyText.ReadAsync(client, service, cancellation).ConfigureAwait(false));
+        List<JsonElement> proxies = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
+        using JsonDocument? hindered = LiveProxyText.AllLackListener(proxies, destination) ? WithClosedUpstream(json.RootElement) : null;
+        JsonElement explained = (hindered ?? json).RootElement;
+        if (!destination.Equals(source, StringComparison.OrdinalIgnoreCase))
+            proxies.AddRange(await LiveProxyText.ReadAsync(client, destination, cancellation).ConfigureAwait(false));
         if (format == "json")
-            call.Io.Out.WriteLine(IndentedJson.Format($"{json.RootElement.GetRawText()[..^1]},\"Proxies\":[{string.Join(',', proxies.Select(static proxy => proxy.GetRawText()))}]}}", "    "));
+            call.Io.Out.WriteLine(IndentedJson.Format($"{explained.GetRawText()[..^1]},\"Proxies\":[{string.Join(',', proxies.Select(static proxy => proxy.GetRawText()))}]}}", "    "));
         else
-            call.Io.Out.Write(TextOf(json.RootElement, proxies));
-        return Arrives(json.RootElement) ? ExitCode.Success : ExitCode.Special;
+            call.Io.Out.Write(TextOf(explained, proxies));
+        return Arrives(explained) ? ExitCode.Success : ExitCode.Special;
+    }
+
+    /// <summary>Adds an obstacle that the servers cannot find in their state.</summary>
+    private static JsonDocument WithClosedUpstream(JsonElement call)
+    {
+        const string Obstacle = "\"the caller's proxies report that they cannot listen for this upstream\"";
+        static string ValueOf(JsonMember member) => member.Name switch
+        {
+            "Arrives" => "false",
+            "Obstacles" => $"[{string.Join(',', member.Value.Elements().Select(static other => other.GetRawText()).Append(Obstacle))}]",
+            _ => member.Value.GetRawText(),
+        };
+        return JsonDocument.Parse($"{{{string.Join(',', call.Members().Select(static member => $"\"{member.Name}\":{ValueOf(member)}"))}}}");
     }
 
     private static bool Arrives(JsonElement item) => item.Field("Arrives").ValueKind == JsonValueKind.True;
