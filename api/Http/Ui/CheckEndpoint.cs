@@ -46,9 +46,10 @@ internal static class CheckEndpoint
 
         if (kind == "config-entry" && request.Query.Has("convert"))
         {
-            await (EntryOf(text, out string refusal) is { } entry
-                ? request.RespondJsonAsync(json => json.Raw(entry.Kind.Encode(entry, hasStatus: false)))
-                : request.RespondErrorAsync(400, refusal)).ConfigureAwait(false);
+            if (EntryOf(text, out string refusal) is { } entry)
+                await request.RespondJsonAsync(json => json.Raw(entry.Kind.Encode(entry, hasStatus: false))).ConfigureAwait(false);
+            else
+                await request.RespondErrorAsync(400, refusal).ConfigureAwait(false);
             return;
         }
 
