@@ -43,7 +43,7 @@ internal static class StateEndpoints
         PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
-        new SnapshotEndpoints(() => NewSpool(config.DataDirectory)).Map(routes);
+        new SnapshotEndpoints(() => SpoolFile.Create(config.DataDirectory)).Map(routes);
         WatchEndpoints.Map(routes);
         UiEndpoints.Map(routes, config.DefaultIntention, config.Dns.Domains);
         new SessionEndpoints(config.SessionTtlMin, Guid.NewGuid).Map(routes);
@@ -67,16 +67,4 @@ internal static class StateEndpoints
 
     private static KeyringPool KeyringOf(GossipService pool) =>
         new(pool.Loop.Kind == PoolKind.Wan, (action, key, cancelled) => KeyRingOperation.RunAsync(pool.Loop, action, key, cancelled));
-
-    /// <summary>Creates a temporary file in the data directory or, without one, in that of the system.</summary>
-    private static FileStream NewSpool(string dataDirectory)
-    {
-        string path = Path.Combine(dataDirectory.Length > 0 ? dataDirectory : Path.GetTempPath(), $"restore-{Guid.NewGuid():N}.tmp");
-        var spool = new FileStream(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 64 * 1024, FileOptions.Asynchronous | FileOptions.DeleteOnClose);
-        DurableFile.MakePrivate(spool.SafeFileHandle);
-        // Delete the open file at once where possible, so that not even a killed agent leaves it behind.
-        if (!OperatingSystem.IsWindows())
-            File.Delete(path);
-        return spool;
-    }
 }

@@ -8,7 +8,7 @@ namespace Praetor.Tests.Cli;
 internal sealed class FakeAgent : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly Dictionary<string, (int Status, string Body)> _answers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Status, byte[] Body)> _answers = new(StringComparer.Ordinal);
     private readonly Task _serving;
 
     public FakeAgent()
@@ -29,7 +29,10 @@ internal sealed class FakeAgent : IAsyncDisposable
     public List<string> Headers { get; private set; } = [];
 
     /// <summary>Sets the answer for "METHOD /path" (without query).</summary>
-    public FakeAgent Answer(string request, string body, int status = 200)
+    public FakeAgent Answer(string request, string body, int status = 200) => Answer(request, Encoding.UTF8.GetBytes(body), status);
+
+    /// <summary>The same with bytes.</summary>
+    public FakeAgent Answer(string request, byte[] body, int status = 200)
     {
         _answers[request] = (status, body);
         return this;
@@ -73,8 +76,9 @@ internal sealed class FakeAgent : IAsyncDisposable
         Bodies.Add(new string(body));
         var words = requestLine.Split(' ');
         Requests.Add($"{words[0]} {words[1]}");
-        var (status, answer) = _answers.GetValueOrDefault($"{words[0]} {words[1].Split('?')[0]}", (404, ""));
+        var (status, answer) = _answers.GetValueOrDefault($"{words[0]} {words[1].Split('?')[0]}", (404, []));
         await stream.WriteAsync(Encoding.UTF8.GetBytes(
-            $"HTTP/1.1 {status} X\r\nContent-Length: {Encoding.UTF8.GetByteCount(answer)}\r\nConnection: close\r\n\r\n{answer}"));
+            $"HTTP/1.1 {status} X\r\nContent-Length: {answer.Length}\r\nConnection: close\r\n\r\n"));
+        await stream.WriteAsync(answer);
     }
 }

@@ -98,7 +98,7 @@ internal static class AutopilotConfiguration
         return config;
     }
 
-    private static void Write(GoJsonWriter json, AutopilotConfig config)
+    public static void Write(GoJsonWriter json, AutopilotConfig config)
     {
         json.BeginObject();
         json.Member("CleanupDeadServers"u8, config.CleanupDeadServers);

@@ -1,0 +1,138 @@
+using Praetor.Tests.Host;
+using static Praetor.Tests.Migration.ClusterPair;
+
+namespace Praetor.Tests.Migration;
+
+/// <summary>What <c>migrate</c> carries between running clusters, and what it refuses (cli 12.1).</summary>
+public sealed class MigrateTests
+{
+    private const string Secret = "5ec2e700-0000-4000-8000-000000000001";
+    private const string Nothing = "Migrated: 0 added, 0 changed, 0 removed";
+
+    private const string Objects = $$$"""
+        PUT kv/a?flags=18446744073709551615 one
+        PUT kv/b two
+        PUT catalog/register {"Node":"db1","Address":"10.0.0.1","NodeMeta":{"rack":"1"},"Service":{"Service":"db","Port":1},"Check":{"Name":"up","ServiceID":"db","Status":"passing"}}
+        PUT acl/policy {"Name":"reader","Rules":"key \"a\" {policy=\"read\"}"}
+        PUT acl/role {"Name":"readers","Policies":[{"Name":"reader"}]}
+        PUT acl/token {"AccessorID":"acce5500-0000-4000-8000-000000000001","SecretID":"{{{Secret}}}","Roles":[{"Name":"readers"}]}
+        POST query {"Name":"near","Service":{"Service":"db"}}
+        PUT config {"Kind":"service-defaults","Name":"db","Protocol":"http"}
+        PUT config {"Kind":"ingress-gateway","Name":"door","Listeners":[{"Port":80,"Protocol":"http","Services":[{"Name":"db"}]}]}
+        PUT config {"Kind":"service-intentions","Name":"db","Sources":[{"Name":"web","Action":"allow"}]}
+        """;
+
+    private const string Session = """PUT session/create {"Node":"db1","NodeChecks":[]}""";
+
+    [Fact]
+    public async Task A_later_run_writes_only_changes_and_deletions()
+    {
+        await using ClusterPair pair = await StartAsync();
+        await SendAsync(pair.Old, Objects);
+        await pair.ForwardAsync();
+        await SendAsync(pair.Old, $$$"""
+            PUT kv/a {{{new string('x', 500_000)}}}
+            DELETE kv/b
+            PUT catalog/deregister {"Node":"db1"}
+            PUT catalog/register {"Node":"db2","Address":"10.0.0.2","Service":{"Service":"db"}}
+            DELETE acl/token/acce5500-0000-4000-8000-000000000001
+            DELETE config/ingress-gateway/door
+            """);
+
+        string printed = await pair.ForwardAsync();
+
+        Assert.DoesNotContain("whole state", printed);
+        Assert.Contains("Migrated: 2 added, 1 changed, 6 removed", printed);
+        Assert.Equal(500_000, (await SendAsync(pair.New, "GET kv/a?raw")).Length);
+        Assert.Equal(403, (await pair.New.SendAsync("GET", "/v1/kv/a", null, $"X-Consul-Token: {Secret}")).Status);
+        Assert.Contains(Nothing, await pair.ForwardAsync());
+    }
+
+    [Fact]
+    public async Task A_new_lock_arrives_with_its_session_and_is_restored_after_it_ended_at_the_target()
+    {
+        await using ClusterPair pair = await StartAsync();
+        await SendAsync(pair.Old, Objects);
+        await pair.ForwardAsync();
+        string session = (await SendAsync(pair.Old, Session)).Split('"')[3];
+        string locked = await SendAsync(pair.Old, $"PUT kv/a?acquire={session} mine\nGET kv/a");
+
+        Assert.DoesNotContain(session, await pair.ForwardAsync());
+        await SendAsync(pair.New, $"PUT session/destroy/{session}");
+        await pair.ForwardAsync();
+
+        Assert.Equal(locked, await SendAsync(pair.New, "GET kv/a"));
+    }
+
+    [Fact]
+    public async Task The_way_back_writes_objects_in_a_working_order_and_lists_the_rest()
+    {
+        await using ClusterPair pair = await StartAsync();
+        await pair.ForwardAsync();
+        string session = (await SendAsync(pair.New, $"{Objects}\n{Session}")).Split('"')[3];
+
+        Assert.EndsWith($"Not carried:\n  + session {session[..8]}\nMigrated: 12 added, 0 changed, 0 removed\n", await pair.BackAsync(code: 2));
+
+        Assert.Equal("one", (await pair.Old.SendAsync("GET", "/v1/kv/a?raw", null, $"X-Consul-Token: {Secret}")).Body);
+        Assert.DoesNotContain("\"new\"", await SendAsync(pair.Old, "GET catalog/nodes"));
+        Assert.Contains(Nothing, await pair.BackAsync(code: 2));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Data_of_the_target_is_overwritten_only_by_force(bool isRepeated)
+    {
+        await using ClusterPair pair = await StartAsync();
+        await SendAsync(pair.Old, "PUT kv/a old");
+        if (isRepeated)
+            await pair.ForwardAsync();
+        await SendAsync(pair.New, "PUT kv/a new");
+
+        Assert.Contains("not by migrate:\n  ~ key a (Value)\n", await pair.ForwardAsync(1));
+        await pair.ForwardAsync(0, "-force", "-dry-run");
+        Assert.Equal("new", await SendAsync(pair.New, "GET kv/a?raw"));
+
+        await pair.ForwardAsync(0, "-force");
+        Assert.Equal("old", await SendAsync(pair.New, "GET kv/a?raw"));
+    }
+
+    [Fact]
+    public async Task Wrong_addresses_and_weak_tokens_change_nothing()
+    {
+        await using ClusterPair pair = await StartAsync(), other = await StartAsync();
+        await SendAsync(pair.Old, Objects);
+        await pair.ForwardAsync();
+        await SendAsync(pair.Old, "PUT kv/late x");
+
+        Assert.Contains("cannot read the source: Unexpected response code: 403", await pair.ForwardAsync(1, "-force", $"-from-token={Secret}"));
+        Assert.Contains("cannot read the source: Unexpected response code: 403", await pair.ForwardAsync(1, "-from-token=", "-token=old-root"));
+        Assert.Contains("cannot read the target: Unexpected response code: 403", await pair.ForwardAsync(1, $"-token={Secret}"));
+        Assert.Contains("swapped", await MigrateAsync(pair.New, pair.Old, 1, "-force"));
+        Assert.Contains("the same cluster", await MigrateAsync(pair.New, pair.New, 1, "-force"));
+        Assert.Contains("data of its own", await MigrateAsync(other.Old, pair.New, 1));
+        Assert.Contains("not by migrate:\n  - key late\n", await pair.BackAsync(1));
+        Assert.Contains("No path to datacenter", await pair.ForwardAsync(1, "-datacenter=far"));
+
+        Assert.Contains("Migrated: 1 added, 0 changed, 0 removed", await pair.ForwardAsync());
+    }
+
+    [Fact]
+    public async Task A_cluster_is_filled_through_its_client_agent_and_keeps_its_nodes()
+    {
+        await using AgentCluster old = await AgentCluster.StartAsync(servers: 1), cluster = await AgentCluster.StartAsync(servers: 3, clients: 1);
+        await UntilReadyAsync(old.Agents[0]);
+        await UntilReadyAsync(cluster.Agents[0]);
+        await SendAsync(cluster.Agents[0], "DELETE kv/whole?recurse");
+        await MigrateAsync(old.Agents[0], cluster.Agents[^1]);
+        await Task.WhenAll(Enumerable.Range(0, 70).Select(number => SendAsync(old.Agents[0], $"PUT kv/many/{number} x")));
+
+        Assert.EndsWith("and 50 more\nMigrated: 70 added, 0 changed, 0 removed\n", await MigrateAsync(old.Agents[0], cluster.Agents[^1], 0, "-datacenter=dc1"));
+
+        foreach (HostedAgent agent in cluster.Agents)
+        {
+            Assert.Equal(70, (await agent.JsonAsync("/v1/kv/many/?keys")).GetArrayLength());
+            await agent.UntilAsync(async () => (await agent.GetAsync($"/v1/catalog/node/{agent.Name}")).Body.Contains(agent.Address, StringComparison.Ordinal), "its node");
+        }
+    }
+}
