@@ -96,6 +96,7 @@ public static class ConsulCommands
         new("tls ca create", "Create a new consul CA", () => new TlsCaCreateCommand()),
         new("tls cert", "Helpers for certificates", TlsCertCreateCommand.CertGroup),
         new("tls cert create", "Create a new certificate", () => new TlsCertCreateCommand()),
+        new("top", "Shows which clients ask for what, and what it costs", () => new TopCommand()),
         new("troubleshoot", "Provides tools to troubleshoot", TroubleshootPortsCommand.Group),
         new("troubleshoot ports", "Prints open and closed ports on a host", () => new TroubleshootPortsCommand()),
         new("validate", "Validate config files/directories", () => new ValidateCommand()),

@@ -48,6 +48,9 @@ public sealed class LimitSettings(ConfigReader keys)
     public TimeSpan RpcClientTimeout { get; } = keys.Duration("limits.rpc_client_timeout", TimeSpan.FromSeconds(60));
     public double RpcRate { get; } = keys.Number("limits.rpc_rate", -1);
     public int RpcMaxBurst { get; } = keys.Integer("limits.rpc_max_burst", 1000);
+
+    /// <summary>Clients that flood are slowed (http-core 1.8).</summary>
+    public bool Fairness { get; } = keys.Flag("limits.fairness", true);
     public int RpcMaxConnsPerClient { get; } = keys.Integer("limits.rpc_max_conns_per_client", 100);
     public long KvMaxValueSizeBytes { get; } = keys.Long("limits.kv_max_value_size", DefaultBodyLimitBytes);
     public long TxnMaxRequestBytes { get; } = keys.Long("limits.txn_max_req_len", DefaultBodyLimitBytes);

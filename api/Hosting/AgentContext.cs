@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Http.Fairness;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Tracing;
@@ -50,6 +51,9 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>Traces requests; null while traces are off. Set by <see cref="Telemetry"/>.</summary>
     public Tracer? Tracer { get; set; }
+
+    /// <summary>Slows clients that flood; null until the HTTP API starts.</summary>
+    public FairGate? Fairness { get; set; }
 
     /// <summary>Completes with the cause when the agent cannot go on.</summary>
     public Task<Exception> Died => _died.Task;

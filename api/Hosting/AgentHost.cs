@@ -6,6 +6,7 @@ using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Agent;
+using Praetor.Api.Http.Fairness;
 using Praetor.Runtime.Events;
 using Praetor.Runtime.Telemetry;
 
@@ -35,6 +36,9 @@ public sealed class AgentHost : IAsyncDisposable
 
     /// <summary>The agent's metrics.</summary>
     public MetricStore Metrics { get; }
+
+    /// <summary>The recent clients of the HTTP API.</summary>
+    internal ClientTable Clients => _context.Fairness!.Clients;
 
     /// <summary>Starts all parts. If one fails, the running ones are stopped.</summary>
     /// <exception cref="AgentStartException">A part could not be started.</exception>

@@ -70,12 +70,12 @@ internal sealed class ClientAgent : IDatacenter
     {
         var requests = new RequestForwarder(AskAsync, RequestToken.AddDefault);
         var streams = new StreamForwarder(StreamAsync, RequestToken.AddDefault);
-        // The answering server applies the rules.
-        routes.AddAll(state, route => route with { Handler = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync, Rules = RouteRules.Public });
+        routes.AddAll(state, route => route with { Handler = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync, Rules = route.Rules.Forwarded() });
         return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))
         {
             Callers = _callers,
             Tracer = _context.Tracer,
+            Fairness = _context.Fairness,
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
             DefaultToken = () => _context.Tokens[AgentTokens.Default],
         };

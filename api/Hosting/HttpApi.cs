@@ -6,6 +6,7 @@ using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Agent.Connect;
 using Praetor.Api.Http.Description;
 using Praetor.Api.Http.Event;
+using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.ProxyFeed;
@@ -37,7 +38,10 @@ internal sealed class HttpApi
             routes.Map("GET", NodeFacts.Path, new NodeFactsEndpoint(agent.Agent, config.Dns.Domains).AnswerAsync, RouteRules.Agent);
         MapUi(routes, context);
         new EventEndpoints(events, datacenter.Pools.Lan.Loop.FireEvent, Guid.NewGuid).Map(routes);
-        ApiServices services = datacenter.ServeState(routes, StateEndpoints.Of(context, datacenter.Pools), OptionsOf(config));
+        RouteTable state = StateEndpoints.Of(context, datacenter.Pools);
+        context.Fairness = OpenFairness(context);
+        new TopEndpoint(context.Fairness.Clients).Map(routes, state);
+        ApiServices services = datacenter.ServeState(routes, state, OptionsOf(config));
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
         var server = new HttpServer(services, routes, context.Loggers);
@@ -96,6 +100,14 @@ internal sealed class HttpApi
         using (var limit = new CancellationTokenSource(s_drainLimit, _context.Time))
             await _server.StopAsync(limit.Token).ConfigureAwait(false);
         await _server.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static FairGate OpenFairness(AgentContext context)
+    {
+        ClientTable clients = context.Keep(new ClientTable(context.Time, static () => Environment.CpuUsage.TotalTime, context.LogOf("agent.fairness")));
+        clients.IsEnforcing = context.Config.Limits.Fairness;
+        context.OnReload(changed => clients.IsEnforcing = changed.Limits.Fairness);
+        return new FairGate(clients, context.Meter.CreateCounter<long>("fairness.refused"));
     }
 
     private static AuditLog? OpenAudit(AgentContext context)

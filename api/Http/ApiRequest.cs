@@ -5,6 +5,7 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Praetor.Api.Http.Connections;
+using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
@@ -89,6 +90,9 @@ public sealed partial class ApiRequest
 
     /// <summary>True if another agent has forwarded the request.</summary>
     internal bool IsForwarded => _features.Get<IForwardingAgent>() is not null;
+
+    /// <summary>What the request costs, and whom.</summary>
+    internal RequestBill Bill { get; } = new();
 
     internal int PathLength { get; private set; }
 
@@ -201,6 +205,7 @@ public sealed partial class ApiRequest
                 byte[] body = buffer.ToArray();
                 reader.AdvanceTo(buffer.End);
                 _readBody = body;
+                Bill.ReceivedBytes = body.Length;
                 return body;
             }
             reader.AdvanceTo(buffer.Start, buffer.End);
@@ -216,6 +221,7 @@ public sealed partial class ApiRequest
         {
             ReadResult read = await reader.ReadAsync().ConfigureAwait(false);
             total += read.Buffer.Length;
+            Bill.ReceivedBytes = total;
             bool fits = total <= limitBytes;
             if (fits)
             {
@@ -250,6 +256,8 @@ public sealed partial class ApiRequest
     /// <summary>Releases the buffers of this request, because the connection may be idle for hours.</summary>
     internal void End()
     {
+        if (Services.Fairness is { } gate)
+            Bill.Close(this, gate.Clients);
         _running?.End();
         _features = s_noFeatures;
         _in = null!;

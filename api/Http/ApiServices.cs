@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
@@ -74,6 +75,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Passes requests for other datacenters on; null if there are none.</summary>
     internal DatacenterForwarder? Datacenters { get; init; }
+
+    /// <summary>Counts requests by client, and slows floods. Optional.</summary>
+    internal FairGate? Fairness { get; init; }
 
     /// <summary>HTTP settings.</summary>
     public HttpOptions Options { get; } = options;

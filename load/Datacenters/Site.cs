@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using System.Net;
 using Praetor.Load.Relaying;
 
 namespace Praetor.Load.Datacenters;
 
-/// <summary>A datacenter of one server with fresh data on disk, which others reach through a relay.</summary>
+/// <summary>A datacenter of one server with fresh data on disk, which others reach through a relay, if it has one.</summary>
 internal sealed class Site : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
@@ -13,11 +14,12 @@ internal sealed class Site : IDisposable
     private readonly HttpClient _http;
 
     /// <summary>Starts the server, with more settings in HCL, and does not wait.</summary>
-    public Site(string binary, Relay relay, string name, string settings = "")
+    public Site(string binary, Relay? relay, string name, string settings = "")
     {
         var prefix = $"127.{Random.Shared.Next(20, 220)}.{Random.Shared.Next(256)}";
         Advertised = $"{prefix}.2";
-        relay.Add(name, $"{prefix}.1", Advertised, 8300, 8302, 8500, 8503);
+        Address = IPAddress.Parse($"{prefix}.1");
+        relay?.Add(name, $"{prefix}.1", Advertised, 8300, 8302, 8500, 8503);
         _http = new HttpClient { BaseAddress = new Uri($"http://{prefix}.1:8500/v1/"), Timeout = s_patience, DefaultRequestHeaders = { { "X-Consul-Token", Token } } };
         _process = Process.Start(new ProcessStartInfo(binary, ["agent", "-server", "-bootstrap-expect=1", $"-datacenter={name}", "-node=s1", $"-data-dir={_data.FullName}",
             $"-bind={prefix}.1", $"-client={prefix}.1", $"-advertise-wan={Advertised}", $"-hcl=log_level = \"error\" {settings}"])
@@ -27,6 +29,9 @@ internal sealed class Site : IDisposable
 
     /// <summary>The token of all requests.</summary>
     public static string Token { get; } = Guid.NewGuid().ToString();
+
+    /// <summary>The address of its listeners.</summary>
+    public IPAddress Address { get; }
 
     /// <summary>Its address at the relay.</summary>
     public string Advertised { get; }

@@ -167,6 +167,7 @@ public sealed class ReferenceTests
         new("limits.rpc_handshake_timeout", ConfigType.String, static c => c.Limits.RpcHandshakeTimeout, "5s", "\"1m\""),
         new("limits.rpc_client_timeout", ConfigType.String, static c => c.Limits.RpcClientTimeout, "1m0s", "\"2m\"", IsReloadable: true),
         new("limits.rpc_rate", ConfigType.Float, static c => c.Limits.RpcRate, "-1", "5", IsReloadable: true),
+        new("limits.fairness", ConfigType.Bool, static c => c.Limits.Fairness, "true", "false", IsReloadable: true),
         new("limits.rpc_max_burst", ConfigType.Int, static c => c.Limits.RpcMaxBurst, "1000", "9", IsReloadable: true),
         new("limits.rpc_max_conns_per_client", ConfigType.Int, static c => c.Limits.RpcMaxConnsPerClient, "100", "9", IsReloadable: true),
         new("limits.kv_max_value_size", ConfigType.Uint, static c => c.Limits.KvMaxValueSizeBytes, "524288", "9"),

@@ -208,6 +208,7 @@ internal sealed class ServerAgent : IDatacenter
         DiskTimeOf = _disks.Of,
         Tracer = _context.Tracer,
         Callers = callers,
+        Fairness = _context.Fairness,
         Federation = _federation.Datacenters,
         KeyReplication = _federation.Keys,
         Failover = _federation.Failover,

@@ -49,7 +49,7 @@ public static class AgentRoom
 
         var life = new LifecycleEndpoints(parts);
         routes.Map("PUT", "/v1/agent/leave", life.LeaveAsync, write);
-        routes.Map("PUT", "/v1/agent/reload", life.ReloadAsync, write);
+        routes.Map("PUT", "/v1/agent/reload", life.ReloadAsync, write.Urgent());
         routes.Map("PUT", "/v1/agent/maintenance", life.MaintenanceAsync, any);
 
         routes.Map("PUT", "/v1/agent/token/", new TokenEndpoint(parts).SetAsync, write);
@@ -69,10 +69,10 @@ public static class AgentRoom
         routes.Map("GET", "/v1/agent/checks", checks.ListAsync, any);
         routes.Map("PUT", "/v1/agent/check/register", checks.RegisterAsync, any);
         routes.Map("PUT", "/v1/agent/check/deregister/", checks.DeregisterAsync, any);
-        routes.Map("PUT", "/v1/agent/check/pass/", checks.PassAsync, any);
-        routes.Map("PUT", "/v1/agent/check/warn/", checks.WarnAsync, any);
-        routes.Map("PUT", "/v1/agent/check/fail/", checks.FailAsync, any);
-        routes.Map("PUT", "/v1/agent/check/update/", checks.UpdateAsync, any);
+        routes.Map("PUT", "/v1/agent/check/pass/", checks.PassAsync, any.Urgent());
+        routes.Map("PUT", "/v1/agent/check/warn/", checks.WarnAsync, any.Urgent());
+        routes.Map("PUT", "/v1/agent/check/fail/", checks.FailAsync, any.Urgent());
+        routes.Map("PUT", "/v1/agent/check/update/", checks.UpdateAsync, any.Urgent());
 
         if (parts.Mesh is { } mesh)
             ConnectEndpoints.Map(routes, mesh);

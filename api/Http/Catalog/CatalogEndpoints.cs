@@ -16,7 +16,7 @@ public static class CatalogEndpoints
     {
         // The body names the datacenter.
         RouteRules write = RouteRules.State with { HasDatacenter = false };
-        routes.Map("PUT", "/v1/catalog/register", CatalogWrites.RegisterAsync, write);
+        routes.Map("PUT", "/v1/catalog/register", CatalogWrites.RegisterAsync, write.Leasing());
         routes.Map("PUT", "/v1/catalog/deregister", CatalogWrites.DeregisterAsync, write);
         routes.Map("PUT", "/v1/internal/service-virtual-ip", VirtualIpWrites.SetAsync, write);
         routes.Map("GET", "/v1/catalog/datacenters", DatacentersAsync, new RouteRules { IsPublic = true, HasReadParameters = true, IsLimited = true });

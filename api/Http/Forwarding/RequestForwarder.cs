@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -82,7 +83,9 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
                 request.ResponseHeaders[name] = values;
         }
 
-        if (status >= 400 && contentType == ContentTypes.Text && request.ResponseHeaders.ContentEncoding.Count == 0)
+        if (FairGate.IsRefusal(request, status))
+            await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
+        else if (status >= 400 && contentType == ContentTypes.Text && request.ResponseHeaders.ContentEncoding.Count == 0)
             request.LogError(status, Encoding.UTF8.GetString(answer.Span[bodyOffset..]));
         // The server has compressed it already if that was wanted.
         await request.SendAsItIsAsync(status, contentType, answer[bodyOffset..]).ConfigureAwait(false);

@@ -8,7 +8,7 @@ public static class KvEndpoints
     public static void Map(RouteTable routes)
     {
         routes.Map("GET", "/v1/kv/", GetAsync, RouteRules.State);
-        routes.Map("PUT", "/v1/kv/", KvPut.AnswerAsync, RouteRules.State with { TakesFence = true });
+        routes.Map("PUT", "/v1/kv/", KvPut.AnswerAsync, RouteRules.State.Leasing("ttl") with { TakesFence = true });
         routes.Map("DELETE", "/v1/kv/", KvDelete.AnswerAsync, RouteRules.State with { TakesFence = true });
     }
 

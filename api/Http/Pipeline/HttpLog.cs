@@ -36,6 +36,12 @@ internal static partial class HttpLog
     [LoggerMessage(1007, LogLevel.Warning, "Request exceeded rate limit: method={Method} url={Path} limit_enforced={Enforced}")]
     public static partial void RateExceeded(ILogger logger, string method, string path, bool enforced);
 
+    [LoggerMessage(1070, LogLevel.Warning, "A client floods this agent and is slowed: from={From} agent={Agent} accessor={Accessor}")]
+    public static partial void ClientSlowed(ILogger logger, string from, string agent, string accessor);
+
+    [LoggerMessage(1071, LogLevel.Information, "A client is no longer slowed: from={From} agent={Agent} accessor={Accessor}")]
+    public static partial void ClientReleased(ILogger logger, string from, string agent, string accessor);
+
     [LoggerMessage(1008, LogLevel.Error, "target URL path is not allowed: base_url={BaseUrl} path={Path}")]
     public static partial void ProxyPathRefused(ILogger logger, string baseUrl, string path);
 

@@ -15,6 +15,9 @@ internal static class RequestToken
         return inQuery;
     }
 
+    /// <summary>The same without a warning about a token in the query.</summary>
+    public static string Peek(ApiRequest request) => request.Query.Count > 0 && request.Query.Get("token") is { Length: > 0 } inQuery ? inQuery : OfHeaders(request);
+
     /// <summary>The same without the query, for an endpoint whose parameters belong to somebody else.</summary>
     public static string OfHeaders(ApiRequest request)
     {

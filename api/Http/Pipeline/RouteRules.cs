@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Kv;
 using Praetor.Core.Acl;
+using Praetor.Core.Fairness;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -71,6 +72,21 @@ public sealed record RouteRules
 
     /// <summary>The right that the caller needs, if it does not depend on a name in the request (acl 7).</summary>
     public AclRight? Right { get; init; }
+
+    /// <summary>The queue of the request while its client is slowed (http-core 1.8).</summary>
+    public Lane Lane { get; init; }
+
+    /// <summary>The parameter without which a request renews no lease. Optional.</summary>
+    public string? LeaseParameter { get; init; }
+
+    /// <summary>Returns the same rules for requests that do not wait behind a flood of their client.</summary>
+    public RouteRules Urgent() => this with { Lane = Lane.Urgent };
+
+    /// <summary>Returns the same rules for a write that may renew a lease.</summary>
+    public RouteRules Leasing(string? parameter = null) => this with { Lane = Lane.Lease, LeaseParameter = parameter };
+
+    /// <summary>Returns the rules of a client agent, which leaves all checks to the answering server.</summary>
+    public RouteRules Forwarded() => Public with { Lane = Lane, LeaseParameter = LeaseParameter, IsLimited = IsLimited };
 
     /// <summary>Returns the same rules for something that the primary datacenter owns.</summary>
     public RouteRules OfPrimary() => this with { IsOfPrimary = true, HasDatacenter = false };

@@ -17,8 +17,14 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
     /// <summary>Path for metrics: with dots for slashes and '_' for the variable part (config 8).</summary>
     public string MetricPath { get; } = (Path.EndsWith('/') ? Path + "_" : Path)[1..].Replace('/', '.');
 
+    /// <summary>Methods and path, for the table of clients.</summary>
+    public string Name { get; } = $"{(Methods.Length == 0 ? "*" : string.Join(',', Methods))} {Path}";
+
+    /// <summary>Answers a request when it is the turn of its client.</summary>
+    public ValueTask AnswerAsync(ApiRequest request) => request.Services.Fairness is { } gate ? gate.AnswerAsync(request, this) : RunAsync(request);
+
     /// <summary>Resolves the token, applies the rules and runs the handler. A request for another datacenter is passed on before that.</summary>
-    public ValueTask AnswerAsync(ApiRequest request)
+    public ValueTask RunAsync(ApiRequest request)
     {
         request.Rules = Rules;
         if ((Rules.IsOfPrimary || (Rules.HasDatacenter && request.Query.Count > 0)) && request.Services.Datacenters is { } others && others.Find(request, Rules) is { } datacenter)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Api.Http.Fairness;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
@@ -88,6 +89,7 @@ internal static class BlockingQueryRunner
 
     private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
+        using WorkTimer work = request.Bill.Measure();
         try
         {
             RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out bool isShared, out bool isReused);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Api.Http.Fairness;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 
@@ -56,7 +57,11 @@ internal sealed class RenderedAnswer
     /// <summary>Renders an answer with a slow filter. Only a few of them run at a time.</summary>
     /// <exception cref="FilterTimeException">It takes too long.</exception>
     public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request) =>
-        request.Services.Filters.TakeTurnAsync(() => OwnOf(query, root, request), request.Aborted);
+        request.Services.Filters.TakeTurnAsync(() =>
+        {
+            using WorkTimer work = request.Bill.Measure();
+            return OwnOf(query, root, request);
+        }, request.Aborted);
 
     /// <summary>Returns the compressed body. For shared answers only.</summary>
     public ReadOnlyMemory<byte> Compressed()

@@ -72,6 +72,7 @@ public sealed class StreamedJson : IDisposable
         if (!HasStarted)
             Start();
         ReadOnlyMemory<byte> bytes = _piece.Memory;
+        _request.Bill.StreamedBytes += bytes.Length;
         if (_gzip is not null)
         {
             _gzip.Write(bytes.Span);

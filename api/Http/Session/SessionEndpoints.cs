@@ -22,7 +22,7 @@ public sealed class SessionEndpoints(TimeSpan ttlMin, Func<Guid> newId)
     {
         routes.Map("PUT", "/v1/session/create", CreateAsync, RouteRules.State with { ElsewhereByClients = new Refusal(500, "cross datacenter lock must be created at server agent") });
         routes.Map("PUT", "/v1/session/destroy/", DestroyAsync, RouteRules.State);
-        routes.Map("PUT", "/v1/session/renew/", RenewAsync, RouteRules.State);
+        routes.Map("PUT", "/v1/session/renew/", RenewAsync, RouteRules.State.Urgent());
         routes.Map("GET", "/v1/session/info/", static request => ReadAsync(request, "Missing session", static id => new SessionsQuery(id, null)), RouteRules.Read);
         routes.Map("GET", "/v1/session/node/", static request => ReadAsync(request, "Missing node name", static node => new SessionsQuery(null, node)), RouteRules.Read);
         routes.Map("GET", "/v1/session/list", static request => new SessionsQuery(null, null).AnswerAsync(request), RouteRules.Read);

@@ -168,6 +168,8 @@ public sealed class RouteRightsTests
         DELETE /v1/operator/raft/peer|?id=x||operator:write
         POST /v1/operator/raft/transfer-leader|||operator:write
         GET /v1/operator/usage|||operator:read
+        GET /v1/agent/top|||operator:read
+        GET /v1/operator/top|||operator:read
         GET /v1/operator/kv-replication|||operator:read
         GET /v1/internal/federation-states|||operator:read
         GET /v1/internal/federation-states/mesh-gateways|||200 {}

@@ -22,6 +22,14 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     }
 
     [Fact]
+    public async Task Top_of_another_datacenter_names_the_agent_that_a_client_asked()
+    {
+        await cluster.OtherServer.GetAsync("/v1/session/list?dc=dc2");
+
+        Assert.Matches("(?s)^Clients of s1 in dc2.* s2 +[^ ]+ +GET /v1/session/list ", (await cluster.Client.RunAsync("top", "-datacenter=dc2", "-limit=1000")).Output);
+    }
+
+    [Fact]
     public async Task A_server_of_another_datacenter_cannot_join_the_LAN_pool_4()
     {
         Reply refused = await cluster.Server.SendAsync("PUT", $"/v1/agent/join/{cluster.FarServer.Address}");

@@ -1,0 +1,60 @@
+using System.Globalization;
+using System.Text.Json;
+using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
+
+namespace Praetor.Api.Cli.Commands.Operator;
+
+/// <summary>top (http-core 1.8).</summary>
+internal sealed class TopCommand : ClientCommand
+{
+    private static readonly string[] s_titles = ["Address", "Agent", "Accessor", "Route", "Lane", "Req/s", "CPU%", "Requests", "CPU(ms)", "Refused", "State"];
+    private static readonly string[] s_fields = ["Address", "Agent", "AccessorID", "Route", "Lane", "RequestsPerSecond", "CPUPercent", "Requests", "CPUMilliseconds", "Refused"];
+
+    private readonly BoolFlag _local;
+    private readonly UintFlag _limit;
+
+    /// <summary>Declares the flags.</summary>
+    public TopCommand() : base(ClientFlagGroups.Server)
+    {
+        _local = Declare(new BoolFlag("local", "Shows the clients of a client agent, and not those of its server."));
+        _limit = Declare(new UintFlag("limit", "Number of rows, at most 1000. The default is 20."));
+    }
+
+    /// <inheritdoc/>
+    public override string Usage => "top [options]";
+
+    /// <inheritdoc/>
+    public override string Description => """
+        Shows which clients ask a server for what, the most expensive first, and
+        which of them are slowed. Req/s and CPU% are those of the last second.
+
+            $ consul top -limit=5
+        """;
+
+    /// <inheritdoc/>
+    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    {
+        if (call.TooMany(0) is { } tooMany)
+            return call.Io.Fail(tooMany);
+        using var client = Connect(call);
+        if (client is null)
+            return ExitCode.Failure;
+        var query = new ApiQuery(_local.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
+        if (_limit.IsSet(call.Flags))
+            query = query.With("limit", _limit.Get(call.Flags).ToString(CultureInfo.InvariantCulture));
+        var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        using var json = answer.ReadJson(out _);
+        if (json is null)
+            return call.Io.Fail($"Error fetching the clients: {answer.Error ?? "the agent's answer is not JSON"}");
+        JsonElement top = json.RootElement;
+        List<string[]> rows = [s_titles];
+        foreach (JsonElement row in top.Field("Rows").Elements())
+            rows.Add([.. s_fields.Select(name => row.Field(name).AsText() is { Length: > 0 } text ? text : "-"), IsSet(row, "Slowed") ? "slowed" : "ok"]);
+        call.Io.Out.WriteLine($"Clients of {top.Text("Node")} in {top.Text("Datacenter")}, fairness is {(IsSet(top, "Fairness") ? "on" : "off")}");
+        call.Io.Out.Write(ColumnTable.Format(rows));
+        return ExitCode.Success;
+    }
+
+    private static bool IsSet(JsonElement owner, string name) => owner.Field(name).ValueKind == JsonValueKind.True;
+}

@@ -1,0 +1,106 @@
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
+using Praetor.Core.Fairness;
+
+namespace Praetor.Api.Http.Fairness;
+
+/// <summary>The client, the lane and the cost of a request. It remembers the client for the next request of the connection. Not thread-safe.</summary>
+internal sealed class RequestBill
+{
+    private const int MaxLeaseBytes = 4096;
+
+    /// <summary>One request in so many is measured. After an expensive one, as many in a row are.</summary>
+    private const int Sample = 128;
+
+    /// <summary>The prices of <see cref="RequestCost"/> cover shorter work.</summary>
+    private const long ExpensiveUs = 200;
+
+    private ClientAccount? _client;
+    private ClientKey _key;
+    private string _token = "";
+    private bool _isForwarded;
+    private bool _isMeasured;
+    private Route? _route;
+    private long _measuredUs;
+
+    public Lane Lane { get; private set; }
+
+    /// <summary>What the request has paid to a <see cref="Throttle"/>; 0 if it met none.</summary>
+    public long PaidUs { get; set; }
+
+    /// <summary>Bytes of the body that were read.</summary>
+    public long ReceivedBytes { get; set; }
+
+    /// <summary>Bytes of an answer that is rendered in pieces.</summary>
+    public long StreamedBytes { get; set; }
+
+    /// <summary>Starts a request and returns its client.</summary>
+    public ClientAccount Open(ApiRequest request, Route route, ClientTable table)
+    {
+        // Without access control a token proves nothing.
+        string token = request.Services.Callers is null ? "" : RequestToken.Peek(request);
+        if (_client is not { IsListed: true, Key.Token: not ClientKey.UnknownToken } || token != _token)
+            _client = Identify(request, token, table);
+        (_route, Lane, _isMeasured) = (route, LaneOf(request, route.Rules), _client.ToMeasure > 0);
+        PaidUs = ReceivedBytes = StreamedBytes = _measuredUs = 0;
+        if (_isMeasured)
+            _client.ToMeasure--;
+        return _client;
+    }
+
+    /// <summary>Measures work without an await, if the request belongs to the sample.</summary>
+    public WorkTimer Measure() => _isMeasured ? new WorkTimer(this) : default;
+
+    /// <summary>Thread-safe: a handler may continue on another thread before its first part has returned.</summary>
+    public void AddMeasured(long workUs) => Interlocked.Add(ref _measuredUs, workUs);
+
+    /// <summary>Ends a request that does not run.</summary>
+    public void Refuse()
+    {
+        _client!.UsageOf(_route!.Name, Lane).AddRefused();
+        _route = null;
+    }
+
+    /// <summary>Books the cost of a request that has ended, if it was opened.</summary>
+    public void Close(ApiRequest request, ClientTable table)
+    {
+        if (_route is not { } route || _client is not { } client)
+            return;
+        _route = null;
+        bool isExpensive = _measuredUs >= ExpensiveUs;
+        long bodiesUs = RequestCost.BodiesUs(ReceivedBytes, request.ResponseHeaders.ContentLength ?? 0, StreamedBytes);
+        long costUs = RequestCost.BaseUs(request.Method != "GET", _isForwarded) + Math.Max(bodiesUs, isExpensive ? _measuredUs : 0);
+        if (PaidUs > 0)
+            client.Throttle?.Settle(Lane, PaidUs, costUs);
+        // A long wait may outlast the account.
+        if (!client.IsListed || client.Key.Token == ClientKey.UnknownToken)
+            client = table.FindOrAdd(HasValidToken(request, route) ? _key : client.Key with { Address = _key.Address, Agent = _key.Agent }, request.AgentNode);
+        if (request.Caller.AccessorId is { Length: > 0 } accessor && !ReferenceEquals(accessor, client.Accessor) && client.IsListed)
+            client.Accessor = accessor;
+        long number = client.UsageOf(route.Name, Lane).Add(costUs);
+        if (isExpensive)
+            client.ToMeasure = Sample;
+        else if (number % Sample == 1)
+            client.ToMeasure = Math.Max(client.ToMeasure, 1);
+    }
+
+    /// <summary>An agent that forwards a request does not resolve its token. The answer shows whether the server accepted it.</summary>
+    private static bool HasValidToken(ApiRequest request, Route route) => ReferenceEquals(request.Caller, Caller.Unrestricted)
+        ? route.Rules.IsLimited && request.HasResponseStarted && request.AnsweredStatus is 200 or 404
+        : request.Caller.AccessorId.Length > 0;
+
+    private static Lane LaneOf(ApiRequest request, RouteRules rules) => rules.Lane switch
+    {
+        Lane.Lease when request.ContentLength is null or > MaxLeaseBytes || (rules.LeaseParameter is { } name && !request.Query.HasValue(name)) => Lane.Ordinary,
+        Lane.Ordinary when request.Query.Count > 0 && request.Method == "GET" && (request.Query.HasValue("index") || request.Query.HasValue("hash")) => Lane.Blocking,
+        var lane => lane,
+    };
+
+    private ClientAccount Identify(ApiRequest request, string token, ClientTable table)
+    {
+        string agent = request.AgentNode;
+        (_token, _isForwarded) = (token, request.IsForwarded);
+        _key = new ClientKey(request.RemoteAddress, agent.GetHashCode(StringComparison.Ordinal), token.Length == 0 ? ClientKey.NoToken : token.GetHashCode(StringComparison.Ordinal));
+        return table.Find(_key) ?? table.FindOrAdd(token.Length == 0 ? _key : _key with { Token = ClientKey.UnknownToken }, agent);
+    }
+}

@@ -1,0 +1,168 @@
+using System.Buffers;
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Http;
+using Praetor.Api.Http.Fairness;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Fairness;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Fairness;
+
+/// <summary>The pipeline of a busy agent, in virtual time and without sockets (http-core 1.8). An answer that is complete at once has not waited.</summary>
+public sealed class FairGateTests : IDisposable
+{
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+
+    private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new();
+    private readonly ClientTable _clients;
+    private readonly ForwardedHttp _http;
+
+    public FairGateTests()
+    {
+        // A flood consists of few requests with answers of 1 ms each.
+        _clients = new ClientTable(_time, () => _time.GetElapsedTime(0), _log) { Limits = new FloodLimits(0.8, 0.2, 0.01) };
+        var routes = new RouteTable();
+        routes.Map("GET", "/read", Empty, RouteRules.None);
+        routes.Map("PUT", "/renew", Empty, RouteRules.None.Urgent());
+        routes.Map("PUT", "/key", Empty, RouteRules.None.Leasing("ttl"));
+        routes.Map("GET", "/hash", static request => request.SendAsync(200, null, SHA512.HashData(new byte[8 << 20])), RouteRules.None);
+        routes.Map("GET", "/list", static request =>
+        {
+            request.Bill.StreamedBytes = 250_000;
+            return Empty(request);
+        }, RouteRules.Public);
+        var callers = new RuledCallers(new Dictionary<string, string> { ["flood"] = "", ["calm"] = "" });
+        var services = new ApiServices(null, new HttpOptions(), _time, NullLoggerFactory.Instance) { Callers = callers, Fairness = new FairGate(_clients) };
+        _http = new ForwardedHttp(new ApiApplication(services, routes));
+
+        static ValueTask Empty(ApiRequest request) => request.RespondEmptyAsync();
+    }
+
+    public void Dispose() => _clients.Dispose();
+
+    [Fact]
+    public async Task A_refusal_is_delayed_by_a_second()
+    {
+        Flood();
+        Task<string> refused = SendAsync("GET /read");
+        Assert.False(refused.IsCompleted);
+        _time.Advance(s_second);
+        Assert.Equal("429 1", await refused);
+        Assert.True(_log.Contains("floods this agent and is slowed: from=1.0.0.0 agent=c1"));
+    }
+
+    [Theory]
+    [InlineData("calm", 1, "c1")]
+    [InlineData("flood", 2, "c1")]
+    [InlineData("flood", 1, "c2")]
+    public void Another_token_address_or_agent_is_another_client(string token, int address, string agent)
+    {
+        Flood();
+        Assert.Equal("200", Now(SendAsync("GET /read", token, address, agent)));
+    }
+
+    [Theory]
+    [InlineData("PUT /renew", 0, "200")]
+    [InlineData("PUT /key?ttl=10s", 100, "200")]
+    [InlineData("PUT /key", 100, "waits")]
+    [InlineData("PUT /key?ttl=10s", 5000, "429 1")]
+    public void Renewals_pass_the_flood_of_their_client(string request, int bodyBytes, string expected)
+    {
+        Flood();
+        Assert.Equal(expected, Now(SendAsync(request, bodyBytes: bodyBytes)));
+    }
+
+    [Theory]
+    [InlineData("PUT /renew", "PUT /key?ttl=1s")]
+    [InlineData("PUT /key?ttl=1s", "PUT /renew")]
+    [InlineData("GET /read?index=1", "PUT /renew")]
+    public void No_lane_is_a_way_around_or_blocks_another(string flood, string other)
+    {
+        Flood();
+        Assert.InRange(Send(500, flood).Count(static answer => answer.IsCompleted), 1, 50);
+        Assert.Equal("200", Now(SendAsync(other)));
+    }
+
+    [Fact]
+    public async Task Thousands_of_blocking_queries_are_not_refused_and_run_when_fairness_is_turned_off()
+    {
+        Flood();
+        Task<string>[] waiting = Send(5000, "GET /read?index=7");
+        _clients.IsEnforcing = false;
+        _time.Advance(s_second);
+        Assert.All(await Task.WhenAll(waiting), static answer => Assert.Equal("200", answer));
+    }
+
+    [Fact]
+    public void Blocking_queries_of_others_do_not_slow_a_lone_client()
+    {
+        Flood(others: "GET /read?index=7");
+        Assert.Equal("200", Now(SendAsync("GET /read")));
+    }
+
+    [Fact]
+    public void Invented_tokens_are_one_client()
+    {
+        Flood(static () => Guid.NewGuid().ToString());
+        Assert.Equal("waits", Now(SendAsync("GET /read", "one more")));
+        Assert.Equal("200", Now(SendAsync("GET /read", "calm")));
+    }
+
+    [Fact]
+    public void The_table_is_bounded_and_a_flood_cannot_hide_in_a_full_one()
+    {
+        for (int address = 10; address < 3000; address++)
+            _ = SendAsync("GET /read", "calm", address);
+        Assert.InRange(_clients.Rows().Count, 2000, ClientTable.MaxClients / 2 + 1);
+        _time.Advance(s_second);
+        Flood();
+        Assert.Equal("waits", Now(SendAsync("GET /read")));
+    }
+
+    [Fact]
+    public void An_idle_agent_forgets_its_clients_and_runs_no_timer()
+    {
+        Send(1, "GET /read");
+        _time.Advance(61 * s_second);
+        Assert.Equal((0, 0), (_clients.Rows().Count, _time.ActiveTimers));
+    }
+
+    [Fact]
+    public void Expensive_requests_with_short_answers_cost_their_processor_time()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "measured on Linux only");
+        Send(4, "GET /hash");
+        Assert.True(Assert.Single(_clients.Rows()).CostUs > 3000);
+    }
+
+    private static string Now(Task<string> answer) => answer.IsCompleted ? answer.Result : "waits";
+
+    /// <summary>Floods for three seconds beside another client, and then fills the ordinary queue.</summary>
+    private void Flood(Func<string>? token = null, string others = "GET /read")
+    {
+        Send(1, "GET /read");
+        for (int second = 0; second < 4; second++)
+        {
+            if (second > 0)
+                _time.Advance(s_second);
+            for (int i = 0; i < 500; i++)
+                _ = SendAsync("GET /list", token?.Invoke() ?? "flood");
+            Send(10, others, "calm");
+        }
+    }
+
+    private Task<string>[] Send(int count, string request, string token = "flood") => [.. Enumerable.Range(0, count).Select(_ => SendAsync(request, token))];
+
+    /// <summary>Returns the status and Retry-After.</summary>
+    private async Task<string> SendAsync(string request, string token = "flood", int address = 1, string agent = "c1", int bodyBytes = 0)
+    {
+        var encoded = new ArrayBufferWriter<byte>();
+        ForwardedCodec.Write(encoded, agent, new IPAddress(address), request[..3], request[4..], ForwardedCodec.HeadersOf(token), new byte[bodyBytes]);
+        var (status, headers, _) = ForwardedCodec.ReadAnswer((await _http.AnswerAsync(encoded.WrittenMemory, CancellationToken.None)).Span);
+        return $"{status} {headers["Retry-After"]}".Trim();
+    }
+}

@@ -1,0 +1,58 @@
+using System.Text.Json;
+using Praetor.Core.Fairness;
+using Praetor.Tests.Host;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Fairness;
+
+/// <summary>Floods of whole agents, with limits so low that a slow machine reaches them (http-core 1.8).</summary>
+public sealed class FloodedAgentTests
+{
+    private const string Secret = "3f0c1d52-7a41-4be0-9a55-0d6a2c9e71b4";
+    private const string Token = $"X-Consul-Token: {Secret}";
+    private const string Settings = $$"""{"acl": {"enabled": true, "default_policy": "allow", "tokens": {"initial_management": "{{Secret}}"} } }""";
+
+    [Theory]
+    [InlineData(1, 0, false)]
+    [InlineData(3, 1, false)]
+    [InlineData(1, 1, true)]
+    public async Task A_flood_gets_429_while_others_are_answered_and_top_names_it(int servers, int clients, bool isSlowedByClientAgent)
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers, clients, Settings);
+        HostedAgent asked = cluster.Agents[^1];
+        Reply self = null!;
+        await asked.UntilAsync(async () => (self = await asked.SendAsync("GET", "/v1/acl/token/self", header: Token)).Status == 200, "the token");
+        using var token = JsonDocument.Parse(self.Body);
+        foreach (HostedAgent agent in cluster.Agents.Where(agent => agent.IsServer != isSlowedByClientAgent))
+            agent.Host.Clients.Limits = new FloodLimits(0, 0.005, 0.004) { Period = TimeSpan.FromMilliseconds(150) };
+
+        Reply? refused = null;
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        async Task RepeatAsync(Func<Task> step)
+        {
+            while (refused is null && !patience.IsCancellationRequested)
+                await step();
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, 48).Select(_ => RepeatAsync(async () =>
+        {
+            if (await asked.SendAsync("PUT", "/v1/kv/flood", new string('x', 5000), Token) is { Status: 429 } reply)
+                refused = reply;
+        })).Concat(Enumerable.Range(0, 3).Select(_ => RepeatAsync(async () =>
+        {
+            Assert.Equal(404, (await asked.GetAsync("/v1/kv/calm?stale")).Status);
+            await Task.Delay(100);
+        }))));
+        Assert.Equal("1", refused?.Header("Retry-After"));
+
+        foreach (string renewal in new[] { "session/renew/none", "agent/check/pass/none", "kv/lease?ttl=1m", "catalog/register" })
+            Assert.NotEqual(429, (await asked.SendAsync("PUT", $"/v1/{renewal}", "{}", Token)).Status);
+        string top = "";
+        foreach (HostedAgent agent in cluster.Agents)
+            top += (await agent.RunAsync("top", "-local", "-limit=100")).Output;
+        Assert.Matches($@"{asked.Name} +{token.RootElement.GetProperty("AccessorID")} +PUT /v1/kv/ +ordinary( +[0-9.]+){{4}} +[1-9]", top);
+        Assert.All(["renew/ +urgent", "pass/ +urgent", "kv/ +lease", "register +lease"], row => Assert.Matches(row, top));
+        Assert.DoesNotContain(Secret, top, StringComparison.Ordinal);
+        Assert.StartsWith("Clients of s", (await asked.RunAsync("top")).Output, StringComparison.Ordinal);
+    }
+}
