@@ -54,6 +54,7 @@ public sealed class LimitSettings(ConfigReader keys)
     public int RpcMaxConnsPerClient { get; } = keys.Integer("limits.rpc_max_conns_per_client", 100);
     public long KvMaxValueSizeBytes { get; } = keys.Long("limits.kv_max_value_size", DefaultBodyLimitBytes);
     public long TxnMaxRequestBytes { get; } = keys.Long("limits.txn_max_req_len", DefaultBodyLimitBytes);
+    public long TxnMaxOps { get; } = keys.Long("limits.txn_max_ops", 128);
     /// <summary>disabled, permissive or enforcing.</summary>
     public string RequestMode { get; } = keys.Text("limits.request_limits.mode", "disabled");
     public double ReadRate { get; } = keys.Number("limits.request_limits.read_rate", -1);

@@ -68,7 +68,7 @@ internal sealed class ClientAgent : IDatacenter
 
     public ApiServices ServeState(RouteTable routes, RouteTable state, HttpOptions options)
     {
-        var requests = new RequestForwarder(AskAsync, RequestToken.AddDefault);
+        var requests = new RequestForwarder(AskAsync, RequestToken.AddDefault) { Large = StreamAsync };
         var streams = new StreamForwarder(StreamAsync, RequestToken.AddDefault);
         routes.AddAll(state, route => route with { Handler = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync, Rules = route.Rules.Forwarded() });
         return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))

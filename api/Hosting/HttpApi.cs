@@ -11,6 +11,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Events;
 
 namespace Praetor.Api.Hosting;
@@ -72,8 +73,9 @@ internal sealed class HttpApi
         AlwaysIndentJson = config.DevMode,
         DefaultQueryTime = config.DefaultQueryTime,
         MaxQueryTime = config.MaxQueryTime,
-        KvMaxValueSizeBytes = config.Limits.KvMaxValueSizeBytes,
-        TxnMaxRequestBytes = config.Limits.TxnMaxRequestBytes,
+        KvMaxValueSizeBytes = Math.Min(config.Limits.KvMaxValueSizeBytes, UploadLimits.MaxValueBytes),
+        TxnMaxRequestBytes = Math.Min(config.Limits.TxnMaxRequestBytes, Http.Txn.TxnBuffer.MaxBytes),
+        TxnMaxOps = Math.Min(config.Limits.TxnMaxOps, UploadLimits.MaxTxnOps),
         MaxConnectionsPerClient = config.Limits.HttpMaxConnsPerClient,
         ResponseHeaders = config.Http.ResponseHeaders.ToDictionary(static header => header.Key, static header => HeaderText.Of(header.Value).Trim(), StringComparer.OrdinalIgnoreCase),
         BlockEndpoints = config.Http.BlockEndpoints,

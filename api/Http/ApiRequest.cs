@@ -10,6 +10,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http;
 
@@ -223,15 +224,42 @@ public sealed partial class ApiRequest
             total += read.Buffer.Length;
             Bill.ReceivedBytes = total;
             bool fits = total <= limitBytes;
-            if (fits)
+            try
             {
-                foreach (ReadOnlyMemory<byte> segment in read.Buffer)
+                foreach (ReadOnlyMemory<byte> segment in fits ? read.Buffer : default)
                     target.Write(segment.Span);
             }
-            reader.AdvanceTo(read.Buffer.End);
+            finally
+            {
+                // The writer may refuse the bytes. The connection must stay readable for the answer.
+                reader.AdvanceTo(read.Buffer.End);
+            }
             if (!fits || read.IsCompleted)
                 return fits;
         }
+    }
+
+    /// <summary>True if the body is longer than a small value. Waits for so much of a chunked body, and leaves it unread.</summary>
+    internal ValueTask<bool> HasLargeBodyAsync() => ContentLength is { } length ? new(length > UploadLimits.SmallValueBytes) : PeekLargeBodyAsync();
+
+    private async ValueTask<bool> PeekLargeBodyAsync()
+    {
+        while (true)
+        {
+            ReadResult read = await BodyReader.ReadAsync().ConfigureAwait(false);
+            bool isLarge = read.Buffer.Length > UploadLimits.SmallValueBytes, isKnown = isLarge || read.IsCompleted;
+            BodyReader.AdvanceTo(read.Buffer.Start, isKnown ? read.Buffer.Start : read.Buffer.End);
+            if (isKnown)
+                return isLarge;
+        }
+    }
+
+    /// <summary>Call it before a large value is added to the answer.</summary>
+    /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>
+    internal void ExpectLargeAnswer()
+    {
+        if (_features.Get<IForwardingAgent>() is { MayRepeatAsStream: true })
+            throw new StreamNeededException();
     }
 
     /// <summary>Starts the next request of the connection.</summary>

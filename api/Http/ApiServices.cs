@@ -4,6 +4,7 @@ using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Http.Txn;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Changes;
@@ -105,6 +106,12 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Limits the output buffers of long answers.</summary>
     internal OutputBudget Output { get; } = new(options.OutputBudgetBytes);
+
+    /// <summary>Limits the bodies of long transactions in memory.</summary>
+    internal OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
+
+    /// <summary>Limits the large requests and answers that are passed on at a time. Each needs a connection, of which a server allows 100 by default.</summary>
+    internal SemaphoreSlim LargeForwards { get; } = new(32);
 
     /// <summary>Limits the time of slow filters.</summary>
     internal FilterTime Filters { get; } = new(options.FilterTime);

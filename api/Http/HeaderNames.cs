@@ -22,6 +22,12 @@ internal static class HeaderNames
     public const string Via = "X-Praetor-Via";
     public const string DeniedBy = "X-Praetor-Denied-By";
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
+
+    /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value.</summary>
+    public const string MayStream = "X-Praetor-Stream";
+
+    /// <summary>Between agents: the Content-Length of a request that is passed on as a stream.</summary>
+    public const string StreamLength = "X-Praetor-Length";
 }
 
 /// <summary>Content types of answers.</summary>

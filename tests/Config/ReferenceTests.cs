@@ -171,6 +171,7 @@ public sealed class ReferenceTests
         new("limits.rpc_max_burst", ConfigType.Int, static c => c.Limits.RpcMaxBurst, "1000", "9", IsReloadable: true),
         new("limits.rpc_max_conns_per_client", ConfigType.Int, static c => c.Limits.RpcMaxConnsPerClient, "100", "9", IsReloadable: true),
         new("limits.kv_max_value_size", ConfigType.Uint, static c => c.Limits.KvMaxValueSizeBytes, "524288", "9"),
+        new("limits.txn_max_ops", ConfigType.Uint, static c => c.Limits.TxnMaxOps, "128", "9"),
         new("limits.txn_max_req_len", ConfigType.Uint, static c => c.Limits.TxnMaxRequestBytes, "524288", "9"),
         new("limits.request_limits.mode", ConfigType.String, static c => c.Limits.RequestMode, "disabled", "\"enforcing\"", IsReloadable: true),
         new("limits.request_limits.read_rate", ConfigType.Float, static c => c.Limits.ReadRate, "-1", "9", IsReloadable: true),

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.IO.Pipelines;
 using System.Text;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
@@ -270,6 +271,28 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
             Assert.True((await PutAsync(server, IdOf(server), "v")).IsApplied);
 
         Assert.Equal([method], _network.Called.Distinct());
+    }
+
+    [Fact]
+    public async Task A_value_in_pieces_survives_the_death_of_the_leader_and_lost_answers()
+    {
+        await StartThreeAsync();
+        ServerRuntime leader = await LeaderAsync(), sender = _servers.Values.First(server => server != leader);
+        await sender.ProposeAsync(new SetFeatureLevel(FeatureLevel.Leases).Encode(), CancellationToken.None);
+        byte[] value = Storage.RecordHeapConformance.Bytes(400_000, 1);
+        var body = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
+        Task<CommandResult> write = sender.ProposeWithValueAsync(new SetKey("k"u8, 0, 0).Encode(), body.Reader.AsStream(), value.Length, CancellationToken.None).AsTask();
+        await body.Writer.WriteAsync(value.AsMemory(0, 200_000), CancellationToken.None);
+        await EventuallyAsync(() => sender.Root.Uploads is [{ Pieces: 3 }]);
+
+        _network.Leave(IdOf(leader));
+        await leader.DisposeAsync();
+        _network.LoseAnswers(2);
+        body.Writer.Write(value.AsSpan(200_000));
+        await body.Writer.CompleteAsync();
+
+        Assert.True((await write).IsApplied);
+        Assert.True((await sender.ReadAsync(ReadConsistency.Default, CancellationToken.None)).Kv.TryGet("k"u8, out KvEntry? entry) && sender.Heap.Holds(entry.Version, value));
     }
 
     private async Task WriteUntilAsync(int writer, List<string> acknowledged, CancellationToken over)

@@ -26,6 +26,10 @@ internal sealed class HeldHeap : IRecordHeap
         _heap.Put(version, record);
     }
 
+    public void Append(long version, ReadOnlySpan<byte> bytes) => _heap.Append(version, bytes);
+
+    public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) => _heap.ReadPartAsync(version, number, cancellation);
+
     public void Free(long version) => _heap.Free(version);
 
     public RecordRead TryRead<TReader>(long version, ref TReader reader)

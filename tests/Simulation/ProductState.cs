@@ -46,6 +46,8 @@ internal sealed class ProductState
         return Result.IsApplied;
     }
 
+    public IRecordHeap Heap => _heap;
+
     /// <summary>The session that holds a key; empty for none.</summary>
     public string HolderOf(ReadOnlySpan<byte> key) => Root.Kv.TryGet(key, out KvEntry? entry) ? entry.Session ?? "" : "";
 

@@ -14,6 +14,7 @@ using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
 using Praetor.Core.State.Txn;
+using Praetor.Core.State.Uploads;
 using Praetor.Tests.State.Acl;
 using Praetor.Tests.State.Peering;
 
@@ -216,7 +217,7 @@ internal static class CommandExamples
         new() { Verb = TxnVerb.CheckSet, Check = s_check with { Node = "Node3" } },
     ];
 
-    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies()).Concat(Leases());
+    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies()).Concat(Leases()).Concat(Uploads());
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(
@@ -282,6 +283,14 @@ internal static class CommandExamples
         ("service", Done(new RegisterLeased(2000, StateHarness.Node("Made") with { Service = StateHarness.Service("job") }).Encode())),
         ("all", Done(new ExpireLeases("restore-1", 512, [new(1000, 7), new(2000, 6)]).Encode())),
         ("all", Done(new FencedWrite(new Fence(Bytes("held"), 1, 2, First), Done(new DeleteTree("gone/"u8).Encode())).Encode())),
+    ];
+
+    private static IEnumerable<(string Name, byte[] Command)> Uploads() =>
+    [
+        ("all", Done(new UploadPiece("u", 0, "ab"u8).Encode())),
+        ("all", Done(new CommitUpload("v", 2, Done(new SetKey("k"u8, 0, casIndex: null).Encode())).Encode())),
+        ("none", Done(new CommitUpload("", 0, []).Encode())),
+        ("all", Done(new AbandonUpload("v").Encode())),
     ];
 
     private static IEnumerable<(string Name, byte[] Command)> Restores() =>

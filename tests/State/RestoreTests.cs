@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
+using Praetor.Core.State.Uploads;
 using Praetor.Storage.Heap;
 
 namespace Praetor.Tests.State;
@@ -262,7 +263,7 @@ public sealed class RestoreTests
     public void A_record_too_long_for_the_log_is_refused_before_any_part_is_sent()
     {
         _other.Put("large", new string('x', CommandEncoding.MaxBytes - 100));
-        using var pieces = new SnapshotPieces(new MemoryStream(Save(_other)), 1000);
+        using var pieces = new SnapshotPieces(new MemoryStream(Save(_other)), pieceBytes: UploadLimits.MaxBytes - CommandEncoding.MaxBytes);
 
         Assert.Contains("too large for the log", Assert.Throws<InvalidDataException>(() => pieces.Check()).Message, StringComparison.Ordinal);
     }

@@ -48,6 +48,10 @@ public sealed class TxnReadTests
 
         public void Put(long version, ReadOnlySpan<byte> record) => records.Put(version, record);
 
+        public void Append(long version, ReadOnlySpan<byte> bytes) => records.Append(version, bytes);
+
+        public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) => records.ReadPartAsync(version, number, cancellation);
+
         public void Free(long version) => records.Free(version);
 
         public RecordRead TryRead<TReader>(long version, ref TReader reader)

@@ -1,4 +1,5 @@
 using Praetor.Core.Ports;
+using Praetor.Core.State.Uploads;
 using Praetor.Storage.Heap;
 
 namespace Praetor.Tests.Storage;
@@ -38,6 +39,24 @@ public abstract class RecordHeapConformance : IDisposable
         public byte[]? Bytes;
 
         public void OnRecord(ReadOnlySpan<byte> record) => Bytes = record.ToArray();
+    }
+
+    [Fact]
+    public async Task An_appended_record_is_read_whole_or_in_parts_and_freed_completely()
+    {
+        byte[] bytes = Bytes(3_000_000, 1);
+        foreach (byte[] part in bytes.Chunk(70_000))
+            Heap.Append(1, part);
+        Heap.Put(2, bytes);
+        Heap.Put(3, bytes.AsSpan(0, 10));
+
+        Assert.Equal(bytes, await ReadAsync(Heap, 1));
+        Assert.True(new RecordParts(Heap, 1, bytes.Length).HasSameBytes(new RecordParts(Heap, 2, bytes.Length)));
+        Assert.True(new RecordParts(Heap, 1, 10).HasSameBytes(new RecordParts(Heap, 3, 10)));
+        Heap.Free(1);
+        Assert.Equal((2, 3_000_010), (Heap.Count, Heap.LiveBytes));
+        for (int part = 0; part < 200; part++)
+            Assert.True((await Heap.ReadPartAsync(1, part, CancellationToken.None)).IsEmpty);
     }
 
     [Theory]

@@ -18,7 +18,7 @@ public enum Lane : byte
     /// <summary>One stream and its answer.</summary>
     Stream = 3,
 
-    /// <summary>One stream of a client agent, which may only be <see cref="Praetor.Core.Ports.ServerMethod.HttpStream"/>.</summary>
+    /// <summary>One stream of a client agent or another datacenter: HTTP, or a copied key.</summary>
     AgentStream = 4,
 }
 

@@ -39,7 +39,9 @@ internal sealed class ServerFederation
         callee.Serve(ServerMethod.RunQuery, Failover.AnswerAsync);
         var host = new ReplicaHost(server);
         callee.Serve(ServerMethod.Replicate, new ReplicaServer(host, tokens.Callers).AnswerAsync);
-        callee.Serve(ServerMethod.CopyKeys, new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy).AnswerAsync);
+        var keys = new KeySource(server, tokens.Callers, config.Acl.EnableKeyListPolicy);
+        callee.Serve(ServerMethod.CopyKeys, keys.AnswerAsync);
+        callee.KeyStream = (request, _, reply, cancelled) => keys.StreamAsync(request, reply, cancelled);
         ILogger log = context.LogOf("agent.server.replication");
         var rounds = new ReplicationRounds(host, Datacenters, context.Time, log);
         Keys = new KeyReplication(() => context.Current.KeyRules, server, Datacenters, rounds, ReplicationToken, context.Time, log);
@@ -116,7 +118,7 @@ internal sealed class ServerFederation
     public DatacenterForwarder Forwarder(RequestLimits limits) => new(
         Datacenters.Knows,
         datacenter => (request, isRead, wait, cancelled) => Datacenters.AskAsync(datacenter, ServerMethod.Http, request, isRead, wait, _context.CallTimeout, cancelled),
-        datacenter => (request, body, reply, cancelled) => Datacenters.StreamAsync(datacenter, request, body, reply, cancelled),
+        datacenter => (request, body, reply, cancelled) => Datacenters.StreamAsync(datacenter, ServerMethod.HttpStream, request, body, reply, cancelled),
         _tokens.IsLocal)
     {
         Limits = limits,

@@ -42,7 +42,8 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
             return All.AnswerAsync(request);
         if (IsUnderWay(request))
             return RefuseAsync(request);
-        return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign, isForeign).ForwardAsync(request) : new RequestForwarder(requestsTo(datacenter), Sign, isForeign).ForwardAsync(request);
+        return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign, isForeign).ForwardAsync(request)
+            : new RequestForwarder(requestsTo(datacenter), Sign, isForeign) { Large = streamsTo(datacenter) }.ForwardAsync(request);
     }
 
     /// <summary>True if a name is that of another datacenter that can be asked.</summary>

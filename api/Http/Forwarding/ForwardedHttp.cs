@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -24,7 +25,15 @@ internal sealed class ForwardedHttp(ApiApplication application)
         var body = new StreamResponseBodyFeature(output);
         // A reader accepts the end of an empty body only if the body is this very sequence.
         ReadOnlySequence<byte> sent = given.Body.IsEmpty ? ReadOnlySequence<byte>.Empty : new(given.Body);
-        await RunAsync(given, PipeReader.Create(sent), response, body, cancellation).ConfigureAwait(false);
+        try
+        {
+            await RunAsync(given, PipeReader.Create(sent), response, body, cancellation).ConfigureAwait(false);
+        }
+        catch (StreamNeededException)
+        {
+            return ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderDictionary(), []);
+        }
+
         cancellation.ThrowIfCancellationRequested();
         return output.Length <= MaxAnswerBytes
             ? ForwardedCodec.EncodeAnswer(response.StatusCode, response.Headers, output.GetBuffer().AsSpan(0, (int)output.Length))
@@ -35,6 +44,9 @@ internal sealed class ForwardedHttp(ApiApplication application)
     public Task StreamAsync(ReadOnlyMemory<byte> forwarded, Stream body, Stream reply, CancellationToken cancellation)
     {
         ForwardedRequest given = ForwardedCodec.ReadRequest(forwarded);
+        given.Headers.Remove(HeaderNames.MayStream);
+        if (long.TryParse(given.Headers[HeaderNames.StreamLength], NumberStyles.None, CultureInfo.InvariantCulture, out long length))
+            given.Headers.ContentLength = length;
         var response = new StreamedResponse(reply);
         return RunAsync(given, PipeReader.Create(body), response, response, cancellation);
     }
@@ -44,7 +56,7 @@ internal sealed class ForwardedHttp(ApiApplication application)
         var features = new FeatureCollection();
         features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = given.Method, RawTarget = given.Target, Headers = given.Headers, Body = requestBody.AsStream() });
         features.Set<IRequestBodyPipeFeature>(new BodyPipe(requestBody));
-        features.Set<IForwardingAgent>(new ForwardingAgent(given.Agent));
+        features.Set<IForwardingAgent>(new ForwardingAgent(given.Agent, given.Headers.Remove(HeaderNames.MayStream)));
         features.Set<IHttpConnectionFeature>(new HttpConnectionFeature { RemoteIpAddress = given.Client });
         features.Set(response);
         features.Set(responseBody);
@@ -72,7 +84,17 @@ internal interface IForwardingAgent
 {
     /// <summary>Its node name.</summary>
     string Node { get; }
+
+    /// <summary>True if it has sent a read as a call, and can send it again as a stream.</summary>
+    bool MayRepeatAsStream { get; }
 }
 
 /// <inheritdoc/>
-internal sealed record ForwardingAgent(string Node) : IForwardingAgent;
+internal sealed record ForwardingAgent(string Node, bool MayRepeatAsStream) : IForwardingAgent;
+
+/// <summary>Ends a forwarded read whose answer has a large value. As one frame, it would delay all other calls of the agent.</summary>
+public sealed class StreamNeededException() : Exception("the answer needs a stream")
+{
+    /// <summary>Status of the answer that tells the agent so. HTTP has no such status.</summary>
+    internal const int Status = 0;
+}

@@ -23,8 +23,11 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> ForwardedAsk(ReadOnlyMemory<by
 /// <param name="isForeign">True if another datacenter answers.</param>
 internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign, bool isForeign = false)
 {
-    /// <summary>Longest body that is passed on; a key's value and a transaction have smaller bounds of their own on the server.</summary>
+    /// <summary>Longest body that is passed on as a call; a key's value and a transaction have smaller bounds of their own on the server.</summary>
     private const int MaxBodyBytes = 24 * 1024 * 1024;
+
+    /// <summary>The way for large bodies and values, which must not delay other requests (http-core 5.4). Optional.</summary>
+    public ForwardedStream? Large { get; init; }
 
     /// <summary>Asks the leader, for what only it can answer.</summary>
     public static RequestForwarder ToLeader(ServerRuntime server) => new((question, _, _, cancelled) => new(server.AskLeaderAsync(ServerMethod.Http, question, cancelled)), RequestToken.AddDefault);
@@ -32,6 +35,13 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Passes one request on and answers it with the answer of the server.</summary>
     public async ValueTask ForwardAsync(ApiRequest request)
     {
+        if (Large is not null && request.Method is not ("GET" or "HEAD") && await request.HasLargeBodyAsync().ConfigureAwait(false))
+        {
+            sign(request);
+            await StreamAsync(request, Large).ConfigureAwait(false);
+            return;
+        }
+
         // No read has a use for a body, and the server would hold it for as long as the read waits.
         byte[]? body = request.Method is "GET" or "HEAD" ? [] : await request.ReadBodyAsync(MaxBodyBytes).ConfigureAwait(false);
         if (body is null)
@@ -51,6 +61,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
+        request.RequestHeaders[HeaderNames.MayStream] = MayRepeat(request) ? "1" : null;
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", WaitOf(request), request.Aborted).ConfigureAwait(false);
         await RespondAsync(request, answer).ConfigureAwait(false);
@@ -58,6 +69,22 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
     /// <summary>Returns the time that a server may take for a blocking query: its wait and a sixteenth more, and some time for a busy server.</summary>
     public static TimeSpan LongestWait(TimeSpan wait) => wait * 1.2;
+
+    private bool MayRepeat(ApiRequest request) => Large is not null && request.Method == "GET";
+
+    /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
+    private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
+    {
+        await request.Services.LargeForwards.WaitAsync(request.Aborted).ConfigureAwait(false);
+        try
+        {
+            await new StreamForwarder(way, static _ => { }, isForeign).ForwardAsync(request).ConfigureAwait(false);
+        }
+        finally
+        {
+            request.Services.LargeForwards.Release();
+        }
+    }
 
     private static TimeSpan WaitOf(ApiRequest request)
     {
@@ -72,6 +99,15 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
     {
         (int status, var headers, int bodyOffset) = ForwardedCodec.ReadAnswer(answer.Span);
+        if (status == StreamNeededException.Status && MayRepeat(request))
+        {
+            request.ExpectLargeAnswer();
+            // A blocking query has done its waiting.
+            request.RemoveParameter("index");
+            await StreamAsync(request, Large!).ConfigureAwait(false);
+            return;
+        }
+
         if (isForeign)
             ForeignAnswer.Restrict(headers);
         string? contentType = null;

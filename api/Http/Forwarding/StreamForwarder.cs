@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.IO.Pipelines;
 using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Pipeline;
@@ -30,6 +31,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
         var encoded = new ArrayBufferWriter<byte>(512);
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
+        request.RequestHeaders[HeaderNames.StreamLength] = request.ContentLength?.ToString(CultureInfo.InvariantCulture);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
         await using var relay = new AnswerRelay(request, isForeign);
         await ask(encoded.WrittenMemory, request.BodyReader.AsStream(), relay, request.Aborted).ConfigureAwait(false);

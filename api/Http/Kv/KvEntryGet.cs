@@ -48,6 +48,8 @@ internal static class KvEntryGet
                 return request.RespondStatusAsync(404);
             }
             request.SetMetadata(entry.ModifyIndex, options, effectiveConsistency: false);
+            if (entry.IsLarge)
+                return LargeValues.AnswerAsync(request, entry);
             var body = new KvEntryBody(request, entry);
             if (entry.ValueLength == 0)
                 return body.SendAsync(default);

@@ -59,11 +59,11 @@ internal static class KvListGet
                 continue;
             if (count++ == page.Limit)
                 break;
-            if (await WriteAsync(request.Services.Runtime, body, key, entry).ConfigureAwait(false) == Written.Gone)
+            if (await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)
             {
                 if (mayRestart && !body.HasStarted)
                     return false;
-                await WriteNewestAsync(request.Services.Runtime, body, key).ConfigureAwait(false);
+                await WriteNewestAsync(request, body, key).ConfigureAwait(false);
             }
             await body.FlushIfFullAsync().ConfigureAwait(false);
         }
@@ -75,13 +75,16 @@ internal static class KvListGet
         return true;
     }
 
-    private static ValueTask<Written> WriteAsync(ServerRuntime runtime, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
+    private static ValueTask<Written> WriteAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
     {
         if (entry.ValueLength == 0)
         {
             KvJson.Write(body.Json, key.Span, entry, []);
             return ValueTask.FromResult(Written.Yes);
         }
+        if (entry.IsLarge)
+            return WriteLargeAsync(request, body, key, entry);
+        ServerRuntime runtime = request.Services.Runtime;
         var writer = new KvEntryWriter(body.Json, key, entry);
         return runtime.Heap.TryRead(entry.Version, ref writer) switch
         {
@@ -90,6 +93,9 @@ internal static class KvListGet
             _ => ValueTask.FromResult(Written.Gone),
         };
     }
+
+    private static async ValueTask<Written> WriteLargeAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry) =>
+        await LargeValues.TryWriteAsync(request, body, key, entry).ConfigureAwait(false) ? Written.Yes : Written.Gone;
 
     private static async ValueTask<Written> WriteFromDiskAsync(ServerRuntime runtime, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
     {
@@ -101,10 +107,10 @@ internal static class KvListGet
     }
 
     /// <summary>The entry as it is now; nothing if it was deleted.</summary>
-    private static async ValueTask WriteNewestAsync(ServerRuntime runtime, StreamedJson body, ReadOnlyMemory<byte> key)
+    private static async ValueTask WriteNewestAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key)
     {
-        while (runtime.Root.Kv.TryGet(key.Span, out KvEntry? entry)
-            && await WriteAsync(runtime, body, key, entry).ConfigureAwait(false) == Written.Gone)
+        while (request.Services.Runtime.Root.Kv.TryGet(key.Span, out KvEntry? entry)
+            && await WriteAsync(request, body, key, entry).ConfigureAwait(false) == Written.Gone)
         {
             // Replaced again between the look and the read: the next look has a newer root.
         }

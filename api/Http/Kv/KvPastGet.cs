@@ -78,6 +78,8 @@ internal static class KvPastGet
     {
         if (entry is null)
             await request.RespondStatusAsync(404).ConfigureAwait(false);
+        else if (entry.IsLarge)
+            await LargeValues.AnswerAsync(request, entry).ConfigureAwait(false);
         else if (await ValueOfAsync(request.Services.Runtime, entry).ConfigureAwait(false) is not { } value)
             await request.RespondErrorAsync(410, OutsideText(request.Services.Runtime.History, at)).ConfigureAwait(false);
         else
@@ -101,7 +103,7 @@ internal static class KvPastGet
                 continue;
             if (count++ == page.Limit)
                 break;
-            if (await ValueOfAsync(request.Services.Runtime, entry).ConfigureAwait(false) is not { } value)
+            if (!await WriteVersionAsync(request, body, key, entry, default).ConfigureAwait(false))
             {
                 // Nothing can be taken back once a piece has left: then only the connection can tell.
                 if (body.HasStarted)
@@ -109,9 +111,6 @@ internal static class KvPastGet
                 await request.RespondErrorAsync(410, OutsideText(request.Services.Runtime.History, at)).ConfigureAwait(false);
                 return;
             }
-
-            KvJson.Write(body.Json, key.Span, entry, value);
-            await body.FlushIfFullAsync().ConfigureAwait(false);
         }
 
         body.Json.EndArray();
@@ -136,23 +135,27 @@ internal static class KvPastGet
         body.Json.BeginArray();
         for (int i = 0; i < past.Length; i++)
         {
-            await WriteVersionAsync(request, body, key, past[i].Entry).ConfigureAwait(false);
+            await WriteVersionAsync(request, body, key, past[i].Entry, past[i].Entry.Writer).ConfigureAwait(false);
             if (past[i].IsDeletion(i + 1 < past.Length ? past[i + 1].Entry : now))
                 KvJson.WriteDeletion(body.Json, key, past[i].Index, past[i].Writer);
         }
 
         if (now is not null)
-            await WriteVersionAsync(request, body, key, now).ConfigureAwait(false);
+            await WriteVersionAsync(request, body, key, now, now.Writer).ConfigureAwait(false);
         body.Json.EndArray();
         await body.EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Leaves out a version that was dropped since the state was read.</summary>
-    private static async ValueTask WriteVersionAsync(ApiRequest request, StreamedJson body, byte[] key, KvEntry entry)
+    /// <summary>Leaves out a version that was dropped since the state was read, and returns false then.</summary>
+    private static async ValueTask<bool> WriteVersionAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry, Writer writer)
     {
-        if (await ValueOfAsync(request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
-            KvJson.Write(body.Json, key, entry, value, entry.Writer);
+        if (entry.IsLarge)
+            return await LargeValues.TryWriteAsync(request, body, key, entry, writer).ConfigureAwait(false);
+        if (await ValueOfAsync(request.Services.Runtime, entry).ConfigureAwait(false) is not { } value)
+            return false;
+        KvJson.Write(body.Json, key.Span, entry, value, writer);
         await body.FlushIfFullAsync().ConfigureAwait(false);
+        return true;
     }
 
     private static async ValueTask<byte[]?> ValueOfAsync(ServerRuntime runtime, KvEntry entry) =>

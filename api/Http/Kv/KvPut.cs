@@ -73,10 +73,11 @@ internal static class KvPut
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private static async ValueTask WriteAsync(ApiRequest request, CommandBuffer command, bool isConditional)
     {
-        bool fits;
+        bool isLarge, fits;
         try
         {
-            fits = await request.ReadBodyAsync(command, MaxChunkedBytes).ConfigureAwait(false);
+            isLarge = await request.HasLargeBodyAsync().ConfigureAwait(false) && request.Services.Runtime.MayUsePieces(request.ContentLength ?? 0);
+            fits = isLarge || await request.ReadBodyAsync(command, MaxChunkedBytes).ConfigureAwait(false);
         }
         catch
         {
@@ -89,7 +90,7 @@ internal static class KvPut
             await request.RespondErrorAsync(413, TooLargeText(MaxChunkedBytes + 1, MaxChunkedBytes)).ConfigureAwait(false);
             return;
         }
-        CommandResult result = await request.Services.Runtime.ProposeAsync(command, default).ConfigureAwait(false);
+        CommandResult result = isLarge ? await LargeValues.ProposeAsync(request, command).ConfigureAwait(false) : await request.Services.Runtime.ProposeAsync(command, default).ConfigureAwait(false);
         await KvResult.AnswerAsync(request, result, isConditional).ConfigureAwait(false);
     }
 

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Connections;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime;
@@ -80,7 +81,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         {
             // The client has disconnected, so there is no answer.
         }
-        catch (Exception fault) when (!request.HasResponseStarted)
+        catch (Exception fault) when (!request.HasResponseStarted && fault is not StreamNeededException)
         {
             await AnswerFaultAsync(request, fault).ConfigureAwait(false);
         }

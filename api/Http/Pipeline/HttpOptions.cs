@@ -33,6 +33,9 @@ public sealed record HttpOptions
     /// <summary><c>limits.txn_max_req_len</c>: longest body of a transaction.</summary>
     public long TxnMaxRequestBytes { get; init; } = 524_288;
 
+    /// <summary><c>limits.txn_max_ops</c>: most operations of a transaction.</summary>
+    public long TxnMaxOps { get; init; } = 128;
+
     /// <summary><c>limits.http_max_conns_per_client</c>; 0 = no limit.</summary>
     public int MaxConnectionsPerClient { get; init; } = 200;
 

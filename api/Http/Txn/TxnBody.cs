@@ -4,6 +4,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Txn;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http.Txn;
 
@@ -36,7 +37,8 @@ internal sealed class TxnBody
         var json = new GoJsonReader(body);
         if (!json.BeginArray("structs.TxnOps"))
             return read;
-        while (json.NextElement())
+        // More operations are refused anyway, and would need many times the memory of the body.
+        while (read.Count <= UploadLimits.MaxTxnOps && json.NextElement())
             read.ReadOp(ref json, maxValueBytes, datacenter);
         return read;
     }

@@ -7,6 +7,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
@@ -15,8 +16,6 @@ namespace Praetor.Api.Http.Txn;
 /// <summary>Transactions: <c>/v1/txn</c> (http-core 6). No state.</summary>
 public static class TxnEndpoints
 {
-    private const int MaxOps = 128;
-
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
     /// <summary>Maps the route.</summary>
@@ -25,7 +24,8 @@ public static class TxnEndpoints
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
         QueryOptions options = request.ReadOptions;
-        if (await ReadAsync(request).ConfigureAwait(false) is not { } body)
+        using var bytes = new TxnBuffer(request.Services.LongTransactions);
+        if (await ReadAsync(request, bytes).ConfigureAwait(false) is not { } body)
             return;
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
         if (refused.Count > 0)
@@ -39,7 +39,7 @@ public static class TxnEndpoints
     }
 
     /// <summary>The decoded body; null if it was answered why not.</summary>
-    private static async ValueTask<TxnBody?> ReadAsync(ApiRequest request)
+    private static async ValueTask<TxnBody?> ReadAsync(ApiRequest request, TxnBuffer bytes)
     {
         long limit = Math.Max(request.Options.TxnMaxRequestBytes, request.Options.KvMaxValueSizeBytes);
         if (request.ContentLength > limit)
@@ -48,16 +48,19 @@ public static class TxnEndpoints
             return null;
         }
 
-        if (await request.ReadBodyAsync((int)Math.Min(limit, int.MaxValue)).ConfigureAwait(false) is not { } bytes)
+        if (!await request.ReadBodyAsync(bytes, limit).ConfigureAwait(false))
         {
             await request.RespondErrorAsync(413, $"Request body too large, max size: {limit} bytes. {Advice}").ConfigureAwait(false);
             return null;
         }
 
+        // The thread that has read the body may serve other connections.
+        if (bytes.Span.Length > UploadLimits.SmallValueBytes)
+            await Task.Yield();
         TxnBody body;
         try
         {
-            body = TxnBody.Read(bytes, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter);
+            body = TxnBody.Read(bytes.Span, request.Options.KvMaxValueSizeBytes, request.Options.Datacenter);
         }
         catch (GoJsonException malformed)
         {
@@ -65,9 +68,9 @@ public static class TxnEndpoints
             return null;
         }
 
-        if (body.Count > MaxOps)
+        if (body.Count > request.Options.TxnMaxOps)
         {
-            await request.RespondErrorAsync(413, $"Transaction contains too many operations ({body.Count} > {MaxOps})").ConfigureAwait(false);
+            await request.RespondErrorAsync(413, $"Transaction contains too many operations ({body.Count} > {request.Options.TxnMaxOps})").ConfigureAwait(false);
             return null;
         }
 
@@ -108,15 +111,17 @@ public static class TxnEndpoints
         ServerRuntime runtime = request.Services.Runtime;
         StateRoot root = ops.Any(static op => op.IsCatalogGet) ? await runtime.ReadAsync(consistency, request.Aborted).ConfigureAwait(false) : runtime.Root;
         var refused = new List<(int, string)>();
+        var stored = new HashSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < ops.Count; i++)
         {
+            string? unseen = TxnRights.Unseen(rights, root.Catalog, ops[i], stored);
             if (TxnRights.Missing(rights, root, ops[i]) is { } right)
             {
                 Refusal refusal = request.Lacks(right);
                 request.Services.Denials.Explain(request, refusal);
                 refused.Add((i, refusal.Text));
             }
-            else if (TxnRights.Unseen(rights, root.Catalog, ops, i) is { } unseen)
+            else if (unseen is not null)
             {
                 refused.Add((i, unseen));
             }

@@ -15,7 +15,7 @@ namespace Praetor.Api.Http.Watch;
 /// </summary>
 internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPrefix) : WatchTarget
 {
-    /// <summary>A longer state is not sent: the client reads it by itself, page by page.</summary>
+    /// <summary>A longer state or change is not sent: the client reads it by itself, page by page.</summary>
     private const int MaxStateBytes = 4 * 1024 * 1024;
 
     public override WatchableQuery Read => read;
@@ -39,7 +39,7 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
             if (!visible.Has(key.Span))
                 continue;
             // Replaced since: the change that did it comes next.
-            if (await ValueOfAsync(events.Request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
+            if (entry.ValueLength <= MaxStateBytes && await ValueOfAsync(events.Request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
                 KvJson.Write(json, key.Span, entry, value);
             bytes += key.Length + entry.ValueLength;
             if (bytes > MaxStateBytes)
@@ -67,6 +67,8 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
             KvChange[] shown = [.. written.Where(change => visible.Has(change.Key))];
             if (shown.Length == 0)
                 continue;
+            if (shown.Sum(static change => (long)(change.Entry?.ValueLength ?? 0)) > MaxStateBytes)
+                return false;
             GoJsonWriter json = events.BeginData();
             json.BeginArray();
             foreach (KvChange change in shown)

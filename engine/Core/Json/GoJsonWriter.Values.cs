@@ -99,10 +99,16 @@ public sealed partial class GoJsonWriter
     public void Null() => Word("null"u8);
 
     /// <summary>Bytes in standard padded base64 ("" when empty: callers that must show null decide so themselves).</summary>
-    public void Base64(ReadOnlySpan<byte> value)
+    public void Base64(ReadOnlySpan<byte> value) => Base64Part(value, isFirst: true, isLast: true);
+
+    /// <summary>A part of such a value. The length of each part but the last must be a multiple of three.</summary>
+    public void Base64Part(ReadOnlySpan<byte> value, bool isFirst, bool isLast)
     {
-        BeforeItem();
-        WriteByte((byte)'"');
+        if (isFirst)
+        {
+            BeforeItem();
+            WriteByte((byte)'"');
+        }
         while (!value.IsEmpty)
         {
             if (_end - _position < 4)
@@ -113,7 +119,8 @@ public sealed partial class GoJsonWriter
             _position += written;
             value = value[part.Length..];
         }
-        WriteByte((byte)'"');
+        if (isLast)
+            WriteByte((byte)'"');
         _before = Before.Value;
     }
 

@@ -38,7 +38,8 @@ public static class CallerRights
         _ when role == CallerRole.Newcomer => form == MethodForm.Call && method is ServerMethod.AutoEncrypt or ServerMethod.AutoConfig,
 
         // Leaders of other datacenters, with their replication token.
-        ServerMethod.CopyKeys or ServerMethod.ReportGateways => form == MethodForm.Call,
+        ServerMethod.CopyKeys => form is MethodForm.Call or MethodForm.Stream,
+        ServerMethod.ReportGateways => form == MethodForm.Call,
 
         // Client agents forward the requests of their own clients, and register and deregister on their node. So do servers of other datacenters.
         ServerMethod.Http or ServerMethod.Dns or ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken

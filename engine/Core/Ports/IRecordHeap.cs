@@ -29,6 +29,14 @@ public interface IRecordHeap : IDisposable
     /// <summary>Stores a record with a new version id. Called only by the apply loop.</summary>
     void Put(long version, ReadOnlySpan<byte> record);
 
+    /// <summary>Begins a record with a new version id, or extends one that was begun this way. Called only by the apply loop.</summary>
+    void Append(long version, ReadOnlySpan<byte> bytes);
+
+    /// <summary>
+    /// Reads one part of any record, counted from 0; empty if it is missing. The heap chooses the lengths of parts, and a part never changes.
+    /// </summary>
+    ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation);
+
     /// <summary>Frees a version; later reads return <see cref="RecordRead.Missing"/>. Called only by the apply loop.</summary>
     void Free(long version);
 

@@ -1,6 +1,7 @@
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
 
@@ -116,6 +117,8 @@ public sealed class ChangeSet
     /// <summary>Records all values of a state that was replaced.</summary>
     internal void DroppedAll(StateRoot replaced)
     {
+        foreach (Upload upload in replaced.Uploads)
+            Dropped(upload.Version);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in replaced.Kv.Entries.Scan([]))
             Dropped(pair.Value.Version);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, KeptVersions> pair in replaced.History.Versions.Scan([]))

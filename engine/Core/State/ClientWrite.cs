@@ -49,6 +49,13 @@ public readonly ref struct ClientWrite(long timeTicks, ReadOnlySpan<byte> access
         return result;
     }
 
+    /// <summary>Returns the length of the header of an encoded command; 0 if it has none.</summary>
+    public static int HeaderLength(ReadOnlySpan<byte> command)
+    {
+        var reader = new FieldReader(command);
+        return reader.Byte() == (byte)Kind ? command.Length - Read(ref reader).Command.Length : 0;
+    }
+
     /// <summary>Sets the time in an encoded command that has the header, also if another server has forwarded it.</summary>
     public static void Stamp(CommandBuffer command, DateTimeOffset time)
     {

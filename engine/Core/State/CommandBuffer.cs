@@ -18,7 +18,7 @@ public sealed class CommandBuffer : IBufferWriter<byte>, IDisposable
     public int Length { get; private set; }
 
     /// <summary>Maximum length.</summary>
-    public int MaxLength { get; init; } = Array.MaxLength;
+    public int MaxLength { get; set; } = Array.MaxLength;
 
     /// <summary>The bytes written so far.</summary>
     public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);

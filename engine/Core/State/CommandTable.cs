@@ -33,10 +33,11 @@ public static class CommandTable
     /// True if the command can be decoded completely and fits into the log. Check commands from other nodes with it before they enter the
     /// log: a malformed one there stops every server.
     /// </summary>
-    public static bool IsWellFormed(ReadOnlySpan<byte> command)
+    public static bool IsWellFormed(ReadOnlySpan<byte> command) => command.Length <= CommandEncoding.MaxBytes && Decodes(command);
+
+    /// <summary>True if a command of any length can be decoded completely.</summary>
+    internal static bool Decodes(ReadOnlySpan<byte> command)
     {
-        if (command.Length > CommandEncoding.MaxBytes)
-            return false;
         try
         {
             var reader = new FieldReader(command);
@@ -46,7 +47,7 @@ public static class CommandTable
             if (kind == (byte)CommandKind.ClientWrite)
                 return IsWellFormed(ClientWrite.Read(ref reader).Command);
             if (kind == (byte)CommandKind.Fenced)
-                return IsWellFormed(FencedWrite.Read(ref reader).Command);
+                return Decodes(FencedWrite.Read(ref reader).Command);
             if (s_byKind[kind] is not { } type)
                 return false;
             type.Check(ref reader);

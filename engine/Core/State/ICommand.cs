@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
 
@@ -44,6 +45,7 @@ public static class CommandEncoding
     /// <summary>
     /// Maximum length of a command. A follower gets each entry in one message, and most heartbeats wait behind it. A longer one could cost the
     /// leader its leadership. A command may be much longer than its request, because each check contains the name of its node.
+    /// Only commands that travel in pieces may be longer (<see cref="CommitUpload.TakesWhole(CommandKind)"/>).
     /// </summary>
     public const int MaxBytes = 8 * 1024 * 1024;
 
@@ -54,7 +56,7 @@ public static class CommandEncoding
     /// too.</exception>
     public static CommandBuffer Encode<T>(this T command, int tailLength = 0) where T : ICommand<T>, allows ref struct
     {
-        var buffer = new CommandBuffer(256 + tailLength) { MaxLength = MaxBytes };
+        var buffer = new CommandBuffer(256 + tailLength);
         buffer.Append(command);
         return buffer;
     }
@@ -72,6 +74,7 @@ public static class CommandEncoding
     /// <summary>Encodes a command behind a header.</summary>
     public static void Append<T>(this CommandBuffer buffer, T command) where T : ICommand<T>, allows ref struct
     {
+        buffer.MaxLength = CommitUpload.TakesWhole(T.Kind) ? UploadLimits.MaxBytes : MaxBytes;
         var writer = new FieldWriter(buffer);
         writer.Byte((byte)T.Kind);
         command.Write(writer);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
 
@@ -14,7 +15,6 @@ namespace Praetor.Core.State;
 internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBuffer record)
 {
     private long _written;
-    private int _omitted;
 
     public const int FormatVersion = 1;
 
@@ -37,8 +37,14 @@ internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBu
         return writer;
     }
 
-    /// <summary>Counts bytes of the current record without writing them, when only the length is needed.</summary>
-    public void Omit(int bytes) => _omitted += bytes;
+    /// <summary>Ends the current record with a value of the heap. One that was not prefetched goes to the output in parts.</summary>
+    public void EndWith(long version, int length, ReadOnlySpan<byte> prefetched)
+    {
+        new FieldWriter(record).Raw(prefetched);
+        Flush(followingBytes: length - prefetched.Length);
+        if (heap is not null && prefetched.Length < length)
+            new RecordParts(heap, version, length).CopyTo(output);
+    }
 
     private long Write(StateRoot root)
     {
@@ -70,16 +76,15 @@ internal sealed class SnapshotWriter(IRecordHeap? heap, Stream output, CommandBu
             table.Write(root, this);
     }
 
-    private void Flush()
+    private void Flush(int followingBytes = 0)
     {
         if (record.Length == 0)
             return;
         Span<byte> length = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32LittleEndian(length, record.Length + _omitted);
+        BinaryPrimitives.WriteInt32LittleEndian(length, record.Length + followingBytes);
         output.Write(length);
         output.Write(record.Span);
-        _written += length.Length + record.Length + _omitted;
+        _written += length.Length + record.Length + followingBytes;
         record.Clear();
-        _omitted = 0;
     }
 }

@@ -14,6 +14,7 @@ using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
 using Praetor.Core.State.Txn;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
 
@@ -43,6 +44,7 @@ internal static class StateRegistry
         new KeyReplicaSnapshot(),
         new FederationStateSnapshot(),
         new LeaseSnapshot(),
+        new UploadSnapshot(),
     ];
 
     /// <summary>All commands that the log may contain.</summary>
@@ -71,6 +73,9 @@ internal static class StateRegistry
         new CommandType<RestorePiece>(),
         new CommandType<CommitRestore>(),
         new CommandType<AbandonRestore>(),
+        new CommandType<UploadPiece>(),
+        new CommandType<CommitUpload>(),
+        new CommandType<AbandonUpload>(),
         new CommandType<SetFeatureLevel>(),
         new CommandType<BootstrapAcl>(),
         new CommandType<SetToken>(),
@@ -320,6 +325,15 @@ public enum CommandKind : byte
 
     /// <summary>A write on condition that a lock has not changed hands.</summary>
     Fenced = 143,
+
+    /// <summary>A piece of a long value or command.</summary>
+    UploadPiece = 150,
+
+    /// <summary>The write that the pieces belong to.</summary>
+    UploadCommit = 151,
+
+    /// <summary>Pieces are dropped.</summary>
+    UploadAbandon = 152,
 }
 
 /// <summary>Tags of snapshot records. Stored on disk: existing values never change.</summary>
@@ -371,5 +385,6 @@ internal enum SnapshotTag : byte
     FederationState = 52,
     FederationStatesIndex = 53,
     Lease = 60,
+    Upload = 65,
     End = 255,
 }

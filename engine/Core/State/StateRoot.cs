@@ -17,6 +17,7 @@ using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State;
 
@@ -43,6 +44,9 @@ public sealed record StateRoot
 
     /// <summary>A running restore. Optional.</summary>
     public StagedRestore? Staged { get; init; }
+
+    /// <summary>Long values and commands whose last piece has not arrived. Never changed in place.</summary>
+    public Upload[] Uploads { get; init; } = [];
 
     /// <summary>Id of the restore that created this state, so that its last command can be retried; empty if there was none.</summary>
     public string LastRestore { get; init; } = "";
@@ -135,7 +139,7 @@ public sealed record StateRoot
         FeatureLevel >= State.FeatureLevel.AccessControl ? command.EncodeFor(accessorId, tailLength) : command.Encode(tailLength);
 
     /// <summary>The state for an archive, without data that belongs to the servers and waiting clients of this cluster.</summary>
-    public StateRoot ForArchive() => this with { FeatureLevel = 0, Staged = null, LastRestore = "", Forwarded = DeduplicationTable.Empty };
+    public StateRoot ForArchive() => this with { FeatureLevel = 0, Staged = null, Uploads = [], LastRestore = "", Forwarded = DeduplicationTable.Empty };
 }
 
 /// <summary>
@@ -152,6 +156,9 @@ public sealed class StateBatch
 
     /// <summary>True while a write behind a fence is applied.</summary>
     internal bool IsFenced { get; set; }
+
+    /// <summary>The value of the key that the current command writes, if it arrived in pieces. Null again when a key has taken it.</summary>
+    internal Upload? UploadedValue { get; set; }
 
     /// <summary>Decodes an accessor. Most writes of a batch are by the same client, so this keeps the last one.</summary>
     internal string TextOf(ReadOnlySpan<byte> accessorId) => Ascii.Equals(accessorId, _accessorId) ? _accessorId : _accessorId = Encoding.UTF8.GetString(accessorId);
@@ -171,7 +178,7 @@ public sealed class StateBatch
 
     internal ChangeSet Changes { get; }
 
-    internal KvBatch Kv => _tables.Kv ??= new KvBatch(this, _versions);
+    internal KvBatch Kv => _tables.Kv ??= new KvBatch(this);
 
     internal CatalogBatch Catalog => _tables.Catalog ??= new CatalogBatch(Root.Catalog, Changes, this);
 
@@ -221,6 +228,14 @@ public sealed class StateBatch
 
     /// <summary>Creates a batch on another root, whose changes are recorded separately and can be undone.</summary>
     internal StateBatch Try(StateRoot root) => new(root, Heap, _versions, new ChangeSet(onTrial: true)) { Writer = Writer, IsFenced = IsFenced };
+
+    /// <summary>Returns the id for a new record in the heap.</summary>
+    internal long NewVersion()
+    {
+        long version = _versions.Next();
+        Changes.Written(version);
+        return version;
+    }
 
     /// <summary>Frees the values that a batch of <see cref="Try"/> has written to the heap.</summary>
     internal void Undo()

@@ -28,7 +28,7 @@ internal sealed class ValuePrefetcher(IRecordHeap? heap)
     {
         ref Slot slot = ref _slots[(_first + _count++) % Size];
         slot = slot with { Key = key, Entry = entry, Value = new Copy { Buffer = slot.Value.Buffer } };
-        if (heap is null || entry.Version == 0)
+        if (heap is null || entry.Version == 0 || entry.IsLarge)
             return;
         switch (heap.TryRead(entry.Version, ref slot.Value))
         {
@@ -41,8 +41,8 @@ internal sealed class ValuePrefetcher(IRecordHeap? heap)
     }
 
     /// <summary>
-    /// Removes the oldest entry with its value. The value is valid until the next entry is added, and empty if the entry has none or values
-    /// are skipped.
+    /// Removes the oldest entry with its value. The value is valid until the next entry is added, and empty if the entry has none or a large
+    /// one, or if values are skipped.
     /// </summary>
     /// <exception cref="InvalidDataException">The value is missing or damaged.</exception>
     public (ReadOnlyMemory<byte> Key, KvEntry Entry, ReadOnlyMemory<byte> Value) Take()

@@ -1,12 +1,13 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Uploads;
 
 namespace Praetor.Runtime.Archives;
 
 /// <summary>
 /// Duty of the leader: aborts a restore that has received no part for ten minutes. Its records would otherwise stay in memory and snapshots
-/// forever.
+/// forever. It also runs <see cref="IdleUploads"/>, which does the same for writes in pieces.
 /// </summary>
 internal sealed class AbandonedRestores : IDisposable
 {
@@ -16,6 +17,7 @@ internal sealed class AbandonedRestores : IDisposable
     private readonly ServerRuntime _server;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
+    private readonly ITimer _uploadTimer;
     private (string Id, long Next) _seen;
     private long _since;
 
@@ -24,9 +26,15 @@ internal sealed class AbandonedRestores : IDisposable
         _server = server;
         _time = time;
         _timer = time.CreateTimer(static duty => ((AbandonedRestores)duty!).Look(), this, s_interval, s_interval);
+        var uploads = new IdleUploads(server.Writes.ProposeForUploadAsync);
+        _uploadTimer = time.CreateTimer(_ => uploads.Sweep(server.IsReadyLeader ? server.Root : null), null, IdleUploads.Interval, IdleUploads.Interval);
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _uploadTimer.Dispose();
+    }
 
     private void Look()
     {

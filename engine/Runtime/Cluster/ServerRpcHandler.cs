@@ -43,6 +43,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>The HTTP API for requests of any length; null until it is ready.</summary>
     public StreamedAnswer? HttpStream { get; set; }
 
+    /// <summary>Sends large values to datacenters that copy keys; null until it is ready.</summary>
+    public StreamedAnswer? KeyStream { get; set; }
+
     /// <summary>Measures the own disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
 
@@ -77,8 +80,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
 
     /// <inheritdoc/>
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
-        method == ServerMethod.HttpStream
-            ? HttpStream is { } answer ? answer(header, body, reply, cancellation) : throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting")
+        method is ServerMethod.HttpStream or ServerMethod.CopyKeys
+            ? (method == ServerMethod.CopyKeys ? KeyStream : HttpStream) is { } answer ? answer(header, body, reply, cancellation) : throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting")
             : server.TakeStreamAsync(from, method, header, body, reply, cancellation);
 
     private ValueTask<ReadOnlyMemory<byte>> DispatchAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) => method switch

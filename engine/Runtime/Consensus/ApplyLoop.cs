@@ -7,6 +7,7 @@ using Praetor.Core.State.Kv;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
+using Praetor.Runtime.Uploads;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Consensus;
@@ -70,6 +71,9 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>The newest published root.</summary>
     public StateRoot Root => Volatile.Read(ref _root);
+
+    /// <summary>Large values that are being read.</summary>
+    public HeldValues Held { get; } = new();
 
     private long NowMs => (long)_time.GetElapsedTime(0).TotalMilliseconds;
 
@@ -277,6 +281,7 @@ internal sealed class ApplyLoop : LoopThread
     {
         _freed.Clear();
         _history.Trim(_root.Index, NowMs, _freed);
+        Held.Filter(_freed);
         foreach (long version in _freed)
             _heap.Free(version);
     }

@@ -67,14 +67,14 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
 
     /// <summary>Sends a request with streams to a server of another datacenter; see <see cref="ServerRouter.StreamAsync"/>.</summary>
     /// <exception cref="IOException">As for <see cref="AskAsync"/>.</exception>
-    public async Task StreamAsync(string datacenter, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
+    public async Task StreamAsync(string datacenter, ServerMethod method, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
     {
         ServerRouter router = RouterTo(datacenter);
         try
         {
             if (_streams.AddOrUpdate(datacenter, 1, static (_, open) => open + 1) > MaxStreams && MaxStreams > 0)
                 throw new IOException($"this server has {MaxStreams} streams to datacenter {datacenter}; for more, raise limits.rpc_max_conns_per_client in both");
-            await router.StreamAsync(ServerMethod.HttpStream, request, body, reply, cancellation).ConfigureAwait(false);
+            await router.StreamAsync(method, request, body, reply, cancellation).ConfigureAwait(false);
         }
         finally
         {

@@ -20,7 +20,7 @@ namespace Praetor.Runtime.Server;
 /// A server: the single entry to consensus, state and watches. If a background loop dies (disk error), every later call throws
 /// <see cref="ServerStoppedException"/>, and <see cref="Stopped"/> completes with the cause. Thread-safe.
 /// </summary>
-public sealed class ServerRuntime : IRpcHandler, IAsyncDisposable
+public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
 {
     private const long DroppedMessageLogPeriodMs = 10_000;
 

@@ -4,9 +4,11 @@ using System.Text;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
+using Praetor.Runtime.Uploads;
 
 namespace Praetor.Runtime.Server;
 
@@ -15,6 +17,9 @@ namespace Praetor.Runtime.Server;
 /// </summary>
 internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader, RaftLoop raftLoop, ServerOptions options, TimeProvider time)
 {
+    /// <summary>Longest transaction or part of a restore that is one log entry. All that the default limits allow is shorter.</summary>
+    private const int WholeCommandBytes = 1024 * 1024;
+
     private static readonly TimeSpan s_levelHold = TimeSpan.FromSeconds(5);
 
     private readonly RequestIds _writeNumbers = new();
@@ -27,7 +32,8 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         {
             long begun = Stopwatch.GetTimestamp();
             CommandKind kind = CommandTable.KindOf(command.Span);
-            if (consensus.IsReadyLeader)
+            bool isInPieces = command.Length > WholeCommandBytes && CommitUpload.TakesWhole(command.Span) && MayUsePieces(command.Length);
+            if (consensus.IsReadyLeader && !isInPieces)
             {
                 try
                 {
@@ -41,11 +47,29 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                 }
             }
 
-            CommandResult elsewhere = await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
+            CommandResult elsewhere = isInPieces ? await NewUpload().SendAsync(command.Memory, cancellation).ConfigureAwait(false) : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
             consensus.Meters?.Written(kind, ServerMeters.Since(begun));
             return elsewhere;
         }
     }
+
+    /// <inheritdoc cref="ServerRuntime.ProposeWithValueAsync"/>
+    public async ValueTask<CommandResult> ProposeWithValueAsync(CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation)
+    {
+        using (write)
+            return await NewUpload().SendAsync(write.Memory, value, maxBytes, cancellation).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="ServerRuntime.MayUsePieces"/>
+    public bool MayUsePieces(long lengthBytes) => consensus.Root.FeatureLevel >= UploadPiece.Level || lengthBytes > CommandEncoding.MaxBytes;
+
+    /// <summary>Writes a command of an upload. The level is checked here, because an older leader would only answer that it cannot decode it.</summary>
+    public async ValueTask<CommandResult> ProposeForUploadAsync(CommandBuffer command, CancellationToken cancellation) =>
+        await LevelRefusalAsync(UploadPiece.Level).ConfigureAwait(false) is { } refusal
+            ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)
+            : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
+
+    private UploadSender NewUpload() => new(ProposeForUploadAsync, Guid.NewGuid().ToString());
 
     /// <summary>Proposes a command on this server, which must lead. The command must stay unchanged until the result arrives.</summary>
     public ValueTask<CommandResult> ProposeHere(CommandBuffer command)

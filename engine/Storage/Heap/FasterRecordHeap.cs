@@ -43,6 +43,11 @@ public sealed class FasterRecordHeap : IRecordHeap
     /// <summary>Maximum number of sessions kept for reuse. A session serves one operation at a time.</summary>
     private const int MaxPooledSessions = 64;
 
+    /// <summary>Room for the headers of a piece. Without it only one piece would fit into a page, and compaction would never end.</summary>
+    private const int PieceHeaderBytes = 64;
+
+    // Appended records have only pieces in the log, because their length changes.
+    private readonly ConcurrentDictionary<long, Appended> _appended = new();
     private readonly ConcurrentQueue<Session> _sessions = new();
     private readonly RetryingDevice _device;
     private readonly FasterKV<long, SpanByte> _store;
@@ -59,7 +64,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     internal FasterRecordHeap(IDevice file, RecordHeapOptions options, TimeProvider time, ILogger logger, Action<IOException> onStuck)
     {
         _device = new RetryingDevice(file, time, logger, onStuck);
-        _maxPieceBytes = options.PageBytes / 2;
+        _maxPieceBytes = (options.PageBytes / 2) - PieceHeaderBytes;
         _store = new FasterKV<long, SpanByte>(options.IndexBytes / 64, new LogSettings
         {
             LogDevice = _device,
@@ -116,23 +121,29 @@ public sealed class FasterRecordHeap : IRecordHeap
         {
             Span<byte> total = stackalloc byte[sizeof(int)];
             BitConverter.TryWriteBytes(total, record.Length);
-            for (int piece = 0; piece * (long)_maxPieceBytes < record.Length; piece++)
-            {
-                ReadOnlySpan<byte> rest = record[(piece * _maxPieceBytes)..];
-                ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, _maxPieceBytes)];
-                Write(PieceKey(version, piece), HeapValue.Inline, bytes, bytes);
-            }
-
+            WritePieces(version, 0, record);
             Write(version, HeapValue.Pieces, total, total);
         }
 
         _sizes.Add(version, record.Length);
-        Volatile.Write(ref _count, _sizes.Count);
-        Volatile.Write(ref _liveBytes, _liveBytes + record.Length);
-        _liveLogBytes += LogBytesOf(record.Length);
-        _memory.Fit(_liveLogBytes);
-        _device.CountWriterStep();
+        Grown(record.Length, LogBytesOf(record.Length));
     }
+
+    /// <inheritdoc/>
+    public void Append(long version, ReadOnlySpan<byte> bytes)
+    {
+        _device.CountWriterStep();
+        Appended? before = _appended.GetValueOrDefault(version);
+        int length = (before?.Length ?? 0) + bytes.Length;
+        _appended[version] = new Appended(length, WritePieces(version, before?.Pieces ?? 0, bytes));
+        _sizes[version] = length;
+        Grown(bytes.Length, LogBytesOf(length) - (before is null ? 0 : LogBytesOf(before.Length)));
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) =>
+        (await ReadOneAsync(PieceKey(version, number), cancellation).ConfigureAwait(false)).Bytes
+        ?? (number == 0 ? await ReadAsync(version, cancellation).ConfigureAwait(false) : null);
 
     /// <inheritdoc/>
     public void Free(long version)
@@ -142,7 +153,8 @@ public sealed class FasterRecordHeap : IRecordHeap
         _device.CountWriterStep();
         Volatile.Write(ref _count, _sizes.Count);
         _writer.Delete(version);
-        for (int piece = 0; length > _maxPieceBytes && piece * (long)_maxPieceBytes < length; piece++)
+        int pieces = _appended.TryRemove(version, out Appended? appended) ? appended.Pieces : length > _maxPieceBytes ? ((length - 1) / _maxPieceBytes) + 1 : 0;
+        for (int piece = 0; piece < pieces; piece++)
             _writer.Delete(PieceKey(version, piece));
         Volatile.Write(ref _liveBytes, _liveBytes - length);
         _liveLogBytes -= LogBytesOf(length);
@@ -157,6 +169,8 @@ public sealed class FasterRecordHeap : IRecordHeap
         // FASTER calls back with the reader's address. A copy on the stack does not move.
         TReader local = reader;
         RecordRead read = ReadOne(version, ref local, out int piecesTotal);
+        if (read == RecordRead.Missing && _appended.TryGetValue(version, out Appended? appended))
+            (read, piecesTotal) = (RecordRead.Found, appended.Length);
         if (read == RecordRead.Found && piecesTotal >= 0)
             read = ReadPieces(version, piecesTotal, ref local);
         reader = local;
@@ -167,9 +181,10 @@ public sealed class FasterRecordHeap : IRecordHeap
     public async ValueTask<byte[]?> ReadAsync(long version, CancellationToken cancellation)
     {
         HeapOutput head = await ReadOneAsync(version, cancellation).ConfigureAwait(false);
-        if (head.Bytes is null || head.PiecesTotal < 0)
+        int total = head.Bytes is not null ? head.PiecesTotal : _appended.GetValueOrDefault(version)?.Length ?? -1;
+        if (total < 0)
             return head.Bytes;
-        byte[] whole = new byte[head.PiecesTotal];
+        byte[] whole = new byte[total];
         for (int at = 0, piece = 0; at < whole.Length; piece++)
         {
             HeapOutput part = await ReadOneAsync(PieceKey(version, piece), cancellation).ConfigureAwait(false);
@@ -250,6 +265,28 @@ public sealed class FasterRecordHeap : IRecordHeap
         Return(session);
     }
 
+    private void Grown(int bytes, long logBytes)
+    {
+        Volatile.Write(ref _count, _sizes.Count);
+        Volatile.Write(ref _liveBytes, _liveBytes + bytes);
+        _liveLogBytes += logBytes;
+        _memory.Fit(_liveLogBytes);
+        _device.CountWriterStep();
+    }
+
+    /// <summary>Returns the number of the next piece.</summary>
+    private int WritePieces(long version, int piece, ReadOnlySpan<byte> rest)
+    {
+        while (!rest.IsEmpty)
+        {
+            ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, _maxPieceBytes)];
+            Write(PieceKey(version, piece++), HeapValue.Inline, bytes, bytes);
+            rest = rest[bytes.Length..];
+        }
+
+        return piece;
+    }
+
     private void Write(long key, byte kind, ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> covered)
     {
         int length = HeapValue.HeaderBytes + bytes.Length;
@@ -275,7 +312,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     /// </summary>
     private static long LogBytesOf(int length) => sizeof(long) + sizeof(long) + ((sizeof(int) + HeapValue.HeaderBytes + (long)length + 7) & ~7);
 
-    // Pieces have negative keys, which no version id uses. A record has fewer than 2^14 pieces of at least 32 KiB.
+    // Pieces have negative keys, which no version id uses. A record has fewer than 2^14 pieces.
     private static long PieceKey(long version, int piece) => -((version << 14) | (uint)piece) - 1;
 
     private Session Rent() => _sessions.TryDequeue(out Session? session) ? session : NewSession();
@@ -291,6 +328,8 @@ public sealed class FasterRecordHeap : IRecordHeap
     private Session NewSession() => _store.For(default(HeapFunctions)).NewSession<HeapFunctions>();
 
     private static int BitsOf(long powerOfTwo) => BitOperations.Log2((ulong)powerOfTwo);
+
+    private sealed record Appended(int Length, int Pieces);
 
     private struct CopyInto : IRecordReader
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Praetor.Core.Ports;
 
 namespace Praetor.Storage.Heap;
@@ -17,6 +18,7 @@ public sealed class MemoryRecordHeap : IRecordHeap
         public int Live;
     }
 
+    private readonly ConcurrentDictionary<long, byte[][]> _appended = new();
     // Replaced as a whole when it grows, so that readers always see a consistent array.
     private Page?[] _pages = new Page?[16];
     private long _count;
@@ -48,8 +50,27 @@ public sealed class MemoryRecordHeap : IRecordHeap
     }
 
     /// <inheritdoc/>
+    public void Append(long version, ReadOnlySpan<byte> bytes)
+    {
+        if (!_appended.TryGetValue(version, out byte[][]? parts))
+            Volatile.Write(ref _count, _count + 1);
+        _appended[version] = [.. parts ?? [], bytes.ToArray()];
+        Volatile.Write(ref _liveBytes, _liveBytes + bytes.Length);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) =>
+        new(_appended.TryGetValue(version, out byte[][]? parts) ? parts.ElementAtOrDefault(number) : number == 0 ? Find(version) : null);
+
+    /// <inheritdoc/>
     public void Free(long version)
     {
+        if (_appended.TryRemove(version, out byte[][]? parts))
+        {
+            Volatile.Write(ref _count, _count - 1);
+            Volatile.Write(ref _liveBytes, _liveBytes - LengthOf(parts));
+        }
+
         if (Find(version) is not { } record)
             return;
         int at = (int)(version >> PageBits);
@@ -64,7 +85,7 @@ public sealed class MemoryRecordHeap : IRecordHeap
     /// <inheritdoc/>
     public RecordRead TryRead<TReader>(long version, ref TReader reader) where TReader : struct, IRecordReader
     {
-        if (Find(version) is not { } record)
+        if ((Find(version) ?? Join(version)) is not { } record)
             return RecordRead.Missing;
         reader.OnRecord(record);
         return RecordRead.Found;
@@ -72,10 +93,22 @@ public sealed class MemoryRecordHeap : IRecordHeap
 
     /// <inheritdoc/>
     public ValueTask<byte[]?> ReadAsync(long version, CancellationToken cancellation) =>
-        ValueTask.FromResult(Find(version)?.ToArray());
+        ValueTask.FromResult(Find(version)?.ToArray() ?? Join(version));
 
     /// <inheritdoc/>
     public void Dispose() => _pages = [];
+
+    private static int LengthOf(byte[][] parts) => parts.Sum(static part => part.Length);
+
+    private byte[]? Join(long version)
+    {
+        if (!_appended.TryGetValue(version, out byte[][]? parts))
+            return null;
+        byte[] whole = new byte[LengthOf(parts)];
+        for (int i = 0, at = 0; i < parts.Length; at += parts[i++].Length)
+            parts[i].CopyTo(whole, at);
+        return whole;
+    }
 
     private byte[]? Find(long version)
     {

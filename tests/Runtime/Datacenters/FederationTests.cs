@@ -129,7 +129,7 @@ public sealed class FederationTests
         var end = new TaskCompletionSource();
         (_members, _calls.StreamEnd) = ([Server("b1", "dc2")], end.Task);
         Federation federation = Federation();
-        Task OpenAsync() => federation.StreamAsync("dc2", default, Stream.Null, Stream.Null, CancellationToken.None);
+        Task OpenAsync() => federation.StreamAsync("dc2", ServerMethod.HttpStream, default, Stream.Null, Stream.Null, CancellationToken.None);
 
         (Task first, Task second) = (OpenAsync(), OpenAsync());
         end.SetResult();

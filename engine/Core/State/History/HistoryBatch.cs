@@ -18,6 +18,9 @@ internal sealed class HistoryBatch(HistoryTable table, ChangeSet changes)
     /// <summary>True if a history is kept.</summary>
     public bool IsOn => _maxBytes > 0;
 
+    /// <summary>Longest large value that is kept.</summary>
+    public long MaxValueBytes => _maxBytes / 16;
+
     private OrderedIndexBatch<KeptVersions> Versions => _versions ??= table.Versions.Begin();
 
     private OrderedIndexBatch<byte> ByAge => _byAge ??= table.ByAge.Begin();

@@ -63,9 +63,7 @@ internal sealed class HistorySnapshot : ISnapshotTable
         FieldWriter record = Begin(to, SnapshotTag.PastValue, key.Span, past);
         record.Bool(entry.Writer.IsKnown);
         KvSnapshot.WriteFields(record, entry);
-        record.Raw(value.Span);
-        if (to.Heap is null)
-            to.Omit(entry.ValueLength);
+        to.EndWith(entry.Version, entry.ValueLength, value.Span);
     }
 
     private static void RestoreValue(ref FieldReader from, StateBatch state)

@@ -12,7 +12,7 @@ namespace Praetor.Core.State.Kv;
 /// <summary>
 /// The KV changes of one apply batch (http-core 5). Values go to the record heap, and replaced ones into the history.
 /// </summary>
-internal sealed class KvBatch(StateBatch state, VersionIds versions)
+internal sealed class KvBatch(StateBatch state)
 {
     private readonly KvTable _table = state.Root.Kv;
     private readonly OrderedIndexBatch<KvEntry> _entries = state.Root.Kv.Entries.Begin();
@@ -265,12 +265,13 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
 
     /// <summary>True if the entry already has this value and these flags.</summary>
     private bool IsSame(KvEntry? old, ReadOnlySpan<byte> value, ulong flags) =>
-        old is not null && old.Flags == flags && old.ValueLength == value.Length && (value.IsEmpty || (old.ValueSum == SumOf(value) && state.Heap.Holds(old.Version, value)));
+        old is not null && old.Flags == flags && (state.UploadedValue?.IsValueOf(old, state)
+            ?? (old.ValueLength == value.Length && (value.IsEmpty || (old.ValueSum == SumOf(value) && state.Heap.Holds(old.Version, value)))));
 
     /// <summary>CRC-32C over words of eight bytes, which is fast and equal on all machines.</summary>
-    private static uint SumOf(ReadOnlySpan<byte> value)
+    internal static uint SumOf(ReadOnlySpan<byte> value, uint ofBytesBefore = 0)
     {
-        uint sum = ~0u;
+        uint sum = ~ofBytesBefore;
         for (; value.Length >= sizeof(ulong); value = value[sizeof(ulong)..])
             sum = BitOperations.Crc32C(sum, BinaryPrimitives.ReadUInt64LittleEndian(value));
         foreach (byte one in value)
@@ -283,9 +284,8 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     {
         if (value.IsEmpty)
             return 0;
-        long version = versions.Next();
+        long version = state.NewVersion();
         state.Heap.Put(version, value);
-        state.Changes.Written(version);
         return version;
     }
 
@@ -299,6 +299,7 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     {
         entry = entry.WithLease(lease);
         ReplaceLease(key, replaced, lease);
+        entry = state.UploadedValue?.MoveInto(entry, state) ?? entry;
         // Locks change more often than values, and would drive them out of the history.
         if (isSame && entry.Writer != replaced!.Writer)
             entry = entry with { Writer = replaced.Writer };
@@ -313,6 +314,13 @@ internal sealed class KvBatch(StateBatch state, VersionIds versions)
     {
         if (!state.History.IsOn || _isPurging)
             return entry.Version;
+        // Such a value would drive all other keys out of the history. Its older versions go too, because a gap would look like a deletion.
+        if (entry.IsLarge && entry.ValueLength > state.History.MaxValueBytes && state.Root.FeatureLevel >= FeatureLevel.Leases)
+        {
+            state.History.Forget(HistoryKey.OfKey(key), isPrefix: false);
+            return entry.Version;
+        }
+
         state.History.Add(HistoryKey.OfKey(key), new PastValue(entry.WithLease(default), index, Writer));
         return 0;
     }

@@ -42,9 +42,7 @@ internal sealed class KvSnapshot : ISnapshotTable
         FieldWriter record = to.Begin(entry.Writer.IsKnown ? SnapshotTag.KvSignedEntry : SnapshotTag.KvEntry);
         record.Bytes(key.Span);
         WriteFields(record, entry);
-        record.Raw(value.Span);
-        if (to.Heap is null)
-            to.Omit(entry.ValueLength);
+        to.EndWith(entry.Version, entry.ValueLength, value.Span);
     }
 
     /// <summary>Writes all fields except key and value.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Leases;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State.Kv;
 
@@ -30,6 +31,9 @@ public record KvEntry
 
     /// <summary>Length of the value in bytes; JSON shows an empty value as null.</summary>
     public int ValueLength { get; init; }
+
+    /// <summary>True if readers should take the value in parts (<see cref="RecordParts"/>).</summary>
+    public bool IsLarge => ValueLength > UploadLimits.SmallValueBytes;
 
     /// <summary>
     /// Checksum of the value. If it differs, the value differs, so most writes need not read the old value, which may be on disk.

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State.Restore;
 
@@ -56,8 +57,10 @@ public sealed class SnapshotPieces : IDisposable
                 break;
             }
 
-            if (record.Length > CommandEncoding.MaxBytes - _pieceBytes - CommandHeadBytes)
+            if (record.Length > UploadLimits.MaxBytes - _pieceBytes - CommandHeadBytes)
                 throw new InvalidDataException($"a record of {record.Length} bytes is too large for the log");
+            if (record.Length > CommandEncoding.MaxBytes - _pieceBytes - CommandHeadBytes)
+                Level = Math.Max(Level, UploadPiece.Level);
             Level = Math.Max(Level, SnapshotReader.LevelOf(record));
             BinaryPrimitives.WriteInt32LittleEndian(_piece.GetSpan(4), record.Length);
             _piece.Advance(4);
@@ -123,6 +126,10 @@ public sealed class SnapshotPieces : IDisposable
         {
             // This heap stores nothing.
         }
+
+        public void Append(long version, ReadOnlySpan<byte> bytes) => Put(version, bytes);
+
+        public ValueTask<ReadOnlyMemory<byte>> ReadPartAsync(long version, int number, CancellationToken cancellation) => default;
 
         public void Free(long version)
         {

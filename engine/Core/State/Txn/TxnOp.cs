@@ -135,9 +135,11 @@ public sealed record TxnOp
     /// <summary>The error of a get without a result.</summary>
     internal string Missing => $"{Subject} doesn't exist";
 
-    /// <summary>True if this operation stores what a later one gets.</summary>
-    internal bool Stores(TxnOp get) => (Verb == get.Verb + 1 || Verb == get.Verb + 2)
-        && (Subject.Equals(get.Subject, StringComparison.OrdinalIgnoreCase) || (get.Node is { Id.Length: > 0 } wanted && wanted.Id.Equals(Node!.Id, StringComparison.OrdinalIgnoreCase)));
+    /// <summary>True if it sets a node, service or check.</summary>
+    internal bool IsCatalogSet => Verb is TxnVerb.NodeSet or TxnVerb.NodeCas or TxnVerb.ServiceSet or TxnVerb.ServiceCas or TxnVerb.CheckSet or TxnVerb.CheckCas;
+
+    /// <summary>The names, in upper case, by which a get finds the node, service or check.</summary>
+    internal string[] Names => Node is { Id.Length: > 0 } node ? [Subject.ToUpperInvariant(), $"ID {node.Id.ToUpperInvariant()}"] : [Subject.ToUpperInvariant()];
 
     internal void Write(FieldWriter writer)
     {

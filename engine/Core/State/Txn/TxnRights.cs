@@ -21,17 +21,19 @@ public static class TxnRights
     /// <summary>
     /// The error of a get of a node, service or check that the caller does not see; null if it may run. It is the same for a hidden one as for a missing one, so
     /// that it does not tell which of them exist. What an earlier operation stores is there when the get runs.
+    /// Call it for each operation in order, with one set that collects the stored names.
     /// </summary>
-    public static string? Unseen(Authorizer rights, CatalogTables catalog, IReadOnlyList<TxnOp> ops, int place)
+    public static string? Unseen(Authorizer rights, CatalogTables catalog, TxnOp op, HashSet<string> stored)
     {
-        TxnOp get = ops[place];
-        if (!get.IsCatalogGet || (rights.NodeReadAll && rights.ServiceReadAll) || ops.Take(place).Any(earlier => earlier.Stores(get)))
+        if (op.IsCatalogSet)
+            stored.UnionWith(op.Names);
+        if (!op.IsCatalogGet || (rights.NodeReadAll && rights.ServiceReadAll) || stored.Overlaps(op.Names))
             return null;
         var found = new TxnResult(null, null, null,
-            Node: get.Node is not { } node ? null : node.Id.Length > 0 ? catalog.FindNodeById(node.Id) : catalog.FindNode(node.Name),
-            Service: get.Service is { } service ? catalog.FindService(service.Node, service.Id) : null,
-            Check: get.Check is { } check ? catalog.FindCheck(check.Node, check.CheckId) : null);
-        return found is not { Node: null, Service: null, Check: null } && MayShow(rights, found) ? null : get.Missing;
+            Node: op.Node is not { } node ? null : node.Id.Length > 0 ? catalog.FindNodeById(node.Id) : catalog.FindNode(node.Name),
+            Service: op.Service is { } service ? catalog.FindService(service.Node, service.Id) : null,
+            Check: op.Check is { } check ? catalog.FindCheck(check.Node, check.CheckId) : null);
+        return found is not { Node: null, Service: null, Check: null } && MayShow(rights, found) ? null : op.Missing;
     }
 
     /// <summary>The operation to run for a caller. A key that they may not read gives no result, and no error either if it is missing: nobody learns whether it exists.</summary>

@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.State.Txn;
 
@@ -17,8 +18,15 @@ namespace Praetor.Core.State.Txn;
 /// for the disk.</param>
 internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetched = null)
 {
+    /// <summary>What a result costs beside its key and value.</summary>
+    private const int ResultBytes = 64;
+
     private readonly List<TxnResult> _results = [];
     private readonly List<(int, string)> _errors = [];
+    private long _readBytes;
+
+    /// <summary>Releases before this level have no such limit, and all servers must get the same result.</summary>
+    private bool HasReadTooMuch => _readBytes > UploadLimits.MaxTxnReadBytes && batch.Root.FeatureLevel >= FeatureLevel.Leases;
 
     public TxnOutcome Run(IReadOnlyList<TxnOp> ops)
     {
@@ -35,6 +43,8 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         {
             if (Do(ops[i]) is { } failure)
                 _errors.Add((i, failure));
+            if (HasReadTooMuch)
+                return new TxnOutcome([], [(i, $"the transaction reads more than {UploadLimits.MaxTxnReadBytes} bytes")]);
         }
 
         return _errors.Count == 0 ? new TxnOutcome(_results, []) : new TxnOutcome([], _errors);
@@ -81,11 +91,11 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
                 _results.Add(new TxnResult(op.Key, new KvEntry { Flags = op.Flags, ModifyIndex = op.Index, Session = op.Session.Length > 0 ? op.Session : null }, null));
                 return null;
             case TxnVerb.KvGet or TxnVerb.KvGetOrEmpty:
-                _results.Add(new TxnResult(op.Key, entry, ValueOf(entry)));
+                _results.Add(new TxnResult(op.Key, entry, ValueOf(entry, op.Key.Length)));
                 return null;
             case TxnVerb.KvGetTree:
                 foreach ((ReadOnlyMemory<byte> key, KvEntry below) in batch.Kv.Scan(op.Key))
-                    _results.Add(new TxnResult(key.ToArray(), below, ValueOf(below)));
+                    _results.Add(new TxnResult(key.ToArray(), below, ValueOf(below, key.Length)));
                 return null;
             case TxnVerb.KvCheckNotExists:
                 return entry is not null ? $"key {Quoted(op)} exists" : null;
@@ -178,9 +188,10 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         _ => notApplied,
     };
 
-    private byte[]? ValueOf(KvEntry entry)
+    private byte[]? ValueOf(KvEntry entry, int keyLength)
     {
-        if (entry.Version == 0)
+        _readBytes += ResultBytes + keyLength + entry.ValueLength;
+        if (entry.Version == 0 || HasReadTooMuch)
             return null;
         var copy = default(Copy);
         return batch.Heap.TryRead(entry.Version, ref copy) switch

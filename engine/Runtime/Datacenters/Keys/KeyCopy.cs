@@ -2,6 +2,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Replication;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 
@@ -41,10 +42,14 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
         while (KeyReplica.Of(await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false), rule) is { } replica)
         {
             KeyPosition before = replica.Position;
-            KeyPiece piece = await AskAsync(new KeyRequest(rule.Prefix, token(), before, MayWait: IsCurrent && !before.IsInPass), cancellation).ConfigureAwait(false);
+            var request = new KeyRequest(rule.Prefix, token(), before, MayWait: IsCurrent && !before.IsInPass, MayStream: server.MayUsePieces(0));
+            ReadOnlyMemory<byte> answer = await AskAsync(request, cancellation).ConfigureAwait(false);
+            _isCurrent &= !answer.IsEmpty;
+            await using KeyStream? stream = answer.IsEmpty ? new KeyStream(federation, rule.Source, request, cancellation) : null;
+            KeyPiece piece = Decode(stream is null ? answer : await stream.ReadPieceAsync().ConfigureAwait(false), before);
             if (Danger(before, piece) is { } danger && server.Root.Kv.Scan(replica.Destination).GetEnumerator().MoveNext())
                 throw new IOException(danger);
-            bool isWritten = piece.Position.IsSame(before) || (await server.ProposeAsync(new CopyKeys(rule, before, piece).Encode(), cancellation).ConfigureAwait(false)).IsApplied;
+            bool isWritten = piece.Position.IsSame(before) || (await WriteAsync(new CopyKeys(rule, before, piece).Encode(), stream, cancellation).ConfigureAwait(false)).IsApplied;
             _isCurrent = isWritten && !before.IsInPass && !piece.Position.IsInPass;
             if (isWritten && !piece.Position.IsInPass)
             {
@@ -64,15 +69,22 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
             : null;
     }
 
-    private async Task<KeyPiece> AskAsync(KeyRequest request, CancellationToken cancellation)
+    private ValueTask<CommandResult> WriteAsync(CommandBuffer copy, KeyStream? stream, CancellationToken cancellation) =>
+        stream is null ? server.ProposeAsync(copy, cancellation) : server.ProposeWithValueAsync(copy, stream.Rest, UploadLimits.MaxValueBytes, cancellation);
+
+    private ValueTask<ReadOnlyMemory<byte>> AskAsync(KeyRequest request, CancellationToken cancellation)
     {
         // The wait counts as a part of the time-out, so that a source that is gone is reported after the hold time.
         TimeSpan timeout = request.MayWait ? s_timeout + KeyRequest.Wait : s_timeout;
-        ReadOnlyMemory<byte> answer = await federation.AskAsync(rule.Source, ServerMethod.CopyKeys, request.Encode(), isRead: true, TimeSpan.Zero, timeout, cancellation).ConfigureAwait(false);
+        return federation.AskAsync(rule.Source, ServerMethod.CopyKeys, request.Encode(), isRead: true, TimeSpan.Zero, timeout, cancellation);
+    }
+
+    private static KeyPiece Decode(ReadOnlyMemory<byte> answer, KeyPosition before)
+    {
         if (answer.Length > CommandEncoding.MaxBytes)
             throw new InvalidDataException("the source sent a piece that is longer than a log entry");
         var reader = new FieldReader(answer.Span);
         KeyPiece piece = KeyPiece.Read(ref reader);
-        return piece.Position.IsInPass && piece.Position.IsSame(request.Position) ? throw new InvalidDataException("the source sent a piece that makes no progress") : piece;
+        return piece.Position.IsInPass && piece.Position.IsSame(before) ? throw new InvalidDataException("the source sent a piece that makes no progress") : piece;
     }
 }

@@ -1,10 +1,13 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Core.State.Kv;
 using Praetor.Core.State.Replication;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
@@ -16,7 +19,8 @@ namespace Praetor.Runtime.Datacenters.Keys;
 /// <param name="Token">The replication token. Secret.</param>
 /// <param name="Position">What the copy has.</param>
 /// <param name="MayWait">True if the source may wait for a change.</param>
-internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Position, bool MayWait)
+/// <param name="MayStream">True if the copy can take a long value as a stream. Older releases neither send nor read this field.</param>
+internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Position, bool MayWait, bool MayStream = false)
 {
     /// <summary>Longest wait for a change. It is short, because a silent cut is only noticed behind it.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromSeconds(30);
@@ -31,6 +35,7 @@ internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Posit
         writer.Text(Token);
         Position.Write(writer);
         writer.Bool(MayWait);
+        writer.Bool(MayStream);
     });
 
     /// <exception cref="InvalidDataException">Malformed.</exception>
@@ -38,7 +43,7 @@ internal sealed record KeyRequest(string Prefix, string Token, KeyPosition Posit
     {
         var reader = new FieldReader(request);
         reader.Version(Version);
-        return new KeyRequest(reader.Text(), reader.Text(), KeyPosition.Read(ref reader), reader.Bool());
+        return new KeyRequest(reader.Text(), reader.Text(), KeyPosition.Read(ref reader), reader.Bool(), !reader.AtEnd && reader.Bool());
     }
 }
 
@@ -51,26 +56,44 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
     /// <summary>Length of a piece. It becomes one log entry of the copy, and other writes wait behind it.</summary>
     private const int PieceBytes = 1024 * 1024;
 
-    /// <summary>Answers one request with a <see cref="KeyPiece"/>.</summary>
+    /// <summary>Answers one request with a <see cref="KeyPiece"/>, or with no bytes if the caller must use <see cref="StreamAsync"/>.</summary>
     /// <exception cref="ServerErrorException">The caller may not copy the prefix.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         KeyRequest asked = KeyRequest.Decode(request.Span);
         byte[] prefix = Encoding.UTF8.GetBytes(asked.Prefix);
         using WatchTicket ticket = server.Watches.Register(WatchTopic.KvPrefix(prefix));
-        KeyPiece piece = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
+        (KeyPiece piece, KvEntry? omitted) = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
         if (asked.MayWait && piece.Ranges.Count == 0)
         {
             await ticket.WaitAsync(KeyRequest.Wait, cancellation).ConfigureAwait(false);
-            piece = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
+            (piece, omitted) = await ReadAsync(asked, prefix, cancellation).ConfigureAwait(false);
         }
 
+        if (omitted is not null)
+            return asked.MayStream ? default : throw new ServerErrorException($"a value has {omitted.ValueLength} bytes: install the newest release on all servers that copy it");
         var bytes = new ArrayBufferWriter<byte>(4096);
         piece.Write(new FieldWriter(bytes));
         return bytes.WrittenMemory;
     }
 
-    private async Task<KeyPiece> ReadAsync(KeyRequest asked, byte[] prefix, CancellationToken cancellation)
+    /// <summary>Answers one request with | length of the piece 4 | piece | value |. The value is that of the piece's only key, if it is a long one.</summary>
+    /// <exception cref="ServerErrorException">The caller may not copy the prefix.</exception>
+    public async Task StreamAsync(ReadOnlyMemory<byte> request, Stream reply, CancellationToken cancellation)
+    {
+        KeyRequest asked = KeyRequest.Decode(request.Span);
+        (KeyPiece piece, KvEntry? omitted) = await ReadAsync(asked, Encoding.UTF8.GetBytes(asked.Prefix), cancellation).ConfigureAwait(false);
+        omitted ??= new KvEntry();
+        using IDisposable held = server.Hold(omitted);
+        byte[] head = [.. new byte[sizeof(int)], .. FieldWriter.ToBytes(piece.Write)];
+        BinaryPrimitives.WriteInt32LittleEndian(head, head.Length - sizeof(int));
+        await reply.WriteAsync(head, cancellation).ConfigureAwait(false);
+        for (var value = new RecordParts(server.Heap, omitted.Version, omitted.ValueLength); value.Left > 0;)
+            await reply.WriteAsync(await value.NextAsync(UploadLimits.PieceBytes, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the next piece, and the entry whose value is too long to be in it.</summary>
+    private async Task<(KeyPiece Piece, KvEntry? Omitted)> ReadAsync(KeyRequest asked, byte[] prefix, CancellationToken cancellation)
     {
         // A part of the prefix would not do: hidden keys would be deleted in the copy.
         Authorizer rights = (await callers.CallerAsync(asked.Token, cancellation).ConfigureAwait(false)).Authorizer;
@@ -82,6 +105,8 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
         if (Array.Find(root.KeyReplicas, replica => replica.Destination.Length > prefix.Length && replica.Destination.AsSpan().StartsWith(prefix)) is { } inner)
             throw new ServerErrorException($"{GoQuote.Quote(asked.Prefix)} contains {GoQuote.Quote(inner.Rule.Destination)}, which is a copy itself: give each part a rule of its own");
         KeyChanges changes = KeyChanges.After(asked.Position, root, server.ClusterId, prefix, PieceBytes);
+        if (changes.Ranges is [{ Entry: { } large } only] && large.ValueLength > (asked.MayStream ? PieceBytes : CommandEncoding.MaxBytes))
+            return (new KeyPiece([new KeyRange(only.From, only.Until, large.Flags, [])], changes.Position), large);
         var ranges = new List<KeyRange>(changes.Ranges.Count);
         foreach (ChangedRange range in changes.Ranges)
         {
@@ -90,6 +115,6 @@ public sealed class KeySource(ServerRuntime server, ICallerResolver? callers, bo
             ranges.Add(new KeyRange(range.From, range.Until, range.Entry?.Flags ?? 0, value));
         }
 
-        return new KeyPiece(ranges, changes.Position);
+        return (new KeyPiece(ranges, changes.Position), null);
     }
 }

@@ -1,0 +1,21 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Kv;
+
+namespace Praetor.Runtime.Server;
+
+public sealed partial class ServerRuntime
+{
+    /// <summary>
+    /// As <see cref="ProposeAsync"/>, for a write of one key that was encoded with an empty value. The value goes to the log in pieces while it is
+    /// read. Nothing is written if reading fails.
+    /// </summary>
+    /// <exception cref="CommandTooLongException">The value is longer than <paramref name="maxBytes"/>.</exception>
+    public ValueTask<CommandResult> ProposeWithValueAsync(CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation) =>
+        _writes.ProposeWithValueAsync(write, value, maxBytes, cancellation);
+
+    /// <summary>False if a write should be one log entry, because it fits into one and not all servers know pieces yet.</summary>
+    public bool MayUsePieces(long lengthBytes) => _writes.MayUsePieces(lengthBytes);
+
+    /// <summary>Keeps a large value that was just found in the heap, until disposed.</summary>
+    public IDisposable Hold(KvEntry entry) => _apply.Held.Hold(entry.Version);
+}
