@@ -89,10 +89,12 @@ internal sealed class AgentCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The server that leads.</summary>
-    public async Task<HostedAgent> LeaderAsync()
+    /// <summary>The server that leads, as an agent sees it; by default the first. A busy machine can cause an election at any time.</summary>
+    public async Task<HostedAgent> LeaderAsync(HostedAgent? asked = null)
     {
-        string leader = (await Agents[0].JsonAsync("/v1/status/leader")).GetString()!;
+        asked ??= Agents[0];
+        string leader = "";
+        await asked.UntilAsync(async () => (leader = (await asked.JsonAsync("/v1/status/leader")).GetString()!).Length > 0, "leader");
         return Agents.Single(agent => leader == $"{agent.Address}:8300");
     }
 

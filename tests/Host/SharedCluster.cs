@@ -18,11 +18,7 @@ public sealed class SharedCluster : IAsyncLifetime
             await _cluster.DisposeAsync();
     }
 
-    internal async Task<HostedAgent> LeaderAsync()
-    {
-        string leader = (await Client.JsonAsync("/v1/status/leader")).GetString()!;
-        return Agents.First(agent => leader == $"{agent.Address}:8300");
-    }
+    internal Task<HostedAgent> LeaderAsync() => _cluster!.LeaderAsync(Client);
 
     internal async Task<HostedAgent> FollowerAsync()
     {

@@ -28,7 +28,9 @@ public sealed class LeaseAgentTests(SharedCluster cluster) : IClassFixture<Share
     {
         using var files = new TemporaryDirectory();
         string seen = Path.Combine(files.Path, "seen");
-        await cluster.Client.RunAsync("lock", "job", $"printf %s \"-fence=$PRAETOR_FENCE -fence-key=$PRAETOR_FENCE_KEY\" > {seen}");
+        string child = $"printf %s \"-fence=$PRAETOR_FENCE -fence-key=$PRAETOR_FENCE_KEY\" > {seen}";
+        // The session of the lock needs the agent's node, which the leader registers a moment after the start.
+        await cluster.Client.UntilAsync(async () => (await cluster.Client.RunAsync("lock", "job", child)).Code == 0, "lock");
         await AcquireAsync(cluster.Client, "job/.lock", "dc1");
 
         (int code, _, string error) = await cluster.Client.RunAsync(["kv", "delete", .. (await File.ReadAllTextAsync(seen)).Split(' '), "result"]);
@@ -56,6 +58,7 @@ public sealed class LeaseAgentTests(SharedCluster cluster) : IClassFixture<Share
     {
         Reply created = null!;
         await agent.UntilAsync(async () => (created = await agent.SendAsync("PUT", $"/v1/session/create?dc={datacenter}", """{"Node":"s1","NodeChecks":[]}""")).Status == 200, "a session");
-        Assert.Equal("true", (await agent.SendAsync("PUT", $"/v1/kv/{key}?dc={datacenter}&acquire={JsonElement.Parse(created.Body).GetProperty("ID")}")).Body);
+        string acquire = $"/v1/kv/{key}?dc={datacenter}&acquire={JsonElement.Parse(created.Body).GetProperty("ID")}";
+        await agent.UntilAsync(async () => (await agent.SendAsync("PUT", acquire)).Body == "true", "free lock");
     }
 }

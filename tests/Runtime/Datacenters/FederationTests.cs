@@ -5,6 +5,7 @@ using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Runtime.Cluster;
 using Praetor.Tests.Support;
+using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Runtime.Datacenters;
 
@@ -103,11 +104,9 @@ public sealed class FederationTests
         (ServerAddress first, TaskCompletionSource<ReadOnlyMemory<byte>> answer) = await _calls.NextAsync();
         answer.SetException(new ServerCallException("no connection", mayHaveRun: false));
         Task<(ServerAddress To, TaskCompletionSource<ReadOnlyMemory<byte>> Answer)> next = _calls.NextAsync();
-        while (!next.IsCompleted)
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(25));
-            await Task.Yield();
-        }
+        // Advance only past the pause. After minutes the router would sort the servers again.
+        await Wire.UntilAsync(() => _time.ActiveTimers > 0);
+        _time.Advance(TimeSpan.FromSeconds(1));
 
         (await next).Answer.SetResult(new byte[] { 1 });
 
