@@ -47,6 +47,8 @@ public sealed class FloodedAgentTests
 
         foreach (string renewal in new[] { "session/renew/none", "agent/check/pass/none", "kv/lease?ttl=1m", "catalog/register" })
             Assert.NotEqual(429, (await asked.SendAsync("PUT", $"/v1/{renewal}", "{}", Token)).Status);
+        // A request is counted after its answer is sent.
+        await asked.UntilAsync(async () => (await asked.GetAsync("/v1/agent/top?limit=100")).Body.Contains("catalog/register", StringComparison.Ordinal), "row of the last request");
         string top = "";
         foreach (HostedAgent agent in cluster.Agents)
             top += (await agent.RunAsync("top", "-local", "-limit=100")).Output;
