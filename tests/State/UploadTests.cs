@@ -1,4 +1,5 @@
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Restore;
@@ -111,6 +112,28 @@ public sealed class UploadTests
         CommandResult result = _state.Apply(new RunTxn([.. Enumerable.Repeat(new TxnOp { Verb = TxnVerb.KvGet, Key = "k"u8.ToArray() }, 200)]).Encode());
 
         Assert.Equal((127, "the transaction reads more than 134217728 bytes"), Assert.Single(TxnOutcome.Decode(result.Payload).Errors));
+    }
+
+    [Theory]
+    [InlineData(TxnVerb.NodeGet)]
+    [InlineData(TxnVerb.NodeSet)]
+    [InlineData(TxnVerb.ServiceGet)]
+    [InlineData(TxnVerb.CheckGet)]
+    public void Catalog_results_and_errors_count_as_read_bytes(TxnVerb verb)
+    {
+        string text = new('x', 1 << 20);
+        ServiceRecord service = StateHarness.Service("s") with { Node = "n" };
+        CheckRecord check = StateHarness.Check("serfHealth", "passing") with { Node = "n" };
+        _state.Register(StateHarness.Node("n", text, "owner") with { Service = service with { Tags = [text] }, Checks = [check with { Notes = text }] });
+        TxnOp op = verb switch
+        {
+            TxnVerb.ServiceGet => new() { Verb = verb, Service = service },
+            TxnVerb.CheckGet => new() { Verb = verb, Check = check },
+            _ => new() { Verb = verb, Node = new NodeRecord { Name = "n", Id = verb == TxnVerb.NodeSet ? "rival" : "" } },
+        };
+
+        TxnOutcome outcome = TxnOutcome.Decode(_state.Apply(new RunTxn([.. Enumerable.Repeat(op, 130)]).Encode()).Payload);
+        Assert.StartsWith("the transaction reads more", Assert.Single(outcome.Errors).What, StringComparison.Ordinal);
     }
 
     private CommandResult Piece(int offset, ReadOnlySpan<byte> bytes) => _state.Apply(new UploadPiece("u", offset, bytes).Encode());

@@ -16,6 +16,9 @@ namespace Praetor.Api.Http.Txn;
 /// <summary>Transactions: <c>/v1/txn</c> (http-core 6). No state.</summary>
 public static class TxnEndpoints
 {
+    /// <summary>Denials in one answer. Each may quote a long stored name.</summary>
+    private const int MaxDenials = 128;
+
     private const string Advice = "See https://developer.hashicorp.com/docs/agent/config/config-files#txn_max_req_len.";
 
     /// <summary>Maps the route.</summary>
@@ -112,7 +115,7 @@ public static class TxnEndpoints
         StateRoot root = ops.Any(static op => op.IsCatalogGet) ? await runtime.ReadAsync(consistency, request.Aborted).ConfigureAwait(false) : runtime.Root;
         var refused = new List<(int, string)>();
         var stored = new HashSet<string>(StringComparer.Ordinal);
-        for (int i = 0; i < ops.Count; i++)
+        for (int i = 0; i < ops.Count && refused.Count < MaxDenials; i++)
         {
             string? unseen = TxnRights.Unseen(rights, root.Catalog, ops[i], stored);
             if (TxnRights.Missing(rights, root, ops[i]) is { } right)

@@ -23,6 +23,19 @@ public sealed class LargeValueTests
     };
 
     [Fact]
+    public async Task A_long_transaction_lists_only_its_first_denials()
+    {
+        await using TestServer server = await TestServer.StartAsync(s_options with
+        {
+            Http = new HttpOptions { TxnMaxOps = 200 },
+            Callers = new RuledCallers(new Dictionary<string, string> { [""] = "" }),
+        });
+        Reply denied = await server.PutAsync("/v1/txn", $"[{string.Join(',', Enumerable.Repeat("""{"KV":{"Verb":"set","Key":"k"}}""", 200))}]");
+
+        Assert.Equal((409, 128), (denied.Status, denied.Body.AsSpan().Count("OpIndex")));
+    }
+
+    [Fact]
     public async Task Small_writes_pass_between_the_pieces_and_the_condition_is_checked_at_the_end()
     {
         await using TestServer server = await TestServer.StartAsync(s_options);

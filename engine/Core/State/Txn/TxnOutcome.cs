@@ -55,7 +55,7 @@ public sealed record TxnOutcome(IReadOnlyList<TxnResult> Results, IReadOnlyList<
         return new TxnOutcome(results, errors);
     }
 
-    private static void Write(FieldWriter writer, TxnResult result)
+    internal static void Write(FieldWriter writer, TxnResult result)
     {
         writer.Byte(result.Key is not null ? (byte)0 : result.Node is not null ? (byte)1 : result.Service is not null ? (byte)2 : (byte)3);
         if (result is { Key: { } key, Entry: { } entry })

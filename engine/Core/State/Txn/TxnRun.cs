@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
@@ -23,6 +24,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
 
     private readonly List<TxnResult> _results = [];
     private readonly List<(int, string)> _errors = [];
+    private ArrayBufferWriter<byte>? _encoded;
     private long _readBytes;
 
     /// <summary>Releases before this level have no such limit, and all servers must get the same result.</summary>
@@ -42,7 +44,12 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         for (int i = 0; i < ops.Count; i++)
         {
             if (Do(ops[i]) is { } failure)
+            {
+                // An error may quote stored texts of any length.
                 _errors.Add((i, failure));
+                _readBytes += sizeof(char) * (long)failure.Length;
+            }
+
             if (HasReadTooMuch)
                 return new TxnOutcome([], [(i, $"the transaction reads more than {UploadLimits.MaxTxnReadBytes} bytes")]);
         }
@@ -130,7 +137,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
             return Delete(new DeregisterRequest(node.Name, "", ""));
         if (verb != TxnVerb.NodeGet && Failed(new RegisterRequest { Node = node }.Apply(index, batch), "") is { } refusal)
             return refusal;
-        _results.Add(new TxnResult(null, null, null, Node: verb == TxnVerb.NodeGet ? there : batch.Catalog.FindNode(node.Name)));
+        AddOfCatalog(new TxnResult(null, null, null, Node: verb == TxnVerb.NodeGet ? there : batch.Catalog.FindNode(node.Name)));
         return null;
     }
 
@@ -144,7 +151,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
             return Delete(new DeregisterRequest(service.Node, service.Id, ""));
         if (verb != TxnVerb.ServiceGet && SetOn(service.Node, new RegisterRequest { Node = new NodeRecord { Name = service.Node }, SkipNodeUpdate = true, Service = service }) is { } refusal)
             return refusal;
-        _results.Add(new TxnResult(null, null, null, Service: batch.Catalog.FindService(service.Node, service.Id)));
+        AddOfCatalog(new TxnResult(null, null, null, Service: batch.Catalog.FindService(service.Node, service.Id)));
         return null;
     }
 
@@ -161,7 +168,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
             return "Missing service registration";
         if (verb != TxnVerb.CheckGet && SetOn(check.Node, new RegisterRequest { Node = new NodeRecord { Name = check.Node }, SkipNodeUpdate = true, Checks = [check] }) is { } refusal)
             return refusal;
-        _results.Add(new TxnResult(null, null, null, Check: batch.Catalog.FindCheck(check.Node, check.CheckId)));
+        AddOfCatalog(new TxnResult(null, null, null, Check: batch.Catalog.FindCheck(check.Node, check.CheckId)));
         return null;
     }
 
@@ -187,6 +194,15 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         CommandOutcome.Refused => result.Refusal,
         _ => notApplied,
     };
+
+    /// <summary>Results share their record, but each is encoded in full on every server.</summary>
+    private void AddOfCatalog(TxnResult result)
+    {
+        (_encoded ??= new()).ResetWrittenCount();
+        TxnOutcome.Write(new FieldWriter(_encoded), result);
+        _readBytes += _encoded.WrittenCount;
+        _results.Add(result);
+    }
 
     private byte[]? ValueOf(KvEntry entry, int keyLength)
     {
