@@ -117,7 +117,12 @@ internal sealed class KvBatch(StateBatch state)
     {
         for (int length = 0; length <= key.Length && TreeTombstones.Count > 0; length++)
         {
-            if (TreeTombstones.TryGet(key[..length], out _))
+            using var below = TreeTombstones.Scan(key[..length].ToArray()).GetEnumerator();
+            if (!below.MoveNext())
+                break;
+            // A shorter prefix would have come first. Trying every length takes seconds for a long key.
+            length = key.CommonPrefixLength(below.Current.Key.Span);
+            if (length == below.Current.Key.Length)
                 return true;
         }
 
