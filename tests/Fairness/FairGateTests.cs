@@ -35,7 +35,7 @@ public sealed class FairGateTests : IDisposable
             request.Bill.StreamedBytes = 250_000;
             return Empty(request);
         }, RouteRules.Public);
-        var callers = new RuledCallers(new Dictionary<string, string> { ["flood"] = "", ["calm"] = "" });
+        var callers = new RuledCallers(new Dictionary<string, string> { ["flood"] = "", ["calm"] = "", ["new"] = "" });
         var services = new ApiServices(null, new HttpOptions(), _time, NullLoggerFactory.Instance) { Callers = callers, Fairness = new FairGate(_clients) };
         _http = new ForwardedHttp(new ApiApplication(services, routes));
 
@@ -110,6 +110,16 @@ public sealed class FairGateTests : IDisposable
         Flood(static () => Guid.NewGuid().ToString());
         Assert.Equal("waits", Now(SendAsync("GET /read", "one more")));
         Assert.Equal("200", Now(SendAsync("GET /read", "calm")));
+    }
+
+    [Theory]
+    [InlineData("new", "200")]
+    [InlineData("invented", "waits")]
+    public async Task A_flood_of_invented_tokens_refuses_a_valid_one_only_once(string token, string expected)
+    {
+        Flood(static () => Guid.NewGuid().ToString());
+        Assert.Equal("429 1", await SendAsync("PUT /key", token, bodyBytes: 5000));
+        Assert.Equal(expected, Now(SendAsync("GET /read", token)));
     }
 
     [Fact]

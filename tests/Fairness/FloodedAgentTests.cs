@@ -12,6 +12,21 @@ public sealed class FloodedAgentTests
     private const string Token = $"X-Consul-Token: {Secret}";
     private const string Settings = $$"""{"acl": {"enabled": true, "default_policy": "allow", "tokens": {"initial_management": "{{Secret}}"} } }""";
 
+    [Fact]
+    public async Task Only_a_route_that_checks_a_token_makes_a_client_of_it()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(1, 1, Settings);
+        foreach (HostedAgent agent in cluster.Agents)
+        {
+            await agent.UntilAsync(async () => (await agent.SendAsync("GET", "/v1/kv/none", header: Token)).Status == 404 && HasOwnAccount("GET /v1/kv/"), "an account");
+            for (int i = 0; i < 5; i++)
+                Assert.Equal(200, (await agent.SendAsync("GET", "/v1/catalog/datacenters", header: $"X-Consul-Token: invented{i}")).Status);
+            Assert.False(HasOwnAccount("GET /v1/catalog/datacenters"));
+
+            bool HasOwnAccount(string route) => agent.Host.Clients.Rows().Exists(row => row.Usage.Route == route && row.Client.Accessor != "(unknown)");
+        }
+    }
+
     [Theory]
     [InlineData(1, 0, false)]
     [InlineData(3, 1, false)]

@@ -54,6 +54,7 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
         request.Bill.Refuse();
         refused?.Add(1);
         await delay.ConfigureAwait(false);
+        await request.Bill.RecognizeAsync(request, clients).ConfigureAwait(false);
         request.SetHeader(RetryAfter, "1");
         await request.RespondTextAsync(429, RefusalText).ConfigureAwait(false);
     }

@@ -1,6 +1,7 @@
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Fairness;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Http.Fairness;
 
@@ -61,6 +62,22 @@ internal sealed class RequestBill
         _route = null;
     }
 
+    /// <summary>Gives a valid token its account after a refusal. Otherwise a flood of invented tokens would lock out all new ones of its address.</summary>
+    public async Task RecognizeAsync(ApiRequest request, ClientTable table)
+    {
+        if (_client!.Key.Token != ClientKey.UnknownToken)
+            return;
+        try
+        {
+            if (IsResolved(await request.Services.Callers.CallerAsync(_token, request.Aborted).ConfigureAwait(false)))
+                table.FindOrAdd(_key, request.AgentNode);
+        }
+        catch (PermissionDeniedException)
+        {
+            // It stays with the other unknown tokens.
+        }
+    }
+
     /// <summary>Books the cost of a request that has ended, if it was opened.</summary>
     public void Close(ApiRequest request, ClientTable table)
     {
@@ -86,8 +103,10 @@ internal sealed class RequestBill
 
     /// <summary>An agent that forwards a request does not resolve its token. The answer shows whether the server accepted it.</summary>
     private static bool HasValidToken(ApiRequest request, Route route) => ReferenceEquals(request.Caller, Caller.Unrestricted)
-        ? route.Rules.IsLimited && request.HasResponseStarted && request.AnsweredStatus is 200 or 404
-        : request.Caller.AccessorId.Length > 0;
+        ? route.Rules is { IsLimited: true } and ({ IsPublic: false } or { IsCheckedByServer: true }) && request.HasResponseStarted && request.AnsweredStatus is 200 or 404
+        : IsResolved(request.Caller);
+
+    private static bool IsResolved(Caller caller) => caller.AccessorId is not ("" or RemoteCallers.Unresolved);
 
     private static Lane LaneOf(ApiRequest request, RouteRules rules) => rules.Lane switch
     {

@@ -76,6 +76,9 @@ public sealed record RouteRules
     /// <summary>The queue of the request while its client is slowed (http-core 1.8).</summary>
     public Lane Lane { get; init; }
 
+    /// <summary>The route is public on this client agent, but the answering server refuses an unknown token.</summary>
+    public bool IsCheckedByServer { get; init; }
+
     /// <summary>The parameter without which a request renews no lease. Optional.</summary>
     public string? LeaseParameter { get; init; }
 
@@ -86,7 +89,7 @@ public sealed record RouteRules
     public RouteRules Leasing(string? parameter = null) => this with { Lane = Lane.Lease, LeaseParameter = parameter };
 
     /// <summary>Returns the rules of a client agent, which leaves all checks to the answering server.</summary>
-    public RouteRules Forwarded() => Public with { Lane = Lane, LeaseParameter = LeaseParameter, IsLimited = IsLimited };
+    public RouteRules Forwarded() => Public with { Lane = Lane, LeaseParameter = LeaseParameter, IsLimited = IsLimited, IsCheckedByServer = !IsPublic };
 
     /// <summary>Returns the same rules for something that the primary datacenter owns.</summary>
     public RouteRules OfPrimary() => this with { IsOfPrimary = true, HasDatacenter = false };

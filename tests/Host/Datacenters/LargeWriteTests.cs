@@ -31,6 +31,16 @@ public sealed class LargeWriteTests(LargeWriteTests.Agents agents) : IClassFixtu
     }
 
     [Fact]
+    public async Task Fairness_counts_the_bytes_of_a_large_value()
+    {
+        HostedAgent server = agents.Far.Agents[0];
+        await server.SendAsync("PUT", "/v1/kv/counted", s_value);
+
+        // Its bytes cost 85 ms.
+        await server.UntilAsync(() => Task.FromResult(server.Host.Clients.Rows().Exists(static row => row is { Usage.Route: "PUT /v1/kv/", CostUs: >= 85_000 })), "cost");
+    }
+
+    [Fact]
     public async Task The_limit_of_the_server_applies_behind_a_client_agent() => Assert.StartsWith(
         "Request body(9000001 bytes) too large, max size: 9000000 bytes.", (await agents.Client.SendAsync("PUT", "/v1/kv/over", new byte[9_000_001])).Body, StringComparison.Ordinal);
 
