@@ -110,8 +110,11 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Limits the bodies of long transactions in memory.</summary>
     internal OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
 
-    /// <summary>Limits the large requests and answers that are passed on at a time. Each needs a connection, of which a server allows 100 by default.</summary>
-    internal SemaphoreSlim LargeForwards { get; } = new(32);
+    /// <summary>Limits the large requests that are passed on at a time. Each needs a connection, of which a server allows 100 by default.</summary>
+    internal SemaphoreSlim LargeRequests { get; } = new(32);
+
+    /// <summary>The same for large answers. They have separate places, because a client needs no token to begin a request and never finish it.</summary>
+    internal SemaphoreSlim LargeAnswers { get; } = new(32);
 
     /// <summary>Limits the time of slow filters.</summary>
     internal FilterTime Filters { get; } = new(options.FilterTime);

@@ -75,14 +75,15 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
     private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
     {
-        await request.Services.LargeForwards.WaitAsync(request.Aborted).ConfigureAwait(false);
+        SemaphoreSlim places = MayRepeat(request) ? request.Services.LargeAnswers : request.Services.LargeRequests;
+        await places.WaitAsync(request.Aborted).ConfigureAwait(false);
         try
         {
             await new StreamForwarder(way, static _ => { }, isForeign).ForwardAsync(request).ConfigureAwait(false);
         }
         finally
         {
-            request.Services.LargeForwards.Release();
+            places.Release();
         }
     }
 

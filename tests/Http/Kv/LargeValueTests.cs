@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Http;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Txn;
 using Praetor.Core.Mvcc;
@@ -21,6 +23,30 @@ public sealed class LargeValueTests
         History = new HistoryOptions(MaxIndexes: 1),
         Map = static (routes, _) => TxnEndpoints.Map(routes),
     };
+
+    [Fact]
+    public async Task Forwarded_writes_that_never_end_do_not_block_large_reads()
+    {
+        int streams = 0;
+        var forwarder = new RequestForwarder(static (_, _, _, _) => new(ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderDictionary(), [])), static _ => { })
+        {
+            Large = (_, _, _, aborted) =>
+            {
+                Interlocked.Increment(ref streams);
+                return Task.Delay(Timeout.Infinite, aborted);
+            },
+        };
+        await using TestServer server = await TestServer.StartAsync(s_options with { Map = (routes, _) => routes.Map("GET,PUT", "/v1/far", forwarder.ForwardAsync, RouteRules.Public) });
+        List<RawConnection> open = [];
+        foreach (string method in Enumerable.Repeat("PUT", 32).Append("GET"))
+        {
+            open.Add(await server.ConnectAsync());
+            await open[^1].SendAsync($"{method} /v1/far HTTP/1.1\r\nHost: h\r\nContent-Length: 600000\r\n\r\n");
+        }
+
+        await Wire.UntilAsync(() => Volatile.Read(ref streams) == open.Count);
+        open.ForEach(static connection => connection.Dispose());
+    }
 
     [Fact]
     public async Task A_long_transaction_lists_only_its_first_denials()
