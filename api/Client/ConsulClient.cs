@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -9,7 +10,10 @@ namespace Praetor.Api.Client;
 public sealed class ConsulClient : IDisposable
 {
     private const string TokenHeader = "X-Consul-Token";
+    private const int MaxRepeats = 5;
 
+    /// <summary>A longer Retry-After is not awaited: the holder of a lock must learn in time that its renewal fails.</summary>
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(1);
     private static readonly UriCreationOptions s_verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpClient _http;
@@ -57,10 +61,10 @@ public sealed class ConsulClient : IDisposable
     /// <summary>GET whose answer is read as it comes.</summary>
     public async Task<StreamedAnswer> OpenAsync(ApiQuery query, CancellationToken cancellation)
     {
-        using var request = NewRequest(HttpMethod.Get, query, null, out var target);
+        var target = TargetOf(query);
         try
         {
-            var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
+            var response = await SendRepeatedlyAsync(HttpMethod.Get, target, static () => null, HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
                 return new StreamedAnswer(response, null);
             using (response)
@@ -73,18 +77,18 @@ public sealed class ConsulClient : IDisposable
     }
 
     /// <summary>PUT of a body of any length.</summary>
-    public Task<ApiAnswer> UploadAsync(ApiQuery query, Stream body, CancellationToken cancellation) => ExchangeAsync(HttpMethod.Put, query, new StreamContent(body), cancellation);
+    public Task<ApiAnswer> UploadAsync(ApiQuery query, Stream body, CancellationToken cancellation) => ExchangeAsync(HttpMethod.Put, query, () => new StreamContent(body), cancellation);
 
     /// <summary>Any method with an optional body.</summary>
     public Task<ApiAnswer> SendAsync(HttpMethod method, ApiQuery query, ReadOnlyMemory<byte>? body, CancellationToken cancellation) =>
-        ExchangeAsync(method, query, body is { } bytes ? new ReadOnlyMemoryContent(bytes) : null, cancellation);
+        ExchangeAsync(method, query, () => body is { } bytes ? new ReadOnlyMemoryContent(bytes) : null, cancellation);
 
-    private async Task<ApiAnswer> ExchangeAsync(HttpMethod method, ApiQuery query, HttpContent? body, CancellationToken cancellation)
+    private async Task<ApiAnswer> ExchangeAsync(HttpMethod method, ApiQuery query, Func<HttpContent?> body, CancellationToken cancellation)
     {
-        using var request = NewRequest(method, query, body, out var target);
+        var target = TargetOf(query);
         try
         {
-            using var response = await _http.SendAsync(request, cancellation).ConfigureAwait(false);
+            using var response = await SendRepeatedlyAsync(method, target, body, HttpCompletionOption.ResponseContentRead, cancellation).ConfigureAwait(false);
             var content = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             return new ApiAnswer((int)response.StatusCode, content) { Index = IndexOf(response) };
         }
@@ -94,15 +98,34 @@ public sealed class ConsulClient : IDisposable
         }
     }
 
+    /// <summary>A request that gets 429 with Retry-After was not carried out, so even a write can be repeated (http-core 1.8). A stream is sent once.</summary>
+    private async Task<HttpResponseMessage> SendRepeatedlyAsync(HttpMethod method, string target, Func<HttpContent?> body, HttpCompletionOption completion, CancellationToken cancellation)
+    {
+        for (var repeats = 0; ; repeats++)
+        {
+            using var request = NewRequest(method, target, body());
+            var response = await _http.SendAsync(request, completion, cancellation).ConfigureAwait(false);
+            if (response is not { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter.Delta: { } pause }
+                || pause > s_longestPause || repeats == MaxRepeats || request.Content is StreamContent)
+            {
+                return response;
+            }
+
+            response.Dispose();
+            await Task.Delay(pause, TimeProvider.System, cancellation).ConfigureAwait(false);
+        }
+    }
+
     private static long IndexOf(HttpResponseMessage response) =>
         response.Headers.TryGetValues("X-Consul-Index", out var values) && ulong.TryParse(values.First(), out var index) ? (long)index : 0;
 
-    private HttpRequestMessage NewRequest(HttpMethod method, ApiQuery query, HttpContent? body, out string target)
+    private string TargetOf(ApiQuery query) => _endpoint.PathPrefix + query
+        .WithOptional("dc", _settings.Datacenter)
+        .WithOptional("ns", _settings.Namespace)
+        .WithOptional("partition", _settings.Partition);
+
+    private HttpRequestMessage NewRequest(HttpMethod method, string target, HttpContent? body)
     {
-        target = _endpoint.PathPrefix + query
-            .WithOptional("dc", _settings.Datacenter)
-            .WithOptional("ns", _settings.Namespace)
-            .WithOptional("partition", _settings.Partition);
         // The path goes out as it was built: a key such as "a/../b" must not be tidied up on the way.
         var request = new HttpRequestMessage(method, new Uri(_endpoint.BaseUri.GetLeftPart(UriPartial.Authority) + target, s_verbatim));
         // The library takes the name that it verifies from here; the agent does not look at it.

@@ -2,6 +2,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Leases;
 using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Migration;
@@ -40,7 +41,7 @@ internal sealed class MigrationPlan
             {
                 OperatorTokens.Add(each);
             }
-            else if (isBack && !IsWritable(each))
+            else if (isBack && (!IsWritable(each) || EndsWithLease(each)))
             {
                 NotCarried.Add(each);
             }
@@ -95,6 +96,17 @@ internal sealed class MigrationPlan
     /// <summary>A secondary datacenter would pass writes of replicated tables on to its primary.</summary>
     private bool IsWritable(Difference change) => ApiWrites.CanWrite(change, keepsIds: !_isBack)
         && !((ObjectKind.IsAcl(change.Kind) || change.Kind == ObjectKind.ConfigEntry) && _source.State.Root.ReplicaSources.Count + _target.State.Root.ReplicaSources.Count > 0);
+
+    /// <summary>True for a new object of the catalog that goes when the lease of another one ends. At the target it would stay forever.</summary>
+    private bool EndsWithLease(Difference change)
+    {
+        CatalogTables catalog = _source.State.Root.Catalog;
+        if (change.Before is not null || catalog.FindNode(change.Subject.Node) is not { } node)
+            return false;
+        return node.LeaseMs > 0
+            || (node.LeaseMs == Lease.WithServices && catalog.ServicesOfNode(node.Name).All(static service => service.LeaseMs > 0))
+            || (change.Kind == ObjectKind.Check && catalog.FindService(node.Name, catalog.FindCheck(node.Name, change.Subject.Id)!.ServiceId) is { LeaseMs: > 0 });
+    }
 
     private bool IsIrrelevant(Difference change) => change.Kind switch
     {

@@ -28,6 +28,9 @@ internal sealed class FakeAgent : IAsyncDisposable
     /// <summary>Headers of the last request.</summary>
     public List<string> Headers { get; private set; } = [];
 
+    /// <summary>So many of the first requests get 429 with Retry-After.</summary>
+    public int Refusals { get; init; }
+
     /// <summary>Sets the answer for "METHOD /path" (without query).</summary>
     public FakeAgent Answer(string request, string body, int status = 200) => Answer(request, Encoding.UTF8.GetBytes(body), status);
 
@@ -77,8 +80,9 @@ internal sealed class FakeAgent : IAsyncDisposable
         var words = requestLine.Split(' ');
         Requests.Add($"{words[0]} {words[1]}");
         var (status, answer) = _answers.GetValueOrDefault($"{words[0]} {words[1].Split('?')[0]}", (404, []));
+        var start = Requests.Count <= Refusals ? "429 X\r\nRetry-After: 0" : $"{status} X";
         await stream.WriteAsync(Encoding.UTF8.GetBytes(
-            $"HTTP/1.1 {status} X\r\nContent-Length: {answer.Length}\r\nConnection: close\r\n\r\n"));
+            $"HTTP/1.1 {start}\r\nContent-Length: {answer.Length}\r\nConnection: close\r\n\r\n"));
         await stream.WriteAsync(answer);
     }
 }

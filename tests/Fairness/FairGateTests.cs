@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Net;
 using System.Security.Cryptography;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Fairness;
@@ -53,6 +55,35 @@ public sealed class FairGateTests : IDisposable
         _time.Advance(s_second);
         Assert.Equal("429 1", await refused);
         Assert.True(_log.Contains("floods this agent and is slowed: from=1.0.0.0 agent=c1"));
+    }
+
+    [Fact]
+    public async Task The_agent_that_forwards_a_large_body_delays_its_refusal()
+    {
+        var routes = new RouteTable();
+        var forwarder = new RequestForwarder(static (_, _, _, _) => throw new InvalidOperationException(), static _ => { }) { Large = RelayAsync };
+        routes.Map("PUT", "/key", forwarder.ForwardAsync, RouteRules.Public);
+        var client = new ApiApplication(new ApiServices(null, new HttpOptions { NodeName = "c1" }, _time, NullLoggerFactory.Instance), routes);
+        var call = new DefaultHttpContext { RequestAborted = TestContext.Current.CancellationToken, Connection = { RemoteIpAddress = new IPAddress(1) } };
+        call.Features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = "PUT", RawTarget = "/key", Headers = ForwardedCodec.HeadersOf("flood") });
+        call.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(call));
+        call.Request.ContentLength = 600_000;
+        Flood();
+        int timers = _time.ActiveTimers;
+
+        Task refused = client.ProcessRequestAsync(client.CreateContext(call.Features));
+
+        Assert.Equal(timers + 1, _time.ActiveTimers);
+        _time.Advance(s_second);
+        await refused;
+        Assert.Equal(429, call.Response.StatusCode);
+
+        async Task RelayAsync(ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
+        {
+            using var answer = new MemoryStream();
+            await _http.StreamAsync(request, body, answer, cancellation);
+            await reply.WriteAsync(answer.ToArray(), cancellation);
+        }
     }
 
     [Theory]

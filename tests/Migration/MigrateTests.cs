@@ -78,6 +78,25 @@ public sealed class MigrateTests
         Assert.Contains(Nothing, await pair.BackAsync(code: 2));
     }
 
+    [Fact]
+    public async Task The_way_back_leaves_out_what_ends_with_a_lease()
+    {
+        await using ClusterPair pair = await StartAsync();
+        await pair.ForwardAsync();
+        await SendAsync(pair.New, """
+            PUT catalog/register {"Node":"task1","Address":"a","Service":{"Service":"job"},"Lease":"1h"}
+            PUT catalog/register {"Node":"task2","Address":"a","Lease":"1h"}
+            PUT catalog/register {"Node":"task2","Address":"a","Service":{"Service":"db"}}
+            PUT catalog/register {"Node":"mixed","Address":"a","Service":{"Service":"job"},"Check":{"Name":"up","ServiceID":"job"},"Lease":"1h"}
+            PUT catalog/register {"Node":"mixed","Address":"a","Service":{"Service":"db"}}
+            """);
+
+        string printed = await pair.BackAsync(code: 2);
+
+        Assert.Matches(@"Changes:\n  \+ node mixed\n  \+ service mixed/db\n\w", printed);
+        Assert.DoesNotContain("task", await SendAsync(pair.Old, "GET catalog/nodes"));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

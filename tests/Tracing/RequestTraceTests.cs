@@ -37,7 +37,7 @@ public sealed class TracedDatacenters : IAsyncLifetime
     }
 
     private static string Traces(string url, int ratio) =>
-        $$"""{"telemetry": {"traces": {"endpoint": "{{url}}", "sample_ratio": {{ratio}}, "headers": {"Key": "{{TestCollector.Key}}"} } } }""";
+        $$"""{"limits": {"kv_max_value_size": 600000}, "telemetry": {"traces": {"endpoint": "{{url}}", "sample_ratio": {{ratio}}, "headers": {"Key": "{{TestCollector.Key}}"} } } }""";
 }
 
 /// <summary>Traces of whole agents, as a collector receives them (config 5.11).</summary>
@@ -57,6 +57,14 @@ public sealed class RequestTraceTests(TracedDatacenters world) : IClassFixture<T
     [InlineData("c2", FarPut)]
     public Task A_write_is_traced_from_the_first_agent_with_traces_to_the_disk(string name, string expected) =>
         AssertTraceAsync(world.Far.Agents.Single(agent => agent.Name == name), "PUT", "/v1/kv/a", expected);
+
+    [Fact]
+    public async Task All_pieces_of_a_large_value_are_one_span()
+    {
+        await world.Far.Agents[0].SendAsync("PUT", "/v1/kv/large", new string('x', 600_000), Header(_trace));
+
+        await TestCollector.UntilAsync($"s1.dc2 PUT /v1/kv/* ({Write}, write pieces)", () => world.Collector.Tree(_trace, Caller));
+    }
 
     [Fact]
     public async Task A_write_on_a_follower_is_traced_on_the_leader()

@@ -51,20 +51,19 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         {
             frames.Append(FrameType.StreamOpen, FrameFlags.None, method, 0, header.Span);
             await WriteAsync(frames, cancellation).ConfigureAwait(false);
-            int read;
-            while ((read = await body.ReadAtLeastAsync(piece.AsMemory(0, options.StreamPieceBytes), options.StreamPieceBytes, throwOnEndOfStream: false, cancellation)
-                .ConfigureAwait(false)) > 0)
+            while (await ReadPieceAsync(body, piece, answer, cancellation).ConfigureAwait(false) is int read)
             {
+                if (read == 0)
+                {
+                    frames.Append(FrameType.StreamEnd, FrameFlags.None, 0, 0, default);
+                    await WriteAsync(frames, cancellation).ConfigureAwait(false);
+                    return;
+                }
+
                 int size = _compress ? CompressedBody.TryCompress(piece.AsSpan(0, read), compressed) : 0;
                 frames.Append(FrameType.StreamData, size > 0 ? FrameFlags.Compressed : FrameFlags.None, 0, 0, size > 0 ? compressed.AsSpan(0, size) : piece.AsSpan(0, read));
-                // The receiver has answered before the end, so it does not need the rest.
-                if (answer.IsCompleted)
-                    return;
                 await WriteAsync(frames, cancellation).ConfigureAwait(false);
             }
-
-            frames.Append(FrameType.StreamEnd, FrameFlags.None, 0, 0, default);
-            await WriteAsync(frames, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -72,6 +71,18 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
             ArrayPool<byte>.Shared.Return(piece);
             ArrayPool<byte>.Shared.Return(compressed);
         }
+    }
+
+    /// <summary>Returns null once the receiver has answered. The rest may never come: an HTTP client stops sending when it sees a refusal.</summary>
+    private async Task<int?> ReadPieceAsync(Stream body, byte[] piece, Task answer, CancellationToken cancellation)
+    {
+        using var unneeded = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task<int> read = body.ReadAtLeastAsync(piece.AsMemory(0, options.StreamPieceBytes), options.StreamPieceBytes, throwOnEndOfStream: false, unneeded.Token).AsTask();
+        if (await Task.WhenAny(answer, read).ConfigureAwait(false) == read)
+            return await read.ConfigureAwait(false);
+        await unneeded.CancelAsync().ConfigureAwait(false);
+        await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return null;
     }
 
     private async Task WriteAsync(FrameBuffer frames, CancellationToken cancellation)

@@ -33,7 +33,7 @@ internal sealed class LockStore(ConsulClient client)
         if (answer.IsNotFound)
             return new LockReading([], answer.Index, null, false);
         if (answer.Error is { } error)
-            return new LockReading([], 0, error, answer.Status is 0 or >= 500);
+            return new LockReading([], 0, error, answer.Status is 0 or 429 or >= 500);
         using var json = answer.ReadJson(out var malformed);
         return json is null ? new LockReading([], 0, malformed, false) : new LockReading([.. json.RootElement.Elements().Select(Read)], answer.Index, null, false);
     }

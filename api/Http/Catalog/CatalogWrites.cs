@@ -21,7 +21,9 @@ internal static class CatalogWrites
         if (await ReadAsync(request, CatalogBodies.ReadRegister, static body => (body.Datacenter, body.Refusal())).ConfigureAwait(false) is not { } given)
             return;
         RegisterRequest registration = given.ToRequest(request.Options.Datacenter);
-        if (given.LeaseMs is > 0 and int ttlMs)
+        if (request.Query.HasValue("ttl"))
+            await request.RespondErrorAsync(400, "A registration cannot have a ttl: use the field Lease").ConfigureAwait(false);
+        else if (given.LeaseMs is > 0 and int ttlMs)
             await WriteAsync(request, new RegisterLeased(ttlMs, registration), static _ => false).ConfigureAwait(false);
         else
             await WriteAsync(request, registration, catalog => catalog.IsUnchangedBy(registration)).ConfigureAwait(false);

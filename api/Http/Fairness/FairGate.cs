@@ -23,7 +23,7 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
     public static bool IsRefusal(ApiRequest request, int status) => status == 429 && request.ResponseHeaders.ContainsKey(RetryAfter);
 
     /// <summary>Delays such a refusal, if the other gate has left that to this agent.</summary>
-    public static Task DelayForwardedAsync(ApiRequest request) => request.AlreadyRead.Length > MaxHeldBodyBytes ? DelayAsync(request) : Task.CompletedTask;
+    public static Task DelayForwardedAsync(ApiRequest request) => (request.ContentLength ?? request.AlreadyRead.Length) > MaxHeldBodyBytes ? DelayAsync(request) : Task.CompletedTask;
 
     /// <summary>Answers a request, at once unless its client is slowed.</summary>
     public ValueTask AnswerAsync(ApiRequest request, Route route)

@@ -85,6 +85,9 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         {
             places.Release();
         }
+
+        if (FairGate.IsRefusal(request, request.AnsweredStatus))
+            await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
     }
 
     private static TimeSpan WaitOf(ApiRequest request)

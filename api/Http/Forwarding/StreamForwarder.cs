@@ -34,7 +34,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
         request.RequestHeaders[HeaderNames.StreamLength] = request.ContentLength?.ToString(CultureInfo.InvariantCulture);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
         await using var relay = new AnswerRelay(request, isForeign);
-        await ask(encoded.WrittenMemory, request.BodyReader.AsStream(), relay, request.Aborted).ConfigureAwait(false);
+        await ask(encoded.WrittenMemory, new StreamedBody(request).AsStream(), relay, request.Aborted).ConfigureAwait(false);
         if (!relay.HasStarted)
             throw new IOException("rpc error making call: the server gave no answer");
     }

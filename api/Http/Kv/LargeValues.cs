@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -18,8 +19,7 @@ internal static class LargeValues
     {
         // A chunked body may exceed a small limit, as in Consul.
         long maxBytes = request.ContentLength ?? Math.Max(request.Options.KvMaxValueSizeBytes, CommandEncoding.MaxBytes);
-        request.Bill.ReceivedBytes = request.ContentLength ?? CommandEncoding.MaxBytes;
-        return request.Services.Runtime.ProposeWithValueAsync(write, request.BodyReader.AsStream(leaveOpen: true), (int)maxBytes, default);
+        return request.Services.Runtime.ProposeWithValueAsync(write, new StreamedBody(request).AsStream(leaveOpen: true), (int)maxBytes, default);
     }
 
     /// <summary>Answers with one entry, as JSON or raw. A raw value is not compressed.</summary>

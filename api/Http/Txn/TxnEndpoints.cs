@@ -33,6 +33,8 @@ public static class TxnEndpoints
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
         if (refused.Count > 0)
             await RespondAsync(request, options, new TxnOutcome([], refused), body.IsRead).ConfigureAwait(false);
+        else if (request.Query.HasValue("ttl"))
+            await request.RespondErrorAsync(400, "A transaction cannot have a ttl: lease each key with PUT /v1/kv").ConfigureAwait(false);
         else if (body.IsRead && Fences.AreIn(request.Query))
             await request.RespondErrorAsync(400, "A transaction without writes cannot have a fence: use the verb check-session").ConfigureAwait(false);
         else if (body.IsRead)

@@ -87,7 +87,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     {
         if (leader.IsAlone)
             return await ProposeAloneAsync(command, cancellation).ConfigureAwait(false);
-        using TraceSpan? span = TraceSpan.Current?.Child("forward to leader", SpanKind.Client);
+        using TraceSpan? span = consensus.IsReadyLeader ? null : TraceSpan.Current?.Child("forward to leader", SpanKind.Client);
         (long number, long settled) = _writeNumbers.Begin();
         bool mayBeWritten = false;
         try

@@ -25,7 +25,7 @@ public sealed class TraceSpan : IDisposable
     public const int MaxChildren = 64;
 
     /// <summary>Null until the process traces its first request, so that <see cref="Current"/> is only a null check.</summary>
-    private static AsyncLocal<TraceSpan>? s_current;
+    private static AsyncLocal<TraceSpan?>? s_current;
 
     private readonly Tracer _tracer;
     private readonly TraceSpan _request;
@@ -77,6 +77,15 @@ public sealed class TraceSpan : IDisposable
 
     /// <summary>Makes this span <see cref="Current"/> until the calling async method returns.</summary>
     public void MakeCurrent() => LazyInitializer.EnsureInitialized(ref s_current, static () => new()).Value = this;
+
+    /// <summary>Begins a step of <see cref="Current"/> that hides all further steps until the calling async method returns.</summary>
+    public static TraceSpan? BeginLeaf(string name)
+    {
+        if (Current is not { } parent)
+            return null;
+        s_current!.Value = null;
+        return parent.Child(name);
+    }
 
     /// <summary>Begins a step of this span; null above <see cref="MaxChildren"/>.</summary>
     /// <param name="name">Name of the step.</param>

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Uploads;
 
@@ -71,6 +72,8 @@ internal sealed class UploadSender(ProposeOnce propose, string id, int pieceByte
     /// <summary>Returns null when the source has ended, or the result of a piece that was refused.</summary>
     private async ValueTask<CommandResult?> SendPiecesAsync(Stream source, int maxBytes, CancellationToken cancellation)
     {
+        // Spans for each piece would leave no room for those of the last entry.
+        using TraceSpan? span = TraceSpan.BeginLeaf("write pieces");
         for (int length = pieceBytes; length == pieceBytes; _sentBytes += length)
         {
             using CommandBuffer piece = new UploadPiece(id, _sentBytes).Encode(pieceBytes);

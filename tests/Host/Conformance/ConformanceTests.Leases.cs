@@ -13,6 +13,8 @@ public sealed partial class ConformanceTests
         PUT /v1/kv/leased?ttl=999ms||400|Invalid lease
         PUT /v1/kv/leased?ttl=169h||400|Invalid lease
         PUT /v1/kv/leased?ttl=1h&acquire={session}||400|Conflicting flags
+        PUT /v1/txn?ttl=1h|[{"KV":{"Verb":"set","Key":"leased"}}]|400|A transaction cannot have a ttl
+        PUT /v1/catalog/register?ttl=1h|{"Node":"leased","Address":"a"}|400|A registration cannot have a ttl
         PUT /v1/catalog/register|{"Node":"leased","Address":"a","Lease":"1h"}|200|=true
         GET /v1/catalog/node/leased||200|{"Node":{"ID":"","Node":"leased","Address":"a","Datacenter":"dc1","TaggedAddresses":null,"Meta":null,"Lease":"1h0m0s",
         PUT /v1/catalog/register|{"Node":"leased","Address":"a","Lease":"-1s"}|500|Invalid lease

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
@@ -43,6 +44,37 @@ public sealed class LargeWriteTests(LargeWriteTests.Agents agents) : IClassFixtu
     [Fact]
     public async Task The_limit_of_the_server_applies_behind_a_client_agent() => Assert.StartsWith(
         "Request body(9000001 bytes) too large, max size: 9000000 bytes.", (await agents.Client.SendAsync("PUT", "/v1/kv/over", new byte[9_000_001])).Body, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("dc1")]
+    [InlineData("dc2")]
+    public async Task A_forwarded_refusal_ends_without_the_rest_of_the_body_and_keeps_the_connection(string datacenter)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(agents.Client.Address, 8500, TestContext.Current.CancellationToken);
+        using var connection = new RawConnection(socket);
+
+        await connection.SendAsync($"PUT /v1/kv/refused?ttl=never&dc={datacenter} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 600001\r\n\r\nx");
+        Assert.Equal(400, (await connection.ReadReplyAsync()).Status);
+
+        await connection.SendAsync($"{new string('x', 600_000)}GET /v1/kv/refused HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        Assert.Equal(404, (await connection.ReadReplyAsync()).Status);
+    }
+
+    [Fact]
+    public async Task The_bytes_of_a_large_value_count_as_a_cost_of_its_writer()
+    {
+        HostedAgent server = agents.Far.Agents[0];
+        double before = await CostMsAsync();
+
+        await server.SendAsync("PUT", "/v1/kv/costly", s_value);
+
+        await server.UntilAsync(async () => await CostMsAsync() - before >= 80, "the cost");
+
+        async Task<double> CostMsAsync() => (await server.JsonAsync("/v1/agent/top?limit=1000")).GetProperty("Rows").EnumerateArray()
+            .Where(row => row.GetProperty("Route").ValueEquals("PUT /v1/kv/") && row.GetProperty("Agent").ValueEquals(server.Name))
+            .Sum(static row => row.GetProperty("CPUMilliseconds").GetDouble());
+    }
 
     [Theory]
     [InlineData(2000, "set", 200)]

@@ -1,0 +1,39 @@
+using System.Buffers;
+using System.IO.Pipelines;
+
+namespace Praetor.Api.Http.Pipeline;
+
+/// <summary>A request's body that is passed on in pieces. What is read counts as a cost of the client (http-core 1.8). Not thread-safe.</summary>
+internal sealed class StreamedBody(ApiRequest request) : PipeReader
+{
+    private readonly PipeReader _body = request.BodyReader;
+    private ReadOnlySequence<byte> _offered;
+
+    public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
+    {
+        // Kestrel must discard the rest of the body after a cancelled read. If it closed the connection instead, the reset could destroy the answer.
+        ReadResult read;
+        using (cancellationToken.Register(_body.CancelPendingRead))
+            read = await _body.ReadAsync(CancellationToken.None).ConfigureAwait(false);
+        _offered = read.Buffer;
+        if (!read.IsCanceled)
+            return read;
+        _body.AdvanceTo(read.Buffer.Start);
+        throw new OperationCanceledException(cancellationToken);
+    }
+
+    public override bool TryRead(out ReadResult result) => throw new NotSupportedException("asynchronous only");
+
+    public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
+
+    public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
+    {
+        if (!_offered.IsEmpty)
+            request.Bill.ReceivedBytes += _offered.Slice(0, consumed).Length;
+        _body.AdvanceTo(consumed, examined);
+    }
+
+    public override void CancelPendingRead() => _body.CancelPendingRead();
+
+    public override void Complete(Exception? exception = null) => _body.Complete(exception);
+}
