@@ -254,6 +254,10 @@ public sealed partial class ApiRequest
         }
     }
 
+    /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
+    internal ITimer LimitTransfer() =>
+        Services.Time.CreateTimer(static life => ((IHttpRequestLifetimeFeature?)life)?.Abort(), _features.Get<IHttpRequestLifetimeFeature>(), TimeSpan.FromMinutes(5), Timeout.InfiniteTimeSpan);
+
     /// <summary>Call it before a large value is added to the answer.</summary>
     /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>
     internal void ExpectLargeAnswer()

@@ -79,6 +79,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         await places.WaitAsync(request.Aborted).ConfigureAwait(false);
         try
         {
+            using ITimer limit = request.LimitTransfer();
             await new StreamForwarder(way, static _ => { }, isForeign).ForwardAsync(request).ConfigureAwait(false);
         }
         finally

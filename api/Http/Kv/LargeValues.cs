@@ -15,11 +15,12 @@ internal static class LargeValues
     private const int JsonPartBytes = 24 * 1024;
 
     /// <summary>Proposes a write whose value is the body of the request.</summary>
-    public static ValueTask<CommandResult> ProposeAsync(ApiRequest request, CommandBuffer write)
+    public static async ValueTask<CommandResult> ProposeAsync(ApiRequest request, CommandBuffer write)
     {
         // A chunked body may exceed a small limit, as in Consul.
         long maxBytes = request.ContentLength ?? Math.Max(request.Options.KvMaxValueSizeBytes, CommandEncoding.MaxBytes);
-        return request.Services.Runtime.ProposeWithValueAsync(write, new StreamedBody(request).AsStream(leaveOpen: true), (int)maxBytes, default);
+        using ITimer limit = request.LimitTransfer();
+        return await request.Services.Runtime.ProposeWithValueAsync(write, new StreamedBody(request).AsStream(leaveOpen: true), (int)maxBytes, default).ConfigureAwait(false);
     }
 
     /// <summary>Answers with one entry, as JSON or raw. A raw value is not compressed.</summary>

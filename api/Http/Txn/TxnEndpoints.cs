@@ -27,6 +27,7 @@ public static class TxnEndpoints
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
         QueryOptions options = request.ReadOptions;
+        using ITimer? limit = request.ContentLength <= UploadLimits.SmallValueBytes ? null : request.LimitTransfer();
         using var bytes = new TxnBuffer(request.Services.LongTransactions);
         if (await ReadAsync(request, bytes).ConfigureAwait(false) is not { } body)
             return;

@@ -48,6 +48,32 @@ public sealed class LargeValueTests
         open.ForEach(static connection => connection.Dispose());
     }
 
+    [Theory]
+    [InlineData("kv/large")]
+    [InlineData("txn")]
+    [InlineData("far")]
+    public async Task A_large_body_that_stalls_loses_its_connection(string path)
+    {
+        var time = new ManualTime();
+        var forwarder = new RequestForwarder(static (_, _, _, _) => default, static _ => { }) { Large = static (_, body, _, aborted) => body.CopyToAsync(Stream.Null, aborted) };
+        await using TestServer server = await TestServer.StartAsync(s_options with
+        {
+            Time = time,
+            Map = (routes, _) =>
+            {
+                TxnEndpoints.Map(routes);
+                routes.Map("PUT", "/v1/far", forwarder.ForwardAsync, RouteRules.Public);
+            },
+        });
+        using RawConnection stalled = await server.ConnectAsync();
+        await stalled.SendAsync($"PUT /v1/{path} HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 600000\r\n\r\n");
+        Assert.Equal(100, (await stalled.ReadReplyAsync(headRequest: true)).Status);
+
+        time.Advance(TimeSpan.FromMinutes(5));
+
+        Assert.True(await stalled.IsClosedAsync());
+    }
+
     [Fact]
     public async Task A_long_transaction_lists_only_its_first_denials()
     {
