@@ -17,7 +17,7 @@ internal interface ILoginMethod
     /// <exception cref="LoginRefusedException">The token is not valid.</exception>
     Task<LoginFields> LoginAsync(string token, CancellationToken cancellation);
 
-    /// <summary>Returns what a login with these claims would have. Nobody has verified them, so the result explains binding rules and never gives a token.</summary>
+    /// <summary>Returns what a login with these claims would have. They are not verified, so the result explains binding rules and never gives a token.</summary>
     /// <param name="claims">Claims of a token; for <c>aws-iam</c> the answer of <c>aws sts get-caller-identity</c>, with <c>Path</c> and <c>Tags</c> as IAM tells them.</param>
     /// <exception cref="LoginRefusedException">The claims have no fields.</exception>
     LoginEstimate Estimate(JsonElement? claims);

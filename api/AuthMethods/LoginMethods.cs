@@ -9,7 +9,7 @@ namespace Praetor.Api.AuthMethods;
 /// <param name="Refusal">Error text for the client (acl 5.5).</param>
 public sealed record LoginAnswer(LoginFields? Fields, string Refusal);
 
-/// <summary>What a login with claims would have that nobody has verified.</summary>
+/// <summary>What a login with unverified claims would have.</summary>
 /// <param name="Fields">Its fields; null if the claims have none.</param>
 /// <param name="Refusal">Why the login would be refused all the same; empty if nothing is wrong with the claims.</param>
 public sealed record LoginEstimate(LoginFields? Fields, string Refusal);

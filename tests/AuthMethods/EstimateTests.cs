@@ -6,7 +6,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.AuthMethods;
 
-/// <summary>What a login would have with claims that nobody has verified (ui 4.11).</summary>
+/// <summary>What a login would have with unverified claims (ui 4.11).</summary>
 public class EstimateTests
 {
     private static string Estimate(string type, string claims)

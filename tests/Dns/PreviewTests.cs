@@ -10,7 +10,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Dns;
 
-/// <summary>What a person is told about an answer: the records as text, and who was left out (ui 2.2).</summary>
+/// <summary>The explanation of an answer: the records as text, and who was left out (ui 2.2).</summary>
 public sealed class PreviewTests
 {
     private const string Everything = """node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }""";

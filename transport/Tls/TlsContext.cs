@@ -88,7 +88,7 @@ public sealed class TlsContext
     }
 
     /// <summary>Options for the connecting side. The chain is always verified; the name only if the settings require it.</summary>
-    /// <param name="datacenter">Datacenter of the server; empty for the own.</param>
+    /// <param name="datacenter">Datacenter of the server; empty for the local one.</param>
     public SslClientAuthenticationOptions ClientOptions(string datacenter = "")
     {
         TlsMaterial material = Volatile.Read(ref _material);

@@ -5,7 +5,7 @@ using Praetor.Core.State.Acl;
 namespace Praetor.Api.Http.Acl;
 
 /// <summary>
-/// Tells what the binding rules of an auth method would give to a login with some claims: <c>/v1/acl/login/explain</c> (ui 4.11). Nobody verifies the claims, and nobody gets a token.
+/// Tells what the binding rules of an auth method would give to a login with some claims: <c>/v1/acl/login/explain</c> (ui 4.11). The claims are not verified, and no token is made.
 /// Thread-safe.
 /// </summary>
 /// <param name="logins">Turns claims into the fields of a login.</param>

@@ -8,10 +8,10 @@ using Praetor.Runtime.Server;
 namespace Praetor.Api.Http.Forwarding;
 
 /// <summary>
-/// Reads with <c>dc=*</c>: all datacenters are asked at the same time, and their rows are one answer, the own ones first. A header names those that did not answer. Consul has no such
+/// Reads with <c>dc=*</c>: all datacenters are asked at the same time, and their rows are one answer, the local ones first. A header names those that did not answer. Consul has no such
 /// reads. Thread-safe.
 /// </summary>
-/// <param name="datacenters">All datacenters, the own one first.</param>
+/// <param name="datacenters">All datacenters, the local one first.</param>
 /// <param name="ask">Sends a part of a request to a datacenter.</param>
 /// <param name="time">Clock.</param>
 #pragma warning disable CA1001 // SemaphoreSlim holds no handle unless AvailableWaitHandle is used.

@@ -10,7 +10,7 @@ namespace Praetor.Runtime.Cluster;
 /// How long the disk of each server takes to make writes durable (ui 4.13). A server measures its own disk and asks the others now and then, apart from the messages of consensus.
 /// Thread-safe.
 /// </summary>
-/// <param name="own">The own measurements; null without a disk.</param>
+/// <param name="own">This server's measurements; null without a disk.</param>
 /// <param name="ownId">Node id of this server.</param>
 /// <param name="directory">The servers.</param>
 /// <param name="calls">Asks them.</param>

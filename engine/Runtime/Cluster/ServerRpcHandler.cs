@@ -46,7 +46,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Sends large values to datacenters that copy keys; null until it is ready.</summary>
     public StreamedAnswer? KeyStream { get; set; }
 
-    /// <summary>Measures the own disk; null without one.</summary>
+    /// <summary>Measures this server's disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
 
     /// <summary>Starts to answer a method of federation, peering or enrollment. Until then, its callers try another server.</summary>

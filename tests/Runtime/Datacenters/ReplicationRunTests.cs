@@ -119,7 +119,7 @@ public sealed class ReplicationRunTests
 
         public ReplicaHost Host { get; } = new(server);
 
-        /// <summary>How many policies are there that nobody deletes.</summary>
+        /// <summary>Number of policies that are never deleted.</summary>
         public int Kept => server.Root.Acl.Policies.All().Count(static policy => policy.Name.StartsWith("kept-", StringComparison.Ordinal));
 
         /// <summary>All policies and entries, without indexes.</summary>
