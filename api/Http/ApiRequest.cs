@@ -185,12 +185,14 @@ public sealed partial class ApiRequest
     internal ReadOnlyMemory<byte> AlreadyRead => _readBody;
 
     /// <summary>
-    /// Reads the whole body; null if it is longer than <paramref name="limitBytes"/>. Empty without a body.
+    /// Reads the whole body; null if it is longer than <paramref name="limitBytes"/>. Empty without a body. A second call returns the same bytes.
     /// </summary>
     public async ValueTask<byte[]?> ReadBodyAsync(int limitBytes)
     {
-        if (ContentLength > limitBytes)
+        if (ContentLength > limitBytes || _readBody?.Length > limitBytes)
             return null;
+        if (_readBody is not null)
+            return _readBody;
         PipeReader reader = BodyReader;
         while (true)
         {

@@ -15,21 +15,12 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
 {
     private const string ResetFile = "acl-bootstrap-reset";
 
-    public async ValueTask AnswerAsync(ApiRequest request)
+    /// <summary>The leader answers, because the reset file must be there.</summary>
+    public ValueTask AnswerAsync(ApiRequest request) =>
+        request.Options.IsPrimary ? RequestForwarder.AtLeaderAsync(request, CreateAsync) : request.RespondErrorAsync(500, "ACL support disabled");
+
+    private async ValueTask CreateAsync(ApiRequest request)
     {
-        if (!request.Options.IsPrimary)
-        {
-            await request.RespondErrorAsync(500, "ACL support disabled").ConfigureAwait(false);
-            return;
-        }
-
-        // The reset file must be on the leader.
-        if (!request.Services.Runtime.IsReadyLeader)
-        {
-            await RequestForwarder.ToLeader(request.Services.Runtime).ForwardAsync(request).ConfigureAwait(false);
-            return;
-        }
-
         string secret = "";
         if (request.ContentLength > 0)
         {

@@ -14,9 +14,7 @@ internal static class ReplicationEndpoint
     {
         if (request.Services.Replication.Count == 0)
             return request.RespondJsonAsync(static json => Write(json, [], ""));
-        if (!request.Services.Runtime.IsReadyLeader)
-            return RequestForwarder.ToLeader(request.Services.Runtime).ForwardAsync(request);
-        return request.RespondJsonAsync(json => Write(json, request.Services.Replication, request.Options.PrimaryDatacenter));
+        return RequestForwarder.AtLeaderAsync(request, static request => request.RespondJsonAsync(json => Write(json, request.Services.Replication, request.Options.PrimaryDatacenter)));
     }
 
     /// <summary>The fields that Consul has tell of all tables together: the oldest success and the newest failure. <c>Tables</c> has each.</summary>

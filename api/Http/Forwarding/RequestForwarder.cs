@@ -29,8 +29,18 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>The way for large bodies and values, which must not delay other requests (http-core 5.4). Optional.</summary>
     public ForwardedStream? Large { get; init; }
 
-    /// <summary>Asks the leader, for what only it can answer.</summary>
-    public static RequestForwarder ToLeader(ServerRuntime server) => new((question, _, _, cancelled) => new(server.AskLeaderAsync(ServerMethod.Http, question, cancelled)), RequestToken.AddDefault);
+    /// <summary>Answers in place of a server whose answer is empty. Optional.</summary>
+    private Func<ApiRequest, ValueTask>? Here { get; init; }
+
+    /// <summary>Answers what only the leader can: here if this server leads, or is elected while the request waits; otherwise by asking the leader.</summary>
+    public static ValueTask AtLeaderAsync(ApiRequest request, Func<ApiRequest, ValueTask> answer)
+    {
+        ServerRuntime server = request.Services.Runtime;
+        return server.IsReadyLeader ? answer(request) : new RequestForwarder(AskAsync, RequestToken.AddDefault) { Here = answer }.ForwardAsync(request);
+
+        ValueTask<ReadOnlyMemory<byte>> AskAsync(ReadOnlyMemory<byte> question, bool isRead, TimeSpan wait, CancellationToken cancellation) =>
+            new(server.AskLeaderAsync(ServerMethod.Http, question, here: static () => default, cancellation));
+    }
 
     /// <summary>Passes one request on and answers it with the answer of the server.</summary>
     public async ValueTask ForwardAsync(ApiRequest request)
@@ -64,7 +74,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         request.RequestHeaders[HeaderNames.MayStream] = MayRepeat(request) ? "1" : null;
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", WaitOf(request), request.Aborted).ConfigureAwait(false);
-        await RespondAsync(request, answer).ConfigureAwait(false);
+        await (answer.IsEmpty && Here is not null ? Here(request) : RespondAsync(request, answer)).ConfigureAwait(false);
     }
 
     /// <summary>Returns the time that a server may take for a blocking query: its wait and a sixteenth more, and some time for a busy server.</summary>

@@ -19,12 +19,9 @@ internal sealed class LiveProxyEndpoints
     public void Map(RouteTable routes)
     {
         // Reports write no state, and must not use up the limit of real writes.
-        routes.Map("PUT", LiveReports.Path, request => AtLeaderAsync(request, ReportAsync), RouteRules.State with { IsLimited = false });
-        routes.Map("GET", "/v1/internal/mesh/live/", request => AtLeaderAsync(request, ListAsync), RouteRules.State);
+        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, ReportAsync), RouteRules.State with { IsLimited = false });
+        routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);
     }
-
-    private static ValueTask AtLeaderAsync(ApiRequest request, Func<ApiRequest, ValueTask> answer) =>
-        request.Services.Runtime.IsReadyLeader ? answer(request) : RequestForwarder.ToLeader(request.Services.Runtime).ForwardAsync(request);
 
     private static ServiceRecord? Find(ApiRequest request, string node, string id) => request.Services.Runtime.Root.Catalog.FindService(node, id) is { Kind.Length: > 0 } proxy ? proxy : null;
 

@@ -28,15 +28,13 @@ public static class AutopilotEndpoints
         routes.Map("PUT", "/v1/operator/autopilot/configuration", AutopilotConfiguration.PutAsync, RouteRules.Cluster);
     }
 
-    private static async ValueTask AnswerAsync(ApiRequest request, Action<GoJsonWriter, AutopilotState, CatalogTables> write, bool mayBeUnhealthy)
+    private static ValueTask AnswerAsync(ApiRequest request, Action<GoJsonWriter, AutopilotState, CatalogTables> write, bool mayBeUnhealthy) => request.ReadOptions.Consistency == ReadConsistency.Stale
+        ? AnswerHereAsync(request, write, mayBeUnhealthy)
+        : RequestForwarder.AtLeaderAsync(request, request => AnswerHereAsync(request, write, mayBeUnhealthy));
+
+    private static async ValueTask AnswerHereAsync(ApiRequest request, Action<GoJsonWriter, AutopilotState, CatalogTables> write, bool mayBeUnhealthy)
     {
         ServerRuntime server = request.Services.Runtime;
-        if (!server.IsReadyLeader && request.ReadOptions.Consistency != ReadConsistency.Stale)
-        {
-            await RequestForwarder.ToLeader(server).ForwardAsync(request).ConfigureAwait(false);
-            return;
-        }
-
         AutopilotState state = server.IsReadyLeader ? await request.Services.Autopilot.JudgeAsync().ConfigureAwait(false) : new AutopilotState([]);
         write(request.BeginJson(), state, server.Root.Catalog);
         await request.RespondJsonAsync(state.IsHealthy || mayBeUnhealthy ? 200 : 429).ConfigureAwait(false);

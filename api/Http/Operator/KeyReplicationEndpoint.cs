@@ -8,9 +8,8 @@ namespace Praetor.Api.Http.Operator;
 /// <summary>How well keys are copied from other datacenters: <c>/v1/operator/kv-replication</c> (datacenters 11.1). Only the leader knows. No state.</summary>
 internal static class KeyReplicationEndpoint
 {
-    public static ValueTask AnswerAsync(ApiRequest request) => request.Services.Runtime.IsReadyLeader
-        ? request.RespondJsonAsync(json => Write(json, request.Services.KeyReplication?.Copies ?? []))
-        : RequestForwarder.ToLeader(request.Services.Runtime).ForwardAsync(request);
+    public static ValueTask AnswerAsync(ApiRequest request) =>
+        RequestForwarder.AtLeaderAsync(request, static request => request.RespondJsonAsync(json => Write(json, request.Services.KeyReplication?.Copies ?? [])));
 
     private static void Write(GoJsonWriter json, IReadOnlyList<KeyCopy> copies)
     {

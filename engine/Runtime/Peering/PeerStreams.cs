@@ -18,7 +18,7 @@ public sealed class PeerStreams(ServerRuntime server, TimeProvider time, ILogger
     /// <summary>Returns the status of all streams, from the leader.</summary>
     /// <exception cref="NoLeaderException">There is none.</exception>
     public async Task<IReadOnlyList<StreamStatus>> AskAsync(CancellationToken cancellation) => server.IsReadyLeader ? [.. _statuses.Values]
-        : Decode(await server.AskLeaderAsync(ServerMethod.PeeringStreams, default, cancellation).ConfigureAwait(false));
+        : Decode(await server.AskLeaderAsync(ServerMethod.PeeringStreams, default, () => Answer(), cancellation).ConfigureAwait(false));
 
     /// <summary>Answers <see cref="AskAsync"/> of another server.</summary>
     public byte[] Answer() => server.IsReadyLeader ? FieldWriter.ToBytes(to => to.List([.. _statuses.Values], static (to, status) => status.Write(to)))

@@ -290,10 +290,10 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <summary>Gives an empty server its first configuration; all its servers must get the same one. Returns null on success, otherwise the reason.</summary>
     public Task<string?> BootstrapAsync(ClusterConfiguration servers) => _raftLoop.RequestAsync(RaftEvent.Bootstrap(_raftLoop.NowMs, servers));
 
-    /// <summary>Calls a remote leader until it answers or the hold time has passed. Use it only for requests that are safe to repeat.</summary>
+    /// <summary>Calls the leader until it answers or the hold time has passed; <paramref name="here"/> answers as soon as this server leads. Use it only for requests that are safe to repeat.</summary>
     /// <exception cref="NoLeaderException">No leader was found within the hold time.</exception>
-    public Task<ReadOnlyMemory<byte>> AskLeaderAsync(ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
-        _leader.AskAsync(static () => throw new NotLeaderException(), static answer => answer, method, request, cancellation);
+    public Task<ReadOnlyMemory<byte>> AskLeaderAsync(ServerMethod method, ReadOnlyMemory<byte> request, Func<ReadOnlyMemory<byte>> here, CancellationToken cancellation) =>
+        _leader.AskAsync(() => Task.FromResult(here()), static answer => answer, method, request, cancellation);
 
     /// <summary>Reports a broken connection to a server.</summary>
     public void OnPeerUnreachable(string serverId) => _raftLoop.Post(RaftEvent.PeerUnreachable(_raftLoop.NowMs, serverId));

@@ -1,8 +1,23 @@
+using Praetor.Tests.Support;
+
 namespace Praetor.Tests.Host.Membership;
 
 /// <summary>How the first servers of a datacenter form a cluster: bootstrap_expect (gossip-raft 5, 12.8).</summary>
 public sealed class BootstrapTests
 {
+    [Fact]
+    public async Task A_request_for_the_leader_is_answered_by_the_server_that_is_elected_while_it_waits()
+    {
+        const string Settings = """{"acl": {"enabled": true}, "performance": {"rpc_hold_timeout": "50s"}}""";
+        await using var cluster = AgentCluster.Empty();
+        await cluster.AddAsync(isServer: true, expect: 2, Settings);
+        await cluster.AddAsync(isServer: true, expect: 2, Settings);
+
+        Reply[] replies = await Task.WhenAll(cluster.Agents.Select(static agent => agent.SendAsync("PUT", "/v1/acl/bootstrap", """{"BootstrapSecret": "short"}""")));
+
+        Assert.All(replies, static reply => Assert.Equal("uuid string is wrong length", reply.Body));
+    }
+
     [Fact]
     public async Task A_leader_is_elected_when_the_last_expected_server_joins()
     {
