@@ -11,6 +11,7 @@ using Praetor.Core.State.Sessions;
 using Praetor.Runtime;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Tracing;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
@@ -293,6 +294,28 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
 
         Assert.True((await write).IsApplied);
         Assert.True((await sender.ReadAsync(ReadConsistency.Default, CancellationToken.None)).Kv.TryGet("k"u8, out KvEntry? entry) && sender.Heap.Holds(entry.Version, value));
+    }
+
+    [Fact]
+    public async Task A_deposed_leader_does_not_end_a_session_at_its_successor()
+    {
+        await StartThreeAsync();
+        ServerRuntime old = await LeaderAsync();
+        var session = new SessionRecord { Id = Guid.NewGuid().ToString(), Node = "n1", TtlNs = 100_000_000_000 };
+        await old.ProposeAsync(new RegisterRequest { Node = new NodeRecord { Name = "n1", Address = "10.0.0.1" } }.Encode(), CancellationToken.None);
+        await old.ProposeAsync(new CreateSession(session).Encode(), CancellationToken.None);
+        var time = new ManualTime();
+        using var timers = new SessionTimers(old, time);
+        time.Advance(TimeSpan.FromSeconds(199));
+
+        _network.Isolate(IdOf(old));
+        time.Advance(TimeSpan.FromSeconds(2));
+        await EventuallyAsync(() => _servers.Values.Any(server => server != old && server.IsReadyLeader));
+        _network.Heal();
+        await old.ReadAsync(ReadConsistency.Consistent, CancellationToken.None);
+        await PutAsync(old, "later", "v");
+
+        Assert.NotNull(await old.RenewSessionAsync(session.Id, CancellationToken.None));
     }
 
     private async Task WriteUntilAsync(int writer, List<string> acknowledged, CancellationToken over)

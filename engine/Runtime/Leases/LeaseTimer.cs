@@ -44,15 +44,11 @@ internal sealed class LeaseTimer : IDisposable
         {
             for (ExpireLeases? due = first; due is not null; due = Look())
             {
-                // Never forwarded: another leader gives all owners their whole time again.
-                using CommandBuffer command = due.Encode();
-                if (!(await _server.Writes.ProposeHere(command).ConfigureAwait(false)).IsApplied)
+                // After a failure the leases stay in the state, where the next tick or the next leader finds them.
+                if (await _server.Writes.TryProposeAsLeaderAsync(due.Encode()).ConfigureAwait(false) is not { IsApplied: true } result)
                     return;
+                _server.Meters?.LeasesExpired.Add(ExpireLeases.CountOf(result));
             }
-        }
-        catch (Exception failure) when (failure is NotLeaderException or ServerStoppedException || FailedWrite.CanRetry(failure))
-        {
-            // The leases stay in the state, where the next tick or the next leader finds them.
         }
         finally
         {

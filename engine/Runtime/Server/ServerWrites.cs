@@ -80,6 +80,23 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     }
 
     /// <summary>
+    /// Writes a decision of this leader, and disposes the command. It is never forwarded: a leader that was frozen or cut off decides by what it knew
+    /// before. Null if the write failed or its fate is unknown.
+    /// </summary>
+    public async ValueTask<CommandResult?> TryProposeAsLeaderAsync(CommandBuffer command)
+    {
+        try
+        {
+            using (command)
+                return await ProposeHere(command).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is NotLeaderException or ServerStoppedException || FailedWrite.CanRetry(failure))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
     /// Retries until the hold time has passed. From the first attempt that may have reached a leader, the command carries a request id, so
     /// that it is applied only once.
     /// </summary>

@@ -92,17 +92,6 @@ internal sealed class SessionTimers : IDisposable
             _server.Meters?.SessionInvalidate.Record(ServerMeters.Since(begun));
     }
 
-    private async Task<bool> ProposeAsync(CommandBuffer command)
-    {
-        try
-        {
-            await _server.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception refusal) when (refusal is not OperationCanceledException)
-        {
-            // This leader will retry, and a new leader restarts all times.
-            return false;
-        }
-    }
+    /// <summary>After a failure this leader will retry, and a new leader restarts all times.</summary>
+    private async Task<bool> ProposeAsync(CommandBuffer command) => await _server.Writes.TryProposeAsLeaderAsync(command).ConfigureAwait(false) is not null;
 }

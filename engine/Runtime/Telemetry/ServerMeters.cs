@@ -45,6 +45,7 @@ internal sealed class ServerMeters : IDisposable
         ConsistentRead = Timer(meter, "rpc.consistentRead");
         SessionRenew = Timer(meter, "session.renew");
         SessionInvalidate = Timer(meter, "session_ttl.invalidate");
+        LeasesExpired = meter.CreateCounter<long>("leases.expired");
         ReapTombstones = Timer(meter, "leader.reapTombstones");
         BecameLeader = meter.CreateCounter<long>("raft.state.leader");
         BecameCandidate = meter.CreateCounter<long>("raft.state.candidate");
@@ -84,6 +85,9 @@ internal sealed class ServerMeters : IDisposable
 
     /// <summary>Ending a session whose time is over, milliseconds.</summary>
     public Histogram<double> SessionInvalidate { get; }
+
+    /// <summary>Leases that this leader has ended.</summary>
+    public Counter<long> LeasesExpired { get; }
 
     /// <summary>Letting tombstones go, milliseconds.</summary>
     public Histogram<double> ReapTombstones { get; }
@@ -168,6 +172,7 @@ internal sealed class ServerMeters : IDisposable
         Counted(meter, "state.services", static root => root.Catalog.ServiceNameCount);
         Counted(meter, "state.service_instances", static root => root.Catalog.ServiceCount);
         Counted(meter, "state.kv_entries", static root => root.Kv.Count);
+        Counted(meter, "state.leases", static root => root.Leases.Count);
         Counted(meter, "state.peerings", static root => root.Peerings.Count);
         Counted(meter, "state.billable_service_instances", static root => root.Catalog.Services().Count(IsBillable));
         meter.CreateObservableGauge("state.connect_instances", ConnectInstances);

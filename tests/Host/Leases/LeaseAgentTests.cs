@@ -24,6 +24,19 @@ public sealed class LeaseAgentTests(SharedCluster cluster) : IClassFixture<Share
     }
 
     [Fact]
+    public async Task Metrics_count_living_and_expired_leases()
+    {
+        await using AgentCluster single = await AgentCluster.StartAsync(servers: 1, settings: """{"telemetry": {"prometheus_retention_time": "1h", "disable_hostname": true}}""");
+        HostedAgent agent = single.Agents[0];
+
+        foreach (string write in (string[])["a?ttl=1s", "b?ttl=1s", "c?ttl=1h"])
+            await agent.SendAsync("PUT", $"/v1/kv/{write}");
+
+        foreach (string line in (string[])["consul_leases_expired 2", "consul_state_leases{datacenter=\"dc1\"} 1"])
+            await agent.UntilAsync(async () => (await agent.GetAsync("/v1/agent/metrics?format=prometheus")).Body.Split('\n').Contains(line), line);
+    }
+
+    [Fact]
     public async Task The_child_of_a_lock_gets_a_fence_that_the_next_holder_does_not_share()
     {
         using var files = new TemporaryDirectory();

@@ -91,6 +91,9 @@ public sealed record ExpireLeases(string Restore, int Limit, Lease[] Due) : ICom
                 left--;
         }
 
-        return new CommandResult(index, CommandOutcome.Applied);
+        return new CommandResult(index, CommandOutcome.Applied, Payload: BitConverter.GetBytes(Limit - left));
     }
+
+    /// <summary>Number of leases that an applied command has ended.</summary>
+    public static int CountOf(CommandResult result) => BitConverter.ToInt32(result.Payload);
 }
