@@ -6,34 +6,38 @@ namespace Praetor.Core.State.Txn;
 /// <summary>
 /// A transaction: either all operations or none. The payload of the result is a <see cref="TxnOutcome"/> with the values read.
 /// </summary>
-public sealed record RunTxn(IReadOnlyList<TxnOp> Ops) : IClientCommand<RunTxn>
+public readonly ref struct RunTxn(IReadOnlyList<TxnOp> ops) : IClientCommand<RunTxn>
 {
+    /// <summary>The bytes from which the operations were decoded; empty if they were not.</summary>
+    private ReadOnlySpan<byte> Encoded { get; init; }
+
     public static CommandKind Kind => CommandKind.Txn;
 
     public static CommandTimers Timers => new("txn.apply", "fsm.txn");
 
     public void Write(FieldWriter to)
     {
-        to.UInt((ulong)Ops.Count + 1);
-        foreach (TxnOp op in Ops)
-            op.Write(to);
+        to.UInt((ulong)ops.Count + 1);
+        foreach (TxnOp op in ops)
+            op.Write(to, Encoded);
     }
 
     public static RunTxn Read(ref FieldReader from)
     {
+        ReadOnlySpan<byte> encoded = from.Rest;
         var ops = new TxnOp[Math.Max(0, from.OptionalCount(2))];
         for (int i = 0; i < ops.Length; i++)
             ops[i] = TxnOp.Read(ref from);
-        return new RunTxn(ops);
+        return new RunTxn(ops) { Encoded = encoded };
     }
 
-    public AclRight? MissingRight(Authorizer rights, StateRoot root) => Ops.Select(op => TxnRights.Missing(rights, root, op)).FirstOrDefault(static right => right is not null);
+    public AclRight? MissingRight(Authorizer rights, StateRoot root) => ops.Select(op => TxnRights.Missing(rights, root, op)).FirstOrDefault(static right => right is not null);
 
     public CommandResult Apply(long index, StateBatch state)
     {
         StateRoot before = state.Commit(index);
         StateBatch trial = state.Try(before);
-        TxnOutcome outcome = new TxnRun(trial, index).Run(Ops);
+        TxnOutcome outcome = new TxnRun(trial, index).Run(ops, Encoded);
         bool hasSucceeded = outcome.Errors.Count == 0;
         if (hasSucceeded)
             state.Changes.Take(trial.Changes);

@@ -100,8 +100,11 @@ public sealed record TxnOp
     /// <summary>KV: the key, or the prefix.</summary>
     public byte[] Key { get; init; } = [];
 
-    /// <summary>KV: the value.</summary>
-    public byte[] Value { get; init; } = [];
+    /// <summary>KV: the value. A decoded operation leaves it in the command: see <see cref="ValueIn"/>.</summary>
+    public byte[] Value { private get; init; } = [];
+
+    /// <summary>KV: the place of the value in the encoded command, counted from its end.</summary>
+    private Range EncodedValue { get; init; }
 
     /// <summary>KV: client flags.</summary>
     public ulong Flags { get; init; }
@@ -141,14 +144,17 @@ public sealed record TxnOp
     /// <summary>The names, in upper case, by which a get finds the node, service or check.</summary>
     internal string[] Names => Node is { Id.Length: > 0 } node ? [Subject.ToUpperInvariant(), $"ID {node.Id.ToUpperInvariant()}"] : [Subject.ToUpperInvariant()];
 
-    internal void Write(FieldWriter writer)
+    /// <summary>The value, given the command from which this was decoded, if any. Other writes would wait for copies of large values.</summary>
+    internal ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> command) => command.IsEmpty ? Value : command[EncodedValue];
+
+    internal void Write(FieldWriter writer, ReadOnlySpan<byte> command)
     {
         writer.Byte((byte)Verb);
         switch (Verb)
         {
             case < TxnVerb.NodeGet:
                 writer.Bytes(Key);
-                writer.Bytes(Value);
+                writer.Bytes(ValueIn(command));
                 writer.UInt(Flags);
                 writer.Int(Index);
                 writer.Text(Session);
@@ -172,11 +178,17 @@ public sealed record TxnOp
         return verb switch
         {
             >= TxnVerb.KvSet and <= TxnVerb.KvDeleteCas =>
-                new TxnOp { Verb = verb, Key = reader.Bytes().ToArray(), Value = reader.Bytes().ToArray(), Flags = reader.UInt(), Index = reader.Int(), Session = reader.Text() },
+                new TxnOp { Verb = verb, Key = reader.Bytes().ToArray(), EncodedValue = SkipValue(ref reader), Flags = reader.UInt(), Index = reader.Int(), Session = reader.Text() },
             >= TxnVerb.NodeGet and <= TxnVerb.NodeDeleteCas => new TxnOp { Verb = verb, Node = CatalogCodec.ReadNode(ref reader, withIndexes: true) },
             >= TxnVerb.ServiceGet and <= TxnVerb.ServiceDeleteCas => new TxnOp { Verb = verb, Service = CatalogCodec.ReadService(ref reader, withIndexes: true) },
             >= TxnVerb.CheckGet and <= TxnVerb.CheckDeleteCas => new TxnOp { Verb = verb, Check = CatalogCodec.ReadCheck(ref reader, withIndexes: true) },
             _ => throw new InvalidDataException($"transaction verb {(byte)verb} is not known"),
         };
+    }
+
+    private static Range SkipValue(ref FieldReader reader)
+    {
+        int length = reader.Bytes().Length;
+        return ^(reader.Rest.Length + length)..^reader.Rest.Length;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     /// <summary>Releases before this level have no such limit, and all servers must get the same result.</summary>
     private bool HasReadTooMuch => _readBytes > UploadLimits.MaxTxnReadBytes && batch.Root.FeatureLevel >= FeatureLevel.Leases;
 
-    public TxnOutcome Run(IReadOnlyList<TxnOp> ops)
+    public TxnOutcome Run(IReadOnlyList<TxnOp> ops, ReadOnlySpan<byte> command = default)
     {
         // Check lock-delays first. If any key is delayed, return only those errors.
         for (int i = 0; i < ops.Count; i++)
@@ -43,7 +43,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
             return new TxnOutcome([], _errors);
         for (int i = 0; i < ops.Count; i++)
         {
-            if (Do(ops[i]) is { } failure)
+            if (Do(ops[i], command) is { } failure)
             {
                 // An error may quote stored texts of any length.
                 _errors.Add((i, failure));
@@ -58,9 +58,9 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
     }
 
     /// <summary>Executes one operation; null on success, otherwise the error.</summary>
-    private string? Do(TxnOp op) => op.Verb switch
+    private string? Do(TxnOp op, ReadOnlySpan<byte> command) => op.Verb switch
     {
-        < TxnVerb.KvGet => WriteKey(op),
+        < TxnVerb.KvGet => WriteKey(op, op.ValueIn(command)),
         < TxnVerb.KvDelete => ReadKey(op),
         < TxnVerb.NodeGet => DeleteKey(op),
         < TxnVerb.ServiceGet => DoNode(op, op.Node!),
@@ -68,18 +68,18 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         _ => DoCheck(op, op.Check!),
     };
 
-    private string? WriteKey(TxnOp op)
+    private string? WriteKey(TxnOp op, ReadOnlySpan<byte> value)
     {
         string? failure = op.Verb switch
         {
-            TxnVerb.KvSet => Failed(batch.Kv.Set(index, op.Key, op.Value, op.Flags, null), ""),
-            TxnVerb.KvCas => Failed(batch.Kv.Set(index, op.Key, op.Value, op.Flags, op.Index), $"failed to set key {Quoted(op)}, index is stale"),
+            TxnVerb.KvSet => Failed(batch.Kv.Set(index, op.Key, value, op.Flags, null), ""),
+            TxnVerb.KvCas => Failed(batch.Kv.Set(index, op.Key, value, op.Flags, op.Index), $"failed to set key {Quoted(op)}, index is stale"),
             _ when op.Session.Length == 0 => "missing session",
             TxnVerb.KvLock => batch.Sessions.Find(op.Session) is { } session
-                ? Failed(batch.Kv.Acquire(index, op.Key, op.Value, op.Flags, session.Id), $"failed to lock key {Quoted(op)}, lock is already held")
+                ? Failed(batch.Kv.Acquire(index, op.Key, value, op.Flags, session.Id), $"failed to lock key {Quoted(op)}, lock is already held")
                 : $"invalid session {GoQuote.Quote(op.Session)}",
             _ => Failed(
-                batch.Kv.Release(index, op.Key, op.Value, op.Flags, batch.Sessions.Find(op.Session)?.Id ?? op.Session),
+                batch.Kv.Release(index, op.Key, value, op.Flags, batch.Sessions.Find(op.Session)?.Id ?? op.Session),
                 $"failed to unlock key {Quoted(op)}, lock isn't held, or is held by another session"),
         };
         if (failure is null && batch.Kv.TryGet(op.Key, out KvEntry? entry))
