@@ -13,4 +13,12 @@ done
 for _ in $(seq 50); do
   curl -sSfN -o /dev/null 'http://127.0.7.1:8500/v1/internal/ui/live?topic=cluster&topic=services' &
 done
+sleep 10
+ticks() { awk '{print $14 + $15}' "/proc/$1/stat"; }
+mapfile -t pids < <(jobs -p)
+watched=$(ticks "${pids[0]}") alone=$(ticks "${pids[1]}")
+sleep 20
+rest() { echo "$1 at rest: $((($(ticks "$2") - $3) * 10)) ms of CPU in 20 s, $(awk '/VmRSS/ {print $2}' "/proc/$2/status") KB resident"; }
+rest watched "${pids[0]}" "$watched"
+rest alone "${pids[1]}" "$alone"
 .artifacts/bin/Praetor.Load/release/Praetor.Load compare kv-put,kv-get,health-service --target watched=127.0.7.1 --target alone=127.0.7.2 --rounds 5 --seconds 2

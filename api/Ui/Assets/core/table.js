@@ -54,7 +54,8 @@ export class Table {
     // The rows on the screen stay there when others come or go above them. One of the three may itself have moved.
     const [, shift] = anchors.map((anchor, i) => this.rows.findIndex(row => row[this.key] === anchor[this.key]) - first - i).sort((a, b) => a - b);
     if (shift) this.top = this.host.scrollTop += shift * this.size;
-    this.later();
+    // After the page has placed the table, and in the same frame.
+    queueMicrotask(() => this.draw());
     return this.host;
   }
 
