@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long migrate takes between two servers: the first run, and one after 1,000 changed keys.
+# How long migrate takes between two servers: the first run, and one after 1,000 changed keys and a new lock.
 #   load/migrate.sh BINARY [KEYS]
 set -eu
 binary=$1 keys=${2:-200000} net=127.77.$((RANDOM % 250)) data=$(mktemp -d)
@@ -21,5 +21,7 @@ END
 TIMEFORMAT='%R s'
 for count in "$keys" 1000; do
   write "$count"
-  time "$binary" migrate -from=$net.1:8500 -http-addr=$net.2:8500 | tail -1
+  session=$(curl -sfX PUT $net.1:8500/v1/session/create | cut -d'"' -f4)
+  curl -sfX PUT -o /dev/null "$net.1:8500/v1/kv/lock/$count?acquire=$session"
+  time "$binary" migrate -from=$net.1:8500 -http-addr=$net.2:8500 | tail -2
 done

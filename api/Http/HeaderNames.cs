@@ -22,6 +22,7 @@ internal static class HeaderNames
     public const string Via = "X-Praetor-Via";
     public const string DeniedBy = "X-Praetor-Denied-By";
     public const string MissingDatacenters = "X-Praetor-Missing-Datacenters";
+    public const string Stamp = "X-Praetor-Stamp";
 
     /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value.</summary>
     public const string MayStream = "X-Praetor-Stream";

@@ -16,11 +16,11 @@ internal sealed record RefusedWrite(Difference Change, int Status)
     public override string ToString() => $"{Change}: {(Status is 200 or 409 ? "changed meanwhile, or not permitted" : $"status {Status}")}";
 }
 
-/// <summary>Writes differences with the requests of ordinary clients, so that the target may be Consul.</summary>
+/// <summary>Writes differences with the requests of ordinary clients, so that the target may be Consul. Each is a check-and-set where its endpoint has one.</summary>
 internal sealed class ApiWrites(ConsulClient target)
 {
-    /// <summary>True if requests can make the change. With <paramref name="keepsIds"/>, the ids that servers choose and the counts of locks must be kept, too.</summary>
-    public static bool CanWrite(Difference change, bool keepsIds)
+    /// <summary>True if requests can make the change.</summary>
+    public static bool CanWrite(Difference change)
     {
         // JSON cannot name a key that is no UTF-8.
         if (change.Kind is ObjectKind.Session or ObjectKind.Peering or ObjectKind.Authority or ObjectKind.VirtualIp || change.Subject.Name.Contains('\uFFFD', StringComparison.Ordinal))
@@ -28,19 +28,14 @@ internal sealed class ApiWrites(ConsulClient target)
         if (change.After?.Fields() is not { } fields)
             return true;
         // Without its owner, such an object would stay forever.
-        if (fields.ContainsKey("Lease") || (fields.ContainsKey("Session") && IsNew("Session")))
+        if (fields.ContainsKey("Lease") || (fields.ContainsKey("Session") && (change.Before is null || change.Fields.Contains("Session"))))
             return false;
         return change.Kind switch
         {
-            ObjectKind.Key => !keepsIds || (fields["LockIndex"]!.ToString() == "0" && (change.Before is null || change.IsOnlyIn("Value", "Flags"))),
             ObjectKind.Token => !(fields.ContainsKey("AuthMethod") && change.Before is null) && !change.Fields.Any(static field => field is "SecretID" or "Local" or "ExpirationTime"),
             ObjectKind.Query when change.After.Identity == change.After.Id => change.Before is not null,
-            ObjectKind.Policy or ObjectKind.Role or ObjectKind.BindingRule or ObjectKind.Query => !keepsIds || !IsNew("ID"),
-            ObjectKind.ConfigEntry => !keepsIds || !DropIntentionIds(fields),
             _ => true,
         };
-
-        bool IsNew(string field) => change.Before is null || change.Fields.Contains(field);
     }
 
     /// <summary>Writes all that the target accepts, and returns the rest.</summary>
@@ -82,9 +77,9 @@ internal sealed class ApiWrites(ConsulClient target)
                 return SendAsync(HttpMethod.Put, "/v1/catalog/register", registration, cancellation);
             case ObjectKind.ConfigEntry:
                 DropIntentionIds(fields);
-                return SendAsync(HttpMethod.Put, "/v1/config", fields, cancellation);
+                return SendAsync(HttpMethod.Put, $"/v1/config?cas={old?.ModifyIndex ?? 0}", fields, cancellation);
             case ObjectKind.Autopilot:
-                return SendAsync(HttpMethod.Put, "/v1/operator/autopilot/configuration", fields, cancellation);
+                return SendAsync(HttpMethod.Put, $"/v1/operator/autopilot/configuration?cas={old?.ModifyIndex ?? 0}", fields, cancellation);
             default:
                 fields.Remove("ID");
                 return SendAsync(old is null && next.Kind == ObjectKind.Query ? HttpMethod.Post : HttpMethod.Put, old is null ? PathOf(next.Kind) : PathOf(old), fields, cancellation);
@@ -94,7 +89,7 @@ internal sealed class ApiWrites(ConsulClient target)
     private Task<ApiAnswer> RemoveAsync(StateObject old, CancellationToken cancellation)
     {
         if (old.Node.Length == 0)
-            return target.DeleteAsync(new ApiQuery(PathOf(old)), cancellation);
+            return target.DeleteAsync(new ApiQuery(PathOf(old)).WithOptional("cas", old.Kind == ObjectKind.ConfigEntry ? $"{old.ModifyIndex}" : null), cancellation);
         var body = new JsonObject { ["Node"] = old.Node };
         if (old.Kind != ObjectKind.Node)
             body[old.Kind == ObjectKind.Service ? "ServiceID" : "CheckID"] = old.Id;
@@ -125,16 +120,13 @@ internal sealed class ApiWrites(ConsulClient target)
         }
     }
 
-    /// <summary>Only servers may give ids to the intentions of an entry. Returns true if it had any.</summary>
-    private static bool DropIntentionIds(JsonObject entry)
+    /// <summary>Only servers may give ids to the intentions of an entry.</summary>
+    private static void DropIntentionIds(JsonObject entry)
     {
-        bool hadAny = false;
         foreach (JsonNode? source in entry["Sources"] as JsonArray ?? [])
         {
             foreach (string field in (ReadOnlySpan<string>)["LegacyID", "LegacyMeta", "LegacyCreateTime", "LegacyUpdateTime"])
-                hadAny |= source!.AsObject().Remove(field);
+                source!.AsObject().Remove(field);
         }
-
-        return hadAny;
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Core.Import;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Archives;
@@ -7,14 +8,20 @@ using Praetor.Storage.Heap;
 namespace Praetor.Api.Migration;
 
 /// <summary>The whole state of an archive, in memory.</summary>
-internal sealed class LoadedState : IDisposable
+internal sealed class LoadedState
 {
-    private readonly MemoryRecordHeap _heap = new();
-
     /// <exception cref="InvalidDataException">The state is malformed.</exception>
-    public LoadedState(ArchiveState archive) => (Root, Index, Import) = (archive.Load(_heap), archive.Summary.Index, archive.Import);
+    public LoadedState(ArchiveState archive)
+    {
+        (Machine, Index, Import) = (new StateMachine(Heap), archive.Summary.Index, archive.Import);
+        Machine.Restore(archive.Open(), new ChangeSet());
+    }
 
-    public StateRoot Root { get; }
+    public IRecordHeap Heap { get; } = new MemoryRecordHeap();
+
+    public StateMachine Machine { get; }
+
+    public StateRoot Root => Machine.Root;
 
     /// <summary>No object in it has a higher index.</summary>
     public long Index { get; }
@@ -24,8 +31,6 @@ internal sealed class LoadedState : IDisposable
 
     public bool HasAccessControl => Root.Acl.Policies.Count > 0;
 
-    /// <summary>A heap in memory never waits.</summary>
-    public byte[] ValueOf(KvEntry entry) => entry.Version == 0 ? [] : _heap.ReadAsync(entry.Version, CancellationToken.None).AsTask().Result!;
-
-    public void Dispose() => _heap.Dispose();
+    /// <summary>A heap in memory never waits, and has a restored value in one part.</summary>
+    public ReadOnlyMemory<byte> ValueOf(KvEntry entry) => entry.Version == 0 ? default : Heap.ReadPartAsync(entry.Version, 0, CancellationToken.None).AsTask().Result;
 }

@@ -1,28 +1,56 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.State;
+using Praetor.Core.State.Kv;
 
 namespace Praetor.Api.Migration;
 
-/// <summary>The key that a run writes last into its target. An object above its cluster's index here was written after that run.</summary>
-/// <param name="SourceIndex">Index at which the source was read.</param>
-/// <param name="TargetIndex">Index of the key itself.</param>
+/// <summary>The key that a run leaves in its target. An object above its cluster's index here was written after that run.</summary>
+/// <param name="SourceIndex">The target has received all objects of the source up to this index.</param>
+/// <param name="TargetIndex">The run has seen all writes at the target up to this index.</param>
 /// <param name="IsBack">True if the run went back.</param>
-internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool IsBack)
+/// <param name="Digests">What the run carried, where indexes cannot tell who changed it later.</param>
+internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool IsBack, HashSet<string> Digests)
 {
     public const string Key = "praetor/migration";
 
-    /// <summary>The time makes each value new: writing an equal one would not raise the key's index.</summary>
-    public static byte[] Encode(ClusterCopy source, bool isBack) => CompactJson.BytesOf(json =>
+    /// <summary>Servers release and delete locked and leased keys by themselves, and manual addresses have no index.</summary>
+    public static HashSet<string> DigestsOf(StateRoot root)
+    {
+        HashSet<string> digests = [AddressDigest(root)];
+        foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in root.Kv.Scan([]))
+        {
+            if (entry.Session is not null)
+                digests.Add(DigestOf(Encoding.UTF8.GetString(key.Span), entry));
+            if (entry.Session is not null || entry.Lease.TtlMs > 0)
+                digests.Add(DigestOf(Encoding.UTF8.GetString(key.Span)));
+        }
+
+        return digests;
+    }
+
+    public static string DigestOf(string text) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 9);
+
+    /// <summary>Covers what the end of a session leaves unchanged.</summary>
+    public static string DigestOf(string key, KvEntry entry) => DigestOf($"{key}\0{entry.CreateIndex} {entry.LockIndex} {entry.Flags} {entry.ValueLength} {entry.ValueSum}");
+
+    public static string AddressDigest(StateRoot root) => $"{root.Catalog.VirtualIps.ManualSum()}";
+
+    public byte[] Encode(ClusterCopy source) => CompactJson.BytesOf(json =>
     {
         json.BeginObject();
         json.Name("Servers"u8);
         json.StringList(source.Servers);
-        json.Member("Index"u8, source.State.Index);
-        json.Member("Back"u8, isBack);
+        json.Member("Index"u8, SourceIndex);
+        json.Member("TargetIndex"u8, TargetIndex);
+        json.Member("Back"u8, IsBack);
         json.Member("Time"u8, GoTime.Format(source.Time));
+        json.Name("Digests"u8);
+        json.StringList([.. Digests]);
         json.EndObject();
     });
 
@@ -36,7 +64,7 @@ internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool Is
             using var document = JsonDocument.Parse(to.State.ValueOf(entry));
             JsonElement mark = document.RootElement;
             return mark.Field("Servers").Elements().Any(server => from.Servers.Contains(server.AsText())) && mark.Number("Index") <= from.State.Index
-                ? new MigrationMark(mark.Number("Index"), entry.ModifyIndex, mark.Text("Back") == "true")
+                ? new MigrationMark(mark.Number("Index"), mark.Number("TargetIndex"), mark.Text("Back") == "true", [.. mark.Field("Digests").Elements().Select(static each => each.AsText())])
                 : null;
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)

@@ -10,13 +10,10 @@ namespace Praetor.Api.Migration;
 /// <summary>What a run has to change in its target, and what speaks against it (cli 12.1). Pure.</summary>
 internal sealed class MigrationPlan
 {
-    /// <summary>A run renews the time for an awaited agent to join if that gains at least this much.</summary>
-    private static readonly TimeSpan s_renewal = TimeSpan.FromHours(1);
-
-    private readonly ClusterCopy _source;
-    private readonly ClusterCopy _target;
+    private readonly string? _token;
     private readonly bool _isBack;
     private readonly MigrationMark? _opposite;
+    private readonly MigrationMark? _last;
 
     /// <param name="source">The cluster that is read.</param>
     /// <param name="target">The cluster that is written.</param>
@@ -24,20 +21,24 @@ internal sealed class MigrationPlan
     /// <param name="token">The caller's secret at the target. Optional.</param>
     public MigrationPlan(ClusterCopy source, ClusterCopy target, bool isBack, string? token)
     {
-        (_source, _target, _isBack) = (source, target, isBack);
+        (Source, Target, _isBack, _token) = (source, target, isBack, token);
         _opposite = MigrationMark.Find(from: target, to: source);
-        long carriedThrough = Math.Max(MigrationMark.Find(source, target)?.TargetIndex ?? 0, isBack ? _opposite?.SourceIndex ?? 0 : 0);
-        IsFirst = carriedThrough == 0;
-        foreach (Difference each in StateComparison.Between(target.State, source.State))
+        _last = MigrationMark.Find(source, target);
+        if (isBack && _opposite is { } forward)
+            _last = forward with { SourceIndex = Math.Max(forward.TargetIndex, _last?.SourceIndex ?? 0), TargetIndex = Math.Max(forward.SourceIndex, _last?.TargetIndex ?? 0) };
+        List<Difference> all = StateComparison.Between(target.State, source.State);
+        var writes = new TargetWrites(target.State, _last, all);
+        foreach (Difference each in all)
         {
-            if (IsIrrelevant(each))
+            // A restore also replaces these two, which the way back leaves alone.
+            if (IsIrrelevant(each) && !(!isBack && each.Kind is ObjectKind.Check or ObjectKind.VirtualIp && writes.IsWritten(each)))
                 continue;
             if (BelongsToAgent(each.Subject.Node))
             {
                 if (IsFirst && !isBack && each.Before is { Kind: ObjectKind.Service, Id: not ServiceRecord.OfServers })
                     Conflicts.Add(each);
             }
-            else if (IsOperatorsToken(each, token))
+            else if (IsOperatorsToken(each))
             {
                 OperatorTokens.Add(each);
             }
@@ -48,14 +49,22 @@ internal sealed class MigrationPlan
             else
             {
                 Changes.Add(each);
-                if (each.Before?.ModifyIndex > carriedThrough && !IsByServers(each))
+                // The leader removes the node of an agent that never joins.
+                if (writes.IsWritten(each) || (writes.IsDeleted(each) && !EndsWithLease(each) && GossipCheck(source, each.Subject.Node) is null))
                     Conflicts.Add(each);
             }
         }
     }
 
+    public ClusterCopy Source { get; }
+
+    public ClusterCopy Target { get; }
+
+    /// <summary>True if the caller's token is not among those that a restore gives the target.</summary>
+    public bool ReplacesToken => Source.State.HasAccessControl && Source.State.Root.Acl.FindSecret(_token ?? "") is null;
+
     /// <summary>True if no earlier run connects the clusters.</summary>
-    public bool IsFirst { get; }
+    public bool IsFirst => _last is null;
 
     public List<Difference> Changes { get; } = [];
 
@@ -65,19 +74,22 @@ internal sealed class MigrationPlan
     /// <summary>Differences that the way back cannot write.</summary>
     public List<Difference> NotCarried { get; } = [];
 
-    /// <summary>Management tokens that only one cluster has, and that requests leave alone.</summary>
+    /// <summary>Management tokens that only one cluster has, and that the way back leaves alone.</summary>
     public List<Difference> OperatorTokens { get; } = [];
+
+    /// <summary>The same run for a later copy of the target.</summary>
+    public MigrationPlan For(ClusterCopy target) => new(Source, target, _isBack, _token);
 
     /// <summary>Why the run cannot be right; null if it can.</summary>
     public string? Refusal()
     {
-        if (_source.Servers.Any(_target.Servers.Contains))
+        if (Source.Servers.Any(Target.Servers.Contains))
             return "source and target are the same cluster";
-        if (_source.Datacenter != _target.Datacenter)
-            return $"the source is datacenter {GoQuote.Name(_source.Datacenter)}, but the target is {GoQuote.Name(_target.Datacenter)}";
-        if (!_isBack && (_target.State.Import is not null || _opposite is { IsBack: false }))
+        if (Source.Datacenter != Target.Datacenter)
+            return $"the source is datacenter {GoQuote.Name(Source.Datacenter)}, but the target is {GoQuote.Name(Target.Datacenter)}";
+        if (!_isBack && (Target.State.Import is not null || _opposite is { IsBack: false }))
             return "the target is the old cluster. Are the addresses swapped? To go back, add -back";
-        return _isBack && _source.State.Import is not null ? "-back reads from Praetor, but the source is Consul. Are the addresses swapped?" : null;
+        return _isBack && Source.State.Import is not null ? "-back reads from Praetor, but the source is Consul. Are the addresses swapped?" : null;
     }
 
     /// <summary>Why the run needs -force; null if it does not.</summary>
@@ -87,20 +99,25 @@ internal sealed class MigrationPlan
             return "the target has data of its own, which would be lost";
         if (IsFirst && _isBack)
             return "the source was not filled from this target";
-        return IsFirst && _source.State.HasAccessControl != _target.State.HasAccessControl ? "only one of the clusters has access control" : null;
+        return IsFirst && Source.State.HasAccessControl != Target.State.HasAccessControl ? "only one of the clusters has access control" : null;
     }
 
-    /// <summary>Why requests are not enough; null if they are.</summary>
-    public string? ReasonToRestore() => _isBack ? null : IsFirst ? "this is the first run" : Changes.Find(each => !IsWritable(each)) is { } change ? $"no request can write {change}" : null;
+    /// <summary>
+    /// The mark of a run back, from a plan that is made after its writes. An index advances only if no difference remains that it would hide from the next run.
+    /// </summary>
+    public MigrationMark MarkBack() => new(
+        Changes.Count == 0 && NotCarried.TrueForAll(static each => each.Before is not null || each.Kind is ObjectKind.Session or ObjectKind.Authority) ? Source.State.Index : _last?.SourceIndex ?? 0,
+        Conflicts.Count == 0 && !NotCarried.Exists(each => each.Kind == ObjectKind.Key && each.Before?.ModifyIndex > _last?.TargetIndex) ? Target.State.Index : _last?.TargetIndex ?? 0,
+        IsBack: true, Digests: []);
 
     /// <summary>A secondary datacenter would pass writes of replicated tables on to its primary.</summary>
-    private bool IsWritable(Difference change) => ApiWrites.CanWrite(change, keepsIds: !_isBack)
-        && !((ObjectKind.IsAcl(change.Kind) || change.Kind == ObjectKind.ConfigEntry) && _source.State.Root.ReplicaSources.Count + _target.State.Root.ReplicaSources.Count > 0);
+    private bool IsWritable(Difference change) => ApiWrites.CanWrite(change)
+        && !((ObjectKind.IsAcl(change.Kind) || change.Kind == ObjectKind.ConfigEntry) && Source.State.Root.ReplicaSources.Count + Target.State.Root.ReplicaSources.Count > 0);
 
     /// <summary>True for a new object of the catalog that goes when the lease of another one ends. At the target it would stay forever.</summary>
     private bool EndsWithLease(Difference change)
     {
-        CatalogTables catalog = _source.State.Root.Catalog;
+        CatalogTables catalog = Source.State.Root.Catalog;
         if (change.Before is not null || catalog.FindNode(change.Subject.Node) is not { } node)
             return false;
         return node.LeaseMs > 0
@@ -111,13 +128,13 @@ internal sealed class MigrationPlan
     private bool IsIrrelevant(Difference change) => change.Kind switch
     {
         // An import keeps the access control of the target if the archive has none.
-        var kind when ObjectKind.IsAcl(kind) && !_source.State.HasAccessControl && (_isBack || _source.State.Import is not null) => true,
+        var kind when ObjectKind.IsAcl(kind) && !Source.State.HasAccessControl && (_isBack || Source.State.Import is not null) => true,
         ObjectKind.Key => change.Subject.Name == MigrationMark.Key || (_isBack && change.IsOnlyIn("Session", "LockIndex")),
-        ObjectKind.Check => change.IsOnlyIn("Output") && !(change.Subject.Id == MemberReconciliation.SerfCheckId && IsDueSoon(change.Subject.Node)),
-        ObjectKind.Token => change.Before is null && _source.State.Root.Acl.FindToken(change.Subject.Id)!.IsExpired(_source.Time),
+        ObjectKind.Check => change.IsOnlyIn("Output"),
+        ObjectKind.Token => change.Before is null && Source.State.Root.Acl.FindToken(change.Subject.Id)!.IsExpired(Source.Time),
         ObjectKind.Policy when AclBuiltIn.FindPolicy(change.Subject.Id) is not null => true,
         ObjectKind.Policy or ObjectKind.Role or ObjectKind.BindingRule or ObjectKind.Query => _isBack && change.IsOnlyIn("ID"),
-        ObjectKind.VirtualIp => change.After is null || IsBeforeVirtualIps(_source.State.Import) || (_isBack && !change.After.Fields().ContainsKey("ManualIPs")),
+        ObjectKind.VirtualIp => change.After is null || IsBeforeVirtualIps(Source.State.Import) || (_isBack && !change.After.Fields().ContainsKey("ManualIPs")),
         ObjectKind.Authority or ObjectKind.Autopilot => change.After is null || change.IsOnlyIn("Roots"),
         _ => false,
     };
@@ -125,30 +142,19 @@ internal sealed class MigrationPlan
     /// <summary>Servers and other agents register their nodes themselves. Only the nodes of agents that the target awaits are carried.</summary>
     private bool BelongsToAgent(string node)
     {
-        return node.Length > 0 && (HasAgent(_source) || HasAgent(_target));
+        return node.Length > 0 && (HasAgent(Source) || HasAgent(Target));
 
         bool HasAgent(ClusterCopy cluster) => cluster.State.Root.Catalog.FindNode(node) is { } known
-            && (_target.Servers.Contains(known.Id) || (GossipCheck(cluster, node) is { } check && (_isBack || AwaitedAgents.DueBy(check) is null)));
+            && (Target.Servers.Contains(known.Id) || (GossipCheck(cluster, node) is { } check && (_isBack || AwaitedAgents.DueBy(check) is null)));
     }
 
     /// <summary>Each import of such a Consul numbers the services anew.</summary>
     private static bool IsBeforeVirtualIps(ImportReport? import) => import?.ConsulVersion.Split('.') is ["1", { Length: 1 } or "10", ..];
 
-    private bool IsDueSoon(string node) => AwaitedAgents.DueBy(GossipCheck(_source, node)!) - AwaitedAgents.DueBy(GossipCheck(_target, node)!) > s_renewal;
-
     private static CheckRecord? GossipCheck(ClusterCopy cluster, string node) => cluster.State.Root.Catalog.FindCheck(node, MemberReconciliation.SerfCheckId);
 
     /// <summary>The run needs the caller's token, and servers create the one in their configuration again.</summary>
-    private bool IsOperatorsToken(Difference change, string? secret) => change.Kind == ObjectKind.Token && (change.After is null || (_isBack && change.Before is null))
-        && (change.After is null ? _target : _source).State.Root.Acl.FindToken(change.Subject.Id) is { } token
-        && (token.SecretId == secret || token.Description == "Initial Management Token");
-
-    /// <summary>Servers create their defaults, and release the locks of sessions that are not renewed.</summary>
-    private bool IsByServers(Difference change) => change.Kind switch
-    {
-        ObjectKind.Authority or ObjectKind.Autopilot => IsFirst,
-        ObjectKind.Token => IsFirst && change.Subject.Id == AclBuiltIn.AnonymousAccessor,
-        ObjectKind.Key => !IsFirst && change.IsOnlyIn("Session", "LockIndex") && !change.Before!.Fields().ContainsKey("Session"),
-        _ => false,
-    };
+    private bool IsOperatorsToken(Difference change) => change.Kind == ObjectKind.Token && (change.After is null || (_isBack && change.Before is null))
+        && (change.After is null ? Target : Source).State.Root.Acl.FindToken(change.Subject.Id) is { } token
+        && (token.SecretId == _token || token.Description == "Initial Management Token");
 }

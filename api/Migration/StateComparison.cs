@@ -65,22 +65,15 @@ internal static class StateComparison
     /// <summary>Keys may be millions, so this walks both sorted tables and writes no JSON for equal ones.</summary>
     private static void CompareKeys(LoadedState before, LoadedState after, List<Difference> found)
     {
-        var old = before.Root.Kv.Scan([]).GetEnumerator();
-        var next = after.Root.Kv.Scan([]).GetEnumerator();
-        for (bool hasOld = old.MoveNext(), hasNext = next.MoveNext(); hasOld || hasNext;)
+        before.Root.Kv.Pair(after.Root.Kv, (key, old, next) =>
         {
-            int order = !hasOld ? 1 : !hasNext ? -1 : old.Current.Key.Span.SequenceCompareTo(next.Current.Key.Span);
-            if (order != 0 || !AreEqual(old.Current.Value, next.Current.Value))
-                Compare(order > 0 ? null : StateObjects.OfKey(before, old.Current.Key, old.Current.Value), order < 0 ? null : StateObjects.OfKey(after, next.Current.Key, next.Current.Value), found);
-            if (order <= 0)
-                hasOld = old.MoveNext();
-            if (order >= 0)
-                hasNext = next.MoveNext();
-        }
+            if (old is null || next is null || !AreEqual(old, next))
+                Compare(old is null ? null : StateObjects.OfKey(before, key, old), next is null ? null : StateObjects.OfKey(after, key, next), found);
+        });
 
         bool AreEqual(KvEntry first, KvEntry second) =>
             first with { Version = second.Version, CreateIndex = second.CreateIndex, ModifyIndex = second.ModifyIndex, Writer = second.Writer } == second
-            && before.ValueOf(first).AsSpan().SequenceEqual(after.ValueOf(second));
+            && before.ValueOf(first).Span.SequenceEqual(after.ValueOf(second).Span);
     }
 
     private static void Compare(StateObject? before, StateObject? after, List<Difference> found)

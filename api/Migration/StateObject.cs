@@ -45,10 +45,13 @@ internal sealed record StateObject(string Kind, string Name, long ModifyIndex, A
     /// <summary>The node of a catalog object; otherwise empty.</summary>
     public string Node { get; init; } = "";
 
+    /// <summary>Index of its creation; 0 if it has none.</summary>
+    public long CreateIndex() => (long?)Parse()["CreateIndex"] ?? 0;
+
     /// <summary>Returns a new copy of its fields, without those that are empty or that servers derive.</summary>
     public JsonObject Fields()
     {
-        JsonObject fields = JsonNode.Parse(CompactJson.BytesOf(Write), documentOptions: s_anyDepth)!.AsObject();
+        JsonObject fields = Parse();
         for (int i = fields.Count - 1; i >= 0; i--)
         {
             (string name, JsonNode? value) = fields.GetAt(i);
@@ -66,6 +69,8 @@ internal sealed record StateObject(string Kind, string Name, long ModifyIndex, A
 
         return fields;
     }
+
+    private JsonObject Parse() => JsonNode.Parse(CompactJson.BytesOf(Write), documentOptions: s_anyDepth)!.AsObject();
 
     private bool IsDerived(string field) => field is "CreateIndex" or "ModifyIndex" or "Hash" or "CreateTime"
         || (Kind, field) is (ObjectKind.Check, "ServiceName" or "ServiceTags") or (ObjectKind.ConfigEntry, "Status") or (ObjectKind.Node, "Datacenter");

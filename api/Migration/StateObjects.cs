@@ -19,7 +19,7 @@ namespace Praetor.Api.Migration;
 internal static class StateObjects
 {
     public static StateObject OfKey(LoadedState state, ReadOnlyMemory<byte> key, KvEntry entry) =>
-        new(ObjectKind.Key, Encoding.UTF8.GetString(key.Span), entry.ModifyIndex, json => KvJson.Write(json, key.Span, entry, state.ValueOf(entry)));
+        new(ObjectKind.Key, Encoding.UTF8.GetString(key.Span), entry.ModifyIndex, json => KvJson.Write(json, key.Span, entry, state.ValueOf(entry).Span));
 
     /// <summary>Everything except keys. A kind comes after the kinds that it refers to.</summary>
     public static List<StateObject> Of(StateRoot root)
@@ -112,6 +112,7 @@ internal static class StateObjects
     {
         json.BeginObject();
         json.Member("ID"u8, peering.Id);
+        json.Member("CreateIndex"u8, peering.CreateIndex);
         json.Member("PeerID"u8, peering.PeerId);
         json.Member("State"u8, (long)peering.State);
         json.Name("Meta"u8);

@@ -111,7 +111,7 @@ public sealed class ReferenceTests
         { "logout", "C S", "" },
         { "maint", "C", "disable enable reason service" },
         { "members", "C P", "detailed filter segment status wan" },
-        { "migrate", "C S", "back dry-run force from from-ca-file from-ca-path from-client-cert from-client-key from-tls-server-name from-token from-token-file whole" },
+        { "migrate", "C S", "back dry-run force from from-ca-file from-ca-path from-client-cert from-client-key from-tls-server-name from-token from-token-file" },
         { "monitor", "C", "log-json log-level" },
         { "operator", "group", "" },
         { "operator autopilot", "group", "" },

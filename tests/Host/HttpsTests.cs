@@ -94,6 +94,26 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Migrate_reaches_its_source_under_mutual_TLS_by_its_own_flags_only()
+    {
+        await using HostedAgent source = await StartAsync("verify_incoming = true");
+        await using AgentCluster target = await AgentCluster.StartAsync(servers: 1);
+        await Task.WhenAll(Migration.ClusterPair.UntilReadyAsync(source), Migration.ClusterPair.UntilReadyAsync(target.Agents[0]));
+        File.Copy(FileOf("consul-agent-ca.pem"), Path.Combine(Directory.CreateDirectory(FileOf("roots")).FullName, "ca.pem"));
+        (string root, string name) = ($"-from-ca-file={FileOf("consul-agent-ca.pem")}", "-from-tls-server-name=server.dc1.consul");
+        string[] identity = [$"-from-client-cert={FileOf("dc1-client-consul-0.pem")}", $"-from-client-key={FileOf("dc1-client-consul-0-key.pem")}"];
+
+        Assert.Contains("cannot read the source", await MigrateAsync([root, name, .. identity.Select(static flag => flag["-from".Length..])]));
+        Assert.Contains("cannot read the source", await MigrateAsync([root["-from".Length..], name, .. identity]));
+        Assert.Contains("cannot read the source", await MigrateAsync([root, "-from-tls-server-name=other", .. identity]));
+        Assert.Equal("", await MigrateAsync(["-dry-run", $"-from-ca-path={FileOf("roots")}", name, .. identity]));
+        Assert.Equal("", await MigrateAsync([root, name, .. identity]));
+        Assert.Equal("x", (await target.Agents[0].GetAsync("/v1/kv/ready?raw")).Body);
+
+        async Task<string> MigrateAsync(string[] flags) => (await target.Agents[0].RunAsync(["migrate", "-force", $"-from={_address}:8501", .. flags])).Error;
+    }
+
+    [Fact]
     public async Task A_new_certificate_serves_new_connections_after_a_reload()
     {
         await using HostedAgent agent = await StartAsync();

@@ -34,6 +34,9 @@ internal static class ConsulArchives
 
     public static byte[] Record(int type, object value) => [(byte)type, .. Pack(value)];
 
+    /// <summary>Faster than <see cref="Record"/> for a large value.</summary>
+    public static byte[] Key(string name, byte[] value) => [2, 0x82, .. Pack("Key"), .. Pack(name), .. Pack("Value"), .. Pack(value)];
+
     public static byte[] Entry(string kind, object entry) => Record(22, Pack(kind).Concat(Pack(new { Entry = entry })).ToArray());
 
     public static byte[] Archive(params IEnumerable<byte[]> records) => Tar(Files(records));

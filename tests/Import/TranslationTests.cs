@@ -6,6 +6,7 @@ using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Mesh;
 using Praetor.Core.State.Restore;
+using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
@@ -155,15 +156,65 @@ public sealed class TranslationTests
         Assert.Equal(700, Import(Record(16, new { Key = "peer.~:node.n", Value = 700 }), Record(16, new { Key = "connect-ca-builtin-serial", Value = 9000 })).ClientIndex);
 
     [Fact]
-    public void Keys_are_streamed_and_one_that_is_too_large_is_listed()
+    public void Keys_are_streamed()
     {
         _options = new ImportOptions { MaxMemoryBytes = 1 };
 
-        StateRoot root = Import([.. Enumerable.Range(0, 3000).Select(static i => Record(2, new { Key = $"{i:D4}", Value = new byte[i % 500] })), [2, 0x82, .. Pack("Key"), .. Pack("huge"), .. Pack("Value"), .. Pack(new byte[8 << 20])]]);
+        StateRoot root = Import([.. Enumerable.Range(0, 3000).Select(static i => Record(2, new { Key = $"{i:D4}", Value = new byte[i % 500] }))]);
 
         Assert.Equal(Enumerable.Range(0, 3000).Select(static i => i % 500), root.Kv.Scan([]).Select(static pair => pair.Value.ValueLength));
-        Assert.Equal(["huge"], Names(_report.LeftOut));
     }
+
+    [Fact]
+    public void A_key_up_to_the_longest_value_is_carried_and_a_longer_one_is_listed()
+    {
+        byte[] state = [.. Pack(new { LastIndex = 9 }), .. Key("fits", new byte[UploadLimits.MaxValueBytes]), .. Key("huge", new byte[UploadLimits.MaxValueBytes + 1])];
+
+        var read = ArchiveState.Of(Read(Archive()).Summary, () => new MemoryStream(state), new ImportOptions { MaxMemoryBytes = 1 }, Then);
+
+        Assert.Equal(["huge"], Names(read.Import!.LeftOut));
+        Assert.Equal((UploadPiece.Level, UploadPiece.Level), (read.Summary.Level, ArchiveReader.CheckState(read.Open())));
+    }
+
+    [Fact]
+    public void Queries_and_exports_of_version_1_13_keep_their_peers()
+    {
+        var east = new[] { new { Partition = "", PeerName = "east" } };
+        StateRoot root = Import(Record(7, new { ID = Id, Service = new { Service = "db", PeerName = "west", Failover = new { Targets = east } } }),
+            Entry("exported-services", new { Name = "default", Services = new[] { new { Name = "db", Namespace = "default", Consumers = east } } }));
+
+        Assert.Contains("""[{"Peer":"east"}]""", Document(root, "exported-services", "default"));
+        Assert.Equal(("west", "east"), root.Queries.All().Select(static query => (query.Service.Peer, query.Service.FailoverTargets![0].Peer)).Single());
+        Assert.Empty(_report.LeftOut.All);
+    }
+
+    [Fact]
+    public void Entries_whose_stored_form_differs_from_their_JSON_are_carried_whole()
+    {
+        var cluster = new { ConnectTimeout = 5_000_000_000, TLSCertificates = new { TrustedCA = new { InlineBytes = "-----BEGIN" } } };
+        StateRoot root = Import(Entry("proxy-defaults", Pack(new { Name = "global", Config = new { protocol = "http" }, Protocol = "http", Hash = -1L })),
+            Entry("jwt-provider", new { Name = "sso", JSONWebKeySet = new { Local = (object?)null, Remote = new { URI = "https://sso.example/keys", JWKSCluster = cluster } } }));
+
+        Assert.Contains(Convert.ToBase64String("-----BEGIN"u8), Document(root, "jwt-provider", "sso"));
+        Assert.Empty(_report.LeftOut.All.Concat(_report.Attention.All));
+    }
+
+    [Fact]
+    public void A_role_with_the_template_of_workloads_keeps_its_other_rights()
+    {
+        StateRoot root = Import(Record(23, new { ID = Id, Name = "r", TemplatedPolicies = new[] { Link("workload-identity"), Link("service") } }));
+
+        Assert.Equal(AclTemplate.Service.Id, root.Acl.Roles.All().Single().TemplatedPolicies.Single().TemplateId);
+        Assert.Equal(["web"], Names(_report.LeftOut));
+
+        static object Link(string name) => new { TemplateID = Id, TemplateName = $"builtin/{name}", TemplateVariables = new { Name = "web" } };
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(1_700_000_000, 0)]
+    public void A_peering_with_a_time_of_deletion_is_left_out(int seconds, int peerings) =>
+        Assert.Equal(peerings, Import(Record(35, Proto((1, Id), (2, "east"), (4, Proto((1, seconds))), (6, 3)))).Peerings.Count);
 
     [Fact]
     public void Service_names_survive_a_restore_in_the_smallest_parts()

@@ -6,6 +6,9 @@ namespace Praetor.Tests.Migration;
 /// <summary>An old and a new server that deny by default. Their management tokens are <c>old-root</c> and <c>new-root</c>.</summary>
 internal sealed class ClusterPair : IAsyncDisposable
 {
+    /// <summary>Enough keys that a later run sends only the changed ones.</summary>
+    public static readonly string ManyKeys = $"PUT txn [{string.Join(',', Enumerable.Range(0, 60).Select(static i => $$$"""{"KV":{"Verb":"set","Key":"many/{{{i}}}","Value":"eA=="}}"""))}]";
+
     private readonly AgentCluster _old = AgentCluster.Empty();
     private readonly AgentCluster _new = AgentCluster.Empty();
 

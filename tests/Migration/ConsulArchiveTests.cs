@@ -3,6 +3,7 @@ using Praetor.Tests.Cli;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 using Praetor.Tests.Tidy;
+using static Praetor.Tests.Import.ConsulArchives;
 
 namespace Praetor.Tests.Migration;
 
@@ -27,6 +28,21 @@ public sealed class ConsulArchiveTests
     }
 
     [Fact]
+    public async Task A_large_value_arrives_whole_and_a_Consul_without_access_control_leaves_the_tokens()
+    {
+        await using ClusterPair pair = await ClusterPair.StartAsync();
+        string value = new('v', 9 << 20);
+        byte[] archive = Archive(Record(0, new { Node = "n", Datacenter = "dc1" }), Key("large", System.Text.Encoding.ASCII.GetBytes(value)));
+        await using FakeAgent consul = Consul("small.snap").Answer("GET /v1/snapshot", archive);
+        await ClusterPair.SendAsync(pair.New, """PUT acl/token {"Description":"stays"}""");
+
+        await pair.ForwardAsync(0, "-force", $"-from={consul.Address}");
+
+        Assert.True(value == await ClusterPair.SendAsync(pair.New, "GET kv/large?raw"));
+        Assert.Contains("stays", await ClusterPair.SendAsync(pair.New, "GET acl/tokens"));
+    }
+
+    [Fact]
     public async Task A_run_on_the_next_day_renews_the_time_for_agents_to_join()
     {
         await using ClusterPair pair = await ClusterPair.StartAsync();
@@ -46,7 +62,7 @@ public sealed class ConsulArchiveTests
     public async Task The_way_back_sends_no_empty_fields_and_lists_what_Consul_refuses_or_drops()
     {
         await using ClusterPair pair = await ClusterPair.StartAsync();
-        await using FakeAgent consul = Consul("small.snap").Answer("POST /v1/query", "{}").Answer("PUT /v1/txn", "hunter2", 409);
+        await using FakeAgent consul = Consul("small.snap").Answer("POST /v1/query", "{}").Answer("PUT /v1/txn", "hunter2", 409).Answer("PUT /v1/kv/praetor/migration", "true");
         await pair.ForwardAsync(0, $"-from={consul.Address}", $"-from-token={s_token}");
         await ClusterPair.SendAsync(pair.New, """
             POST query {"Name":"late","Service":{"Service":"db","NodeMeta":{"rack":""}}}

@@ -28,7 +28,7 @@ public sealed class MigrateTests
     public async Task A_later_run_writes_only_changes_and_deletions()
     {
         await using ClusterPair pair = await StartAsync();
-        await SendAsync(pair.Old, Objects);
+        await SendAsync(pair.Old, $"{Objects}\n{ManyKeys}");
         await pair.ForwardAsync();
         await SendAsync(pair.Old, $$$"""
             PUT kv/a {{{new string('x', 500_000)}}}
@@ -41,27 +41,31 @@ public sealed class MigrateTests
 
         string printed = await pair.ForwardAsync();
 
-        Assert.DoesNotContain("whole state", printed);
+        Assert.Contains("Keys sent: 1 of 61\n", printed);
         Assert.Contains("Migrated: 2 added, 1 changed, 6 removed", printed);
         Assert.Equal(500_000, (await SendAsync(pair.New, "GET kv/a?raw")).Length);
         Assert.Equal(403, (await pair.New.SendAsync("GET", "/v1/kv/a", null, $"X-Consul-Token: {Secret}")).Status);
         Assert.Contains(Nothing, await pair.ForwardAsync());
     }
 
-    [Fact]
-    public async Task A_new_lock_arrives_with_its_session_and_is_restored_after_it_ended_at_the_target()
+    [Theory]
+    [InlineData("release")]
+    [InlineData("delete")]
+    public async Task A_lock_arrives_without_the_other_keys_also_after_its_session_ended_at_the_target(string behavior)
     {
         await using ClusterPair pair = await StartAsync();
-        await SendAsync(pair.Old, Objects);
+        await SendAsync(pair.Old, $"{Objects}\n{ManyKeys}");
         await pair.ForwardAsync();
-        string session = (await SendAsync(pair.Old, Session)).Split('"')[3];
-        string locked = await SendAsync(pair.Old, $"PUT kv/a?acquire={session} mine\nGET kv/a");
-
+        string session = (await SendAsync(pair.Old, $$"""{{Session[..^1]}},"Behavior":"{{behavior}}"}""")).Split('"')[3];
+        await SendAsync(pair.Old, $"PUT kv/a?acquire={session} mine");
         Assert.DoesNotContain(session, await pair.ForwardAsync());
         await SendAsync(pair.New, $"PUT session/destroy/{session}");
-        await pair.ForwardAsync();
+        string locked = await SendAsync(pair.Old, $"PUT kv/a?acquire={session} later\nGET kv/a");
+
+        Assert.Contains("Keys sent: 1 of 62\n", await pair.ForwardAsync());
 
         Assert.Equal(locked, await SendAsync(pair.New, "GET kv/a"));
+        Assert.Equal("true", (await SendAsync(pair.New, $"PUT kv/a?release={session}")).Trim());
     }
 
     [Fact]
@@ -76,6 +80,24 @@ public sealed class MigrateTests
         Assert.Equal("one", (await pair.Old.SendAsync("GET", "/v1/kv/a?raw", null, $"X-Consul-Token: {Secret}")).Body);
         Assert.DoesNotContain("\"new\"", await SendAsync(pair.Old, "GET catalog/nodes"));
         Assert.Contains(Nothing, await pair.BackAsync(code: 2));
+    }
+
+    [Fact]
+    public async Task The_way_back_carries_more_than_one_transaction_holds_and_can_be_repeated()
+    {
+        await using ClusterPair pair = await StartAsync();
+        await pair.ForwardAsync();
+        await SendAsync(pair.New, $"{Objects}\n{ManyKeys}\n{ManyKeys.Replace("many", "more", StringComparison.Ordinal)}");
+        await pair.BackAsync();
+        await SendAsync(pair.New, $$"""
+            PUT kv/a {{new string('x', 500_000)}}
+            DELETE kv/more?recurse
+            DELETE config/ingress-gateway/door
+            PUT catalog/deregister {"Node":"db1"}
+            """);
+
+        Assert.EndsWith("Migrated: 0 added, 1 changed, 64 removed\n", await pair.BackAsync());
+        Assert.Equal(500_000, (await SendAsync(pair.Old, "GET kv/a?raw")).Length);
     }
 
     [Fact]
@@ -143,10 +165,11 @@ public sealed class MigrateTests
         await UntilReadyAsync(old.Agents[0]);
         await UntilReadyAsync(cluster.Agents[0]);
         await SendAsync(cluster.Agents[0], "DELETE kv/whole?recurse");
+        await SendAsync(old.Agents[0], ManyKeys);
         await MigrateAsync(old.Agents[0], cluster.Agents[^1]);
-        await Task.WhenAll(Enumerable.Range(0, 70).Select(number => SendAsync(old.Agents[0], $"PUT kv/many/{number} x")));
+        await Task.WhenAll(Enumerable.Range(45, 25).Select(number => SendAsync(old.Agents[0], $"PUT kv/many/{number} y")));
 
-        Assert.EndsWith("and 50 more\nMigrated: 70 added, 0 changed, 0 removed\n", await MigrateAsync(old.Agents[0], cluster.Agents[^1], 0, "-datacenter=dc1"));
+        Assert.Matches("and 5 more\nKeys sent: 25 of 7.\nMigrated: 10 added, 15 changed, 0 removed\n", await MigrateAsync(old.Agents[0], cluster.Agents[^1], 0, "-datacenter=dc1"));
 
         foreach (HostedAgent agent in cluster.Agents)
         {

@@ -217,7 +217,8 @@ internal static class CommandExamples
         new() { Verb = TxnVerb.CheckSet, Check = s_check with { Node = "Node3" } },
     ];
 
-    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies()).Concat(Leases()).Concat(Uploads());
+    public static IEnumerable<(string Name, byte[] Command)> All() => WithoutHistory().Concat(History()).Concat(PeeringExamples.All().Select(static example => (example.Name, Done(example.Command)))).Concat(Copies()).Concat(Leases()).Concat(Uploads())
+        .Append(("all", Done(new CommitRestoreIf(new CommitRestore("r", 1), new RestoreCondition("s", KeepsKeys: true)).Encode())));
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(

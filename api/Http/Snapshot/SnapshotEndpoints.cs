@@ -3,6 +3,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Import;
 using Praetor.Core.State;
+using Praetor.Core.State.Restore;
 using Praetor.Runtime;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Server;
@@ -32,6 +33,9 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
         QueryOptions options = request.ReadOptions;
         StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
         request.SetMetadata(root.ClientIndex, options, effectiveConsistency: false);
+        // A server of an older release would ignore the condition.
+        if (root.FeatureLevel >= CommitRestoreIf.Level)
+            request.SetHeader(HeaderNames.Stamp, RestoreCondition.StampOf(root));
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: MaxWaitingBytes, resumeWriterThreshold: MaxWaitingBytes / 2, useSynchronizationContext: false));
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
         Task written = WriteAsync(request.Services.Runtime, root, pipe.Writer, gone.Token);
@@ -73,6 +77,8 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             return;
         }
 
+        bool keepsKeys = request.Query.Has("keep-keys");
+        RestoreCondition? condition = keepsKeys || request.Query.Has("cas") ? new(request.Query.Get("cas"), keepsKeys) : null;
         ImportReport? report;
         FileStream spool = newSpool();
         await using (spool.ConfigureAwait(false))
@@ -81,11 +87,11 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             await spool.FlushAsync(request.Aborted).ConfigureAwait(false);
             try
             {
-                report = await request.Services.Runtime.RestoreArchiveAsync(spool, request.Query.Get("from-datacenter"), request.Aborted).ConfigureAwait(false);
+                report = await request.Services.Runtime.RestoreArchiveAsync(spool, request.Query.Get("from-datacenter"), request.Aborted, condition).ConfigureAwait(false);
             }
             catch (ArchiveException unfit)
             {
-                await request.RespondErrorAsync(500, unfit.Message).ConfigureAwait(false);
+                await request.RespondErrorAsync(unfit.IsConflict ? 409 : 500, unfit.Message).ConfigureAwait(false);
                 return;
             }
         }

@@ -142,16 +142,26 @@ internal sealed class AclImport(ImportContext context)
             context.IndexOf("acl-binding-rules"), context.IndexOf("acl-token-bootstrap"));
     }
 
-    private static T WithGrants<T>(PackMap from, string descriptionField, T holder) where T : AclGrants => holder with
+    private T WithGrants<T>(PackMap from, string descriptionField, T holder) where T : AclGrants => holder with
     {
         Description = from.Without("Hash").Text(descriptionField),
         PolicyIds = Links(from, "Policies"),
         ServiceIdentities = from.Objects("ServiceIdentities", static each => new ServiceIdentity(each.Text("ServiceName"), each.Texts("Datacenters") ?? [])) ?? [],
         NodeIdentities = from.Objects("NodeIdentities", static each => new NodeIdentity(each.Text("NodeName"), each.Text("Datacenter"))) ?? [],
-        TemplatedPolicies = from.Objects("TemplatedPolicies", Templated) ?? [],
+        TemplatedPolicies = [.. (from.Objects("TemplatedPolicies", static each => each) ?? []).Where(HasEffect).Select(Templated)],
         CreateIndex = from.CreateIndex,
         ModifyIndex = from.ModifyIndex,
     };
+
+    /// <summary>One template of 1.17 grants rights only in the experimental v2 catalog, which is not imported.</summary>
+    private bool HasEffect(PackMap link)
+    {
+        if (link.Text("TemplateName") != "builtin/workload-identity")
+            return true;
+        context.Report.LeftOut.Add("links to the policy template builtin/workload-identity", link.Inner("TemplateVariables").Text("Name"));
+        link.Members.Clear();
+        return false;
+    }
 
     private static TemplatedPolicy Templated(PackMap from) => AclTemplate.Find(from.Without("TemplateID").Text("TemplateName")) is { } template
         ? new TemplatedPolicy(template.Id, template.Name, from.Inner("TemplateVariables").Text("Name"), from.Texts("Datacenters") ?? [])

@@ -21,7 +21,7 @@ internal sealed class CatalogImport(ImportContext context)
 
     public void Add(PackMap from)
     {
-        if (from.Text("PeerName") is { Length: > 0 } peer)
+        if (from.Text("Peer") is { Length: > 0 } peer)
         {
             context.Report.LeftOut.Add(ImportContext.OfPeers, peer);
             from.Members.Clear();

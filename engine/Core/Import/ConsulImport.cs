@@ -13,9 +13,6 @@ public sealed class ConsulImport
     /// <summary>Reason for leaving out a field.</summary>
     internal const string UnknownFields = "fields that Praetor does not have";
 
-    /// <summary>A longer record does not fit into a log entry together with the rest of its part.</summary>
-    internal const int MaxRecordBytes = CommandEncoding.MaxBytes - (1024 * 1024);
-
     /// <summary>Estimated memory of an object without its texts.</summary>
     internal const int ObjectBytes = 512;
 
@@ -54,6 +51,9 @@ public sealed class ConsulImport
 
     /// <summary>The private keys of the certificate authority, in PEM. Secret.</summary>
     public IReadOnlyList<string> AuthorityKeys => _authority.Keys;
+
+    /// <summary>The feature level that the keys need.</summary>
+    public int KeysLevel => _keys.Level;
 
     /// <summary>What is imported and what is not.</summary>
     public ImportReport Report => _context.Report;

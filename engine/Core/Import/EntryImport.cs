@@ -121,6 +121,9 @@ internal sealed class EntryImport(ImportContext context)
             source.Members["LegacyUpdateTime"] = TimeText(source, "LegacyUpdateTime");
         }
 
+        // Later versions store a copy of Config.protocol.
+        if (kind == ProxyDefaults.Description)
+            from.Without("Protocol");
         from.Members["Kind"] = kindName;
         ConfigEntry entry = EntryKinds.Read(from.Document(), DocumentSource.State, out string refusal) ?? throw new FormatException($"{GoQuote.Name(name)}: {refusal}");
         into.Add(EntryRecord.Of(entry) with { CreateIndex = from.CreateIndex, ModifyIndex = from.ModifyIndex });

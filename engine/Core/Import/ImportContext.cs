@@ -82,7 +82,7 @@ internal sealed class ImportContext(ImportOptions options)
         return false;
     }
 
-    /// <summary>Applies the rules that hold at any depth: renames the datacenter, notes indexes, and removes the default namespace and list elements of other ones.</summary>
+    /// <summary>Applies the rules that hold at any depth: renames the datacenter and old fields, notes indexes, and removes the default namespace and list elements of other ones.</summary>
     public void Adapt(PackMap map)
     {
         foreach (string name in map.Members.Keys.ToArray())
@@ -97,6 +97,14 @@ internal sealed class ImportContext(ImportOptions options)
                     break;
                 case ("Namespace" or "Partition", byte[] scope) when !IsForeign(scope):
                     map.Members.Remove(name);
+                    break;
+                // The name in 1.13, in queries and exported services. The catalog still has it.
+                case ("PeerName", byte[] peer):
+                    map.Without(name).Members["Peer"] = peer;
+                    break;
+                // The only field of a config entry that holds bytes, which JSON has in base64.
+                case ("InlineBytes", byte[] bytes):
+                    map.Members[name] = Convert.ToBase64String(bytes);
                     break;
                 case ("Datacenter", byte[] datacenter):
                     map.Members[name] = Rename(datacenter);

@@ -3,16 +3,23 @@ using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Core.Import;
 
 /// <summary>Keys and tombstones (consul-snapshot 4.2). There may be millions of keys, so they are read in place and never kept.</summary>
 internal sealed class KeyImport(ImportContext context, SessionImport sessions)
 {
+    /// <summary>Room for what accompanies a value in a part of a restore.</summary>
+    private const int MarginBytes = 1024 * 1024;
+
     private readonly ArrayBufferWriter<byte> _previous = new();
     private readonly List<HeldKey> _held = [];
     private long _count;
     private long _index;
+
+    /// <summary>The feature level that the keys so far need. A part that exceeds a log entry travels in pieces.</summary>
+    public int Level { get; private set; }
 
     /// <summary>Checks a key in the first pass.</summary>
     public void Count(ReadOnlySpan<byte> record)
@@ -31,6 +38,8 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
         _previous.ResetWrittenCount();
         _previous.Write(key.Name);
         _count++;
+        if (record.Length > CommandEncoding.MaxBytes - MarginBytes)
+            Level = UploadPiece.Level;
         if (!key.UnknownField.IsEmpty)
             context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"key: {Encoding.UTF8.GetString(key.UnknownField)}");
         if (key.Entry.Session is { } session)
@@ -94,7 +103,6 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
             var reader = new PackReader(record);
             ulong created = 0, modified = 0, locks = 0, flags = 0;
             string? session = null;
-            Obstacle = record.Length > ConsulImport.MaxRecordBytes ? "keys whose values are too large" : null;
             for (ulong fields = reader.Head(PackKind.Map); fields > 0; fields--)
             {
                 ReadOnlySpan<byte> name = reader.Bytes();
@@ -118,6 +126,8 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
                     UnknownField = name;
             }
 
+            if (Value.Length > UploadLimits.MaxValueBytes || record.Length > UploadLimits.MaxValueBytes + MarginBytes)
+                Obstacle = "keys whose values are too large";
             Entry = new KvEntry { CreateIndex = PackMap.IndexOf(created), ModifyIndex = PackMap.IndexOf(modified), LockIndex = PackMap.IndexOf(locks), Flags = flags, Session = session };
         }
 

@@ -17,7 +17,8 @@ internal sealed class PeeringImport(ImportContext context)
     public void Add(object? record)
     {
         var from = new ProtoMessage(record);
-        (string id, string name, ulong state) = (from.Text(1), CatalogKey.Lower(from.Text(2)), from.Number(6));
+        // The time of deletion decides, whatever the state is.
+        (string id, string name, ulong state) = (from.Text(1), CatalogKey.Lower(from.Text(2)), (long)from.Inner(4).Number(1) > 0 ? Deleting : from.Number(6));
         if (id.Length == 0 || name.Length == 0)
             throw new FormatException("its ID or name is missing");
         if (IsForeign(from) || state == Deleting)

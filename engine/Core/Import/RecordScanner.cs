@@ -1,3 +1,5 @@
+using Praetor.Core.State.Uploads;
+
 namespace Praetor.Core.Import;
 
 /// <summary>Types of Consul's records (consul-snapshot 4).</summary>
@@ -36,7 +38,7 @@ internal enum ConsulType : byte
 /// <summary>Splits Consul's state.bin into records (consul-snapshot 2). Its buffer grows only with bytes that have arrived. Reading blocks.</summary>
 internal sealed class RecordScanner(Stream state)
 {
-    private const int MaxRecordBytes = 64 * 1024 * 1024;
+    private const int MaxRecordBytes = UploadLimits.MaxBytes;
 
     private byte[] _buffer = new byte[256 * 1024];
     private int _begin;
@@ -94,7 +96,7 @@ internal sealed class RecordScanner(Stream state)
         _buffer.AsSpan(_begin.._end).CopyTo(_buffer);
         (_begin, _end) = (0, _end - _begin);
         if (_end == _buffer.Length)
-            Array.Resize(ref _buffer, _end < MaxRecordBytes ? 2 * _end : throw new InvalidDataException($"it is longer than {MaxRecordBytes} bytes"));
+            Array.Resize(ref _buffer, _end < MaxRecordBytes ? Math.Min(2 * _end, MaxRecordBytes) : throw new InvalidDataException($"it is longer than {MaxRecordBytes} bytes"));
         int read = state.ReadAtLeast(_buffer.AsSpan(_end), _buffer.Length - _end, throwOnEndOfStream: false);
         _end += read;
         return read > 0;

@@ -1,4 +1,5 @@
 using Praetor.Core.Ports;
+using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
 
 namespace Praetor.Core.State;
@@ -65,6 +66,14 @@ public sealed class StateMachine(IRecordHeap heap)
 
     /// <summary>Returns the length that <see cref="WriteSnapshot"/> would write. Any thread.</summary>
     public static long MeasureSnapshot(StateRoot root) => SnapshotWriter.Write(root, heap: null, Stream.Null);
+
+    /// <summary>Returns the state with one more key, to be written as an archive. <see cref="Root"/> stays as it is.</summary>
+    public StateRoot WithKey(byte[] key, ReadOnlySpan<byte> value, long index)
+    {
+        var state = new StateBatch(Root, heap, _versions, new ChangeSet());
+        state.Kv.Restore(key, new KvEntry { CreateIndex = index, ModifyIndex = index }, value);
+        return state.Commit(Root.Index);
+    }
 
     /// <summary>Replaces the state with that of a snapshot.</summary>
     /// <exception cref="InvalidDataException">The snapshot is malformed. The state is unchanged.</exception>

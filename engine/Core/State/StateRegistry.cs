@@ -72,6 +72,7 @@ internal static class StateRegistry
         new CommandType<BeginRestore>(),
         new CommandType<RestorePiece>(),
         new CommandType<CommitRestore>(),
+        new CommandType<CommitRestoreIf>(),
         new CommandType<AbandonRestore>(),
         new CommandType<UploadPiece>(),
         new CommandType<CommitUpload>(),
@@ -238,6 +239,9 @@ public enum CommandKind : byte
 
     /// <summary>A restore is aborted.</summary>
     RestoreAbandon = 67,
+
+    /// <summary>The restored state replaces the current one, unless that has changed.</summary>
+    RestoreCommitIf = 68,
 
     /// <summary>The feature level is raised.</summary>
     FeatureLevelSet = 72,

@@ -37,23 +37,23 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
     }, cancellation);
 
     /// <inheritdoc cref="ServerRuntime.RestoreArchiveAsync"/>
-    public async Task<ImportReport?> RestoreAsync(Stream archive, string fromDatacenter, CancellationToken cancellation)
+    public async Task<ImportReport?> RestoreAsync(Stream archive, string fromDatacenter, RestoreCondition? condition, CancellationToken cancellation)
     {
         ImportReport? report = null;
         await OnArchiveThreadAsync(ended =>
         {
             DateTimeOffset now = time.GetUtcNow();
             var options = new ImportOptions { Datacenter = datacenter, FromDatacenter = fromDatacenter, Acl = consensus.Root.Acl, AgentsDueBy = now + AwaitedAgents.Patience };
-            var state = ArchiveState.Read(archive, options, now, ended);
-            Restore(state, ended);
+            var state = ArchiveState.Read(archive, options, now, checksRecords: true, ended);
+            Restore(state, condition, ended);
             report = state.Import;
         }, cancellation).ConfigureAwait(false);
         return report;
     }
 
-    private void Restore(ArchiveState archive, CancellationToken ended)
+    private void Restore(ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
     {
-        int level = archive.Summary.Level;
+        int level = Math.Max(archive.Summary.Level, condition is null ? 0 : CommitRestoreIf.Level);
         // A server of an older release would refuse what it cannot read, and its state would differ from then on.
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
@@ -69,7 +69,8 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
             Insist(() => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
         }
 
-        Insist(() => new CommitRestore(id, pieces).Encode(), ended);
+        var commit = new CommitRestore(id, pieces);
+        Insist(() => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
         if (archive.Import is { } report)
             ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
@@ -92,6 +93,8 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
                 CommandResult result = writes.ProposeAsync(command(), ended).AsTask().GetAwaiter().GetResult();
                 if (result.Outcome == CommandOutcome.Refused)
                     throw new ArchiveException($"the restore was ended: {result.Refusal}");
+                if (result.Outcome == CommandOutcome.NotApplied)
+                    throw new ArchiveException("the state has changed since it was read; nothing is restored") { IsConflict = true };
                 return;
             }
             catch (Exception again) when (FailedWrite.CanRetry(again) && time.GetElapsedTime(start) < s_restorePatience)

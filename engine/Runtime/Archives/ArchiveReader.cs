@@ -9,7 +9,7 @@ using Praetor.Core.State.Restore;
 namespace Praetor.Runtime.Archives;
 
 /// <summary>
-/// Reads an archive from a file. <see cref="Check"/> reads all of it before anything is touched; then <see cref="OpenState"/> gives the state. Waits for its stream: not for a thread of the
+/// Reads an archive from a file. <see cref="Check(Stream, CancellationToken)"/> reads all of it before anything is touched; then <see cref="OpenState"/> gives the state. Waits for its stream: not for a thread of the
 /// pool.
 /// </summary>
 public static class ArchiveReader
@@ -19,7 +19,10 @@ public static class ArchiveReader
 
     /// <summary>Checks form, sums and every record of the state, except Consul's, which <see cref="ArchiveState"/> checks. Returns what the archive says of itself. The stream can seek.</summary>
     /// <exception cref="ArchiveException">It cannot be restored.</exception>
-    public static ArchiveSummary Check(Stream archive, CancellationToken cancellation = default)
+    public static ArchiveSummary Check(Stream archive, CancellationToken cancellation = default) => Check(archive, checksRecords: true, cancellation);
+
+    /// <summary>Without the records, the summary has no level.</summary>
+    internal static ArchiveSummary Check(Stream archive, bool checksRecords, CancellationToken cancellation)
     {
         ArchiveSummary? meta = null;
         string? stateRefusal = null;
@@ -41,7 +44,7 @@ public static class ArchiveReader
                         meta = ArchiveMeta.Read(ReadSmall(body, entry.Name));
                         break;
                     case SnapshotArchive.StateName:
-                        stateRefusal = StateRefusal(body, out level);
+                        stateRefusal = checksRecords ? StateRefusal(body, out level) : null;
                         body.CopyTo(Stream.Null);
                         stateBytes = body.Passed;
                         break;

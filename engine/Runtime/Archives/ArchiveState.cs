@@ -24,11 +24,11 @@ public sealed class ArchiveState
     /// <summary>What is taken from an archive of Consul's; null for one of this program.</summary>
     public ImportReport? Import { get; }
 
-    /// <summary>Checks a whole archive. Its stream can seek, and must stay open.</summary>
+    /// <summary>Checks a whole archive. Its stream can seek, and must stay open. A caller that only loads the state needs no check of its records before.</summary>
     /// <exception cref="ArchiveException">It cannot be restored.</exception>
-    public static ArchiveState Read(Stream archive, ImportOptions options, DateTimeOffset now, CancellationToken cancellation = default)
+    public static ArchiveState Read(Stream archive, ImportOptions options, DateTimeOffset now, bool checksRecords = true, CancellationToken cancellation = default)
     {
-        ArchiveSummary summary = ArchiveReader.Check(archive, cancellation);
+        ArchiveSummary summary = ArchiveReader.Check(archive, checksRecords, cancellation);
         if (summary.IsOfConsul && summary.Size > Math.Max(SmallStateBytes, MaxExpansion * archive.Length))
             throw ArchiveException.NotImported($"it expands more than {MaxExpansion} times, to {summary.Size} bytes. If it is genuine, compress it again with gzip -1");
         return Of(summary, () => new PassingStream(ArchiveReader.OpenState(archive), hash: null, cancellation), options, now);
@@ -47,7 +47,7 @@ public sealed class ArchiveState
             var tables = new MemoryStream();
             SnapshotPieces.WriteWithoutValues(import.Tables with { CertificateAuthority = ImportedAuthority.Of(import, now) }, tables);
             tables.Position = 0;
-            int level = ArchiveReader.CheckState(tables);
+            int level = Math.Max(ArchiveReader.CheckState(tables), import.KeysLevel);
             return new ArchiveState(summary with { Level = level, IsOfConsul = true }, () => import.WithKeys(tables.GetBuffer().AsMemory(0, (int)tables.Length), open()), import.Report);
         }
         catch (InvalidDataException unfit)

@@ -5,6 +5,7 @@ using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
@@ -315,7 +316,8 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <exception cref="ArchiveException">The archive cannot be restored.</exception>
     /// <exception cref="NoLeaderException">The restore was abandoned without a leader. It may still take effect if its last write was in
     /// progress.</exception>
-    public Task<ImportReport?> RestoreArchiveAsync(Stream archive, string fromDatacenter, CancellationToken cancellation) => _archives.RestoreAsync(archive, fromDatacenter, cancellation);
+    public Task<ImportReport?> RestoreArchiveAsync(Stream archive, string fromDatacenter, CancellationToken cancellation, RestoreCondition? condition = null) =>
+        _archives.RestoreAsync(archive, fromDatacenter, condition, cancellation);
 
     /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
     public Action? StateReplaced { get; set; }

@@ -14,14 +14,13 @@ internal sealed class MigrateCommand : ClientCommand
     /// <summary>Changes that a run lists. A dry run lists all.</summary>
     private const int MaxLines = 20;
 
+    /// <summary>The servers of the target write, too: they end sessions and register agents.</summary>
+    private const int MaxAttempts = 5;
+
     private readonly SourceFlags _source = new();
     private readonly BoolFlag _back;
     private readonly BoolFlag _dryRun;
     private readonly BoolFlag _force;
-    private readonly BoolFlag _whole;
-
-    /// <summary>The token at the target. A restore may replace it.</summary>
-    private string? _token;
 
     /// <summary>Declares the flags.</summary>
     public MigrateCommand() : base(ClientFlagGroups.Server)
@@ -31,7 +30,6 @@ internal sealed class MigrateCommand : ClientCommand
         _back = Declare(new BoolFlag("back", "Carries changes back to the old cluster, with requests that Consul understands."));
         _dryRun = Declare(new BoolFlag("dry-run", "Lists all changes and writes nothing."));
         _force = Declare(new BoolFlag("force", "Overwrites and deletes data that the target has of its own."));
-        _whole = Declare(new BoolFlag("whole", "Restores the whole state, as the first run does. Changed objects then keep the indexes of the source."));
     }
 
     /// <inheritdoc/>
@@ -51,93 +49,97 @@ internal sealed class MigrateCommand : ClientCommand
         try
         {
             Require(call.TooMany(0));
-            Require(_back.Get(call.Flags) && _whole.Get(call.Flags) ? "-back cannot be combined with -whole" : null);
             Require(_source.Resolve(call, out ClientSettings old));
             Require(Client.Resolve(call, withToken: true, out ClientSettings to));
-            _token = to.Token;
-            using ConsulClient reader = Open(old with { Datacenter = to.Datacenter }), writer = Open(to with { TokenSource = () => _token ?? "" });
+            using ConsulClient reader = Open(old with { Datacenter = to.Datacenter }), writer = Open(to);
             DateTimeOffset now = call.Io.Time.GetUtcNow();
-            using ClusterCopy source = await ClusterCopy.TakeAsync(reader, "source", new ImportOptions { AgentsDueBy = now + AwaitedAgents.Patience }, now, cancellation).ConfigureAwait(false);
-            return await CarryAsync(call, source, old.Token, writer, cancellation).ConfigureAwait(false);
+            ClusterCopy[] both = await Task.WhenAll(
+                ClusterCopy.TakeAsync(reader, "source", new ImportOptions { AgentsDueBy = now + AwaitedAgents.Patience }, now, cancellation), ReadTargetAsync(call, writer, cancellation)).ConfigureAwait(false);
+            var plan = new MigrationPlan(both[0], both[1], _back.Get(call.Flags), to.Token);
+            Check(call, plan);
+            if (!_dryRun.Get(call.Flags))
+                return await (_back.Get(call.Flags) ? BackAsync(call, plan, writer, cancellation) : ForwardAsync(call, plan, writer, cancellation)).ConfigureAwait(false);
+            Present(call, plan);
+            return Conclude(call, plan, refused: [], plan.NotCarried);
         }
-        catch (MigrationException ended)
+        catch (IOException ended)
         {
             return call.Io.Fail($"Error migrating: {GoQuote.Printable(ended.Message)}");
         }
     }
 
-    private async Task<int> CarryAsync(CliCall call, ClusterCopy source, string? sourceToken, ConsulClient writer, CancellationToken cancellation)
+    /// <summary>A write at the target fails the restore. The next attempt then sees that write, as a later run would.</summary>
+    private async Task<int> ForwardAsync(CliCall call, MigrationPlan plan, ConsulClient writer, CancellationToken cancellation)
     {
-        (CliOutput output, bool isBack, bool isDry) = (call.Io.Out, _back.Get(call.Flags), _dryRun.Get(call.Flags));
-        using ClusterCopy target = await ReadTargetAsync().ConfigureAwait(false);
-        var plan = new MigrationPlan(source, target, isBack, _token);
-        string? reasonToRestore = _whole.Get(call.Flags) ? "-whole is given" : plan.ReasonToRestore();
-        Present(call, plan, source.State.Import, reasonToRestore);
-        List<RefusedWrite> refused = [];
-        List<Difference> missing = plan.NotCarried;
-        if (!isDry)
+        for (int attempt = 1; ; attempt++)
         {
-            if (reasonToRestore is null)
-                refused = await new ApiWrites(writer).WriteAsync(plan.Changes, cancellation).ConfigureAwait(false);
-            else
-                await RestoreAsync(output, source, sourceToken, writer, cancellation).ConfigureAwait(false);
-
-            // A refused key may have been written by a client. A new mark would let the next run overwrite it.
-            if (!refused.Exists(static each => each.Change.Kind == ObjectKind.Key))
+            bool isSupported = plan.Target.Stamp.Length > 0;
+            if (isSupported && await StateWrite.TryAsync(writer, plan.Source, plan.Target, cancellation).ConfigureAwait(false) is { } keys)
             {
-                ApiAnswer marked = await writer.PutAsync(new ApiQuery($"/v1/kv/{MigrationMark.Key}"), MigrationMark.Encode(source, isBack), cancellation).ConfigureAwait(false);
-                Require(marked.Error is { } error ? $"the changes are written, but the key {MigrationMark.Key} is not: {error}" : null);
+                Present(call, plan);
+                call.Io.Out.WriteLine($"Keys sent: {keys} of {plan.Source.State.Root.Kv.Count}");
+                if (plan.ReplacesToken)
+                    call.Io.Out.WriteLine("The target now has the tokens of the source. Use those from here on");
+                return Conclude(call, plan, refused: [], missing: []);
             }
 
-            // Consul may accept an object and drop the fields that its version lacks.
-            if (isBack && plan.Changes.Count > 0)
-            {
-                using ClusterCopy result = await ReadTargetAsync().ConfigureAwait(false);
-                missing = [.. missing, .. new MigrationPlan(source, result, isBack, _token).Changes];
-            }
+            if (attempt == MaxAttempts)
+                throw new MigrationException($"{(isSupported ? "the target keeps changing: stop its writers" : "not all servers of the target run this release")}. Nothing is changed");
+            await Task.Delay(TimeSpan.FromMilliseconds(100 << attempt), call.Io.Time, cancellation).ConfigureAwait(false);
+            plan = plan.For(await ReadTargetAsync(call, writer, cancellation).ConfigureAwait(false));
+            Check(call, plan);
         }
-
-        HashSet<string> failed = [.. refused.Select(static each => each.Change.ToString())];
-        List(output, "Refused by the target:", refused);
-        List(output, "Not carried:", missing.FindAll(IsNotRefused));
-        output.WriteLine($"{(isDry ? "Would migrate" : "Migrated")}: {Difference.Summary(plan.Changes.FindAll(IsNotRefused))}");
-        return refused.Count + missing.Count > 0 ? ExitCode.Special : ExitCode.Success;
-
-        bool IsNotRefused(Difference change) => !failed.Contains(change.ToString());
-
-        Task<ClusterCopy> ReadTargetAsync() => ClusterCopy.TakeAsync(writer, "target", new ImportOptions(), call.Io.Time.GetUtcNow(), cancellation);
     }
 
-    /// <summary>Prints a plan, and ends the run if it is not safe.</summary>
-    private void Present(CliCall call, MigrationPlan plan, ImportReport? import, string? reasonToRestore)
+    private async Task<int> BackAsync(CliCall call, MigrationPlan plan, ConsulClient writer, CancellationToken cancellation)
     {
-        (CliOutput output, int maxLines) = (call.Io.Out, _dryRun.Get(call.Flags) ? int.MaxValue : MaxLines);
+        Present(call, plan);
+        List<RefusedWrite> refused = await new ApiWrites(writer).WriteAsync(plan.Changes, cancellation).ConfigureAwait(false);
+        // Clients may have written meanwhile, and Consul may accept an object and drop the fields that its version lacks.
+        MigrationPlan rest = plan.Changes.Count == 0 ? plan : plan.For(await ReadTargetAsync(call, writer, cancellation).ConfigureAwait(false));
+        ApiAnswer marked = await writer.PutAsync(new ApiQuery($"/v1/kv/{MigrationMark.Key}"), rest.MarkBack().Encode(plan.Source), cancellation).ConfigureAwait(false);
+        int code = Conclude(call, plan, refused, [.. rest.NotCarried, .. rest.Changes]);
+        Require(marked.Error is { } error ? $"the changes are written, but the key {MigrationMark.Key} is not: {error}" : null);
+        return code;
+    }
+
+    /// <summary>Ends the run if it is not safe.</summary>
+    private void Check(CliCall call, MigrationPlan plan)
+    {
         Require(plan.Refusal());
-        List(output, "Written at the target, and not by migrate:", plan.Conflicts, maxLines);
+        List(call.Io.Out, "Written at the target, and not by migrate:", plan.Conflicts, LinesOf(call));
         Require(!_force.Get(call.Flags) && plan.Risk() is { } risk ? $"{risk}. Nothing is changed; -force goes on regardless" : null);
-        if (import is not null)
+    }
+
+    private void Present(CliCall call, MigrationPlan plan)
+    {
+        if (plan.Source.State.Import is { } import)
         {
             using var report = JsonDocument.Parse(CompactJson.BytesOf(import.Write));
-            ImportText.Print(output, report.RootElement);
+            ImportText.Print(call.Io.Out, report.RootElement);
         }
 
-        List(output, "Changes:", plan.Changes, maxLines);
-        if (reasonToRestore is null)
-            List(output, "Management tokens that stay as they are:", plan.OperatorTokens);
-        else
-            output.WriteLine($"The whole state is restored, because {reasonToRestore}");
+        List(call.Io.Out, "Changes:", plan.Changes, LinesOf(call));
+        if (_back.Get(call.Flags))
+            List(call.Io.Out, "Management tokens that stay as they are:", plan.OperatorTokens);
     }
 
-    private async Task RestoreAsync(CliOutput output, ClusterCopy source, string? sourceToken, ConsulClient writer, CancellationToken cancellation)
+    /// <summary>Prints the outcome, and returns the exit code.</summary>
+    private int Conclude(CliCall call, MigrationPlan plan, List<RefusedWrite> refused, List<Difference> missing)
     {
-        source.Archive.Position = 0;
-        Require((await writer.UploadAsync(new ApiQuery("/v1/snapshot"), source.Archive, cancellation).ConfigureAwait(false)).Error);
-        if (source.State.HasAccessControl && source.State.Root.Acl.FindSecret(_token ?? "") is null)
-        {
-            _token = sourceToken;
-            output.WriteLine("The target now has the tokens of the source. Use those from here on");
-        }
+        HashSet<string> failed = [.. refused.Select(static each => each.Change.ToString())];
+        List(call.Io.Out, "Refused by the target:", refused);
+        List(call.Io.Out, "Not carried:", missing.FindAll(IsNotRefused));
+        call.Io.Out.WriteLine($"{(_dryRun.Get(call.Flags) ? "Would migrate" : "Migrated")}: {Difference.Summary(plan.Changes.FindAll(IsNotRefused))}");
+        return refused.Count + missing.Count > 0 ? ExitCode.Special : ExitCode.Success;
+
+        bool IsNotRefused(Difference change) => failed.Count == 0 || !failed.Contains(change.ToString());
     }
+
+    private int LinesOf(CliCall call) => _dryRun.Get(call.Flags) ? int.MaxValue : MaxLines;
+
+    private static Task<ClusterCopy> ReadTargetAsync(CliCall call, ConsulClient writer, CancellationToken cancellation) =>
+        ClusterCopy.TakeAsync(writer, "target", new ImportOptions(), call.Io.Time.GetUtcNow(), cancellation);
 
     private static void List(CliOutput output, string title, IReadOnlyList<object> lines, int maxLines = int.MaxValue)
     {

@@ -23,7 +23,7 @@ internal sealed class SnapshotDiffCommand : CliCommand
     {
         if (call.Arguments.Count != 2)
             return call.Io.Fail(call.TooMany(2) ?? "Missing A or B argument");
-        using LoadedState? before = Load(call.Io, call.Arguments[0]), after = Load(call.Io, call.Arguments[1]);
+        LoadedState? before = Load(call.Io, call.Arguments[0]), after = Load(call.Io, call.Arguments[1]);
         if (before is null || after is null)
             return ExitCode.Failure;
         List<Difference> differences = StateComparison.Between(before, after);

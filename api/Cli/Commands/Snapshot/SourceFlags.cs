@@ -30,6 +30,8 @@ internal sealed class SourceFlags
             ClientCertificate = Given(_certificate),
             ClientKey = Given(_key),
             TlsServerName = Given(_serverName),
+            // Without this, a forgotten "https://" would send the management token unencrypted.
+            UseTls = (Given(_caFile) ?? Given(_caPath) ?? Given(_certificate) ?? Given(_serverName)) is not null,
         };
         if (settings.Address.Length == 0)
             return "-from is required";

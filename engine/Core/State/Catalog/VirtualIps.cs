@@ -91,6 +91,15 @@ public sealed class VirtualIps
         }
     }
 
+    /// <summary>Checksum of the manual addresses. Unlike <see cref="Index"/>, it is equal on all servers.</summary>
+    public uint ManualSum()
+    {
+        uint sum = 0;
+        foreach ((ReadOnlyMemory<byte> address, string service) in ByManual.Scan([]))
+            sum = Kv.KvBatch.SumOf([.. address.Span, .. CatalogKey.Of(service)], sum);
+        return sum;
+    }
+
     /// <summary>Returns the error in addresses from an operator, or null (mesh, virtual IPs).</summary>
     public static string? CheckManual(IReadOnlyList<string> addresses)
     {

@@ -102,6 +102,22 @@ public sealed class KvTable
     /// <summary>As above, beginning with a key.</summary>
     public OrderedIndexScan<KvEntry> ScanFrom(byte[] prefix, byte[] from) => Entries.ScanFrom(prefix, from);
 
+    /// <summary>Visits each key of two tables in order, with its entry here and in the other one. A missing entry is null.</summary>
+    public void Pair(KvTable other, Action<ReadOnlyMemory<byte>, KvEntry?, KvEntry?> visit)
+    {
+        var here = Scan([]).GetEnumerator();
+        var there = other.Scan([]).GetEnumerator();
+        for (bool isHere = here.MoveNext(), isThere = there.MoveNext(); isHere || isThere;)
+        {
+            int order = !isHere ? 1 : !isThere ? -1 : here.Current.Key.Span.SequenceCompareTo(there.Current.Key.Span);
+            visit(order > 0 ? there.Current.Key : here.Current.Key, order > 0 ? null : here.Current.Value, order < 0 ? null : there.Current.Value);
+            if (order <= 0)
+                isHere = here.MoveNext();
+            if (order >= 0)
+                isThere = there.MoveNext();
+        }
+    }
+
     /// <summary>Returns the keys that a session holds, sorted.</summary>
     public IEnumerable<byte[]> HeldBy(string session)
     {

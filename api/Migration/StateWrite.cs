@@ -1,0 +1,34 @@
+using System.Text;
+using Praetor.Api.Client;
+using Praetor.Core.Consensus;
+using Praetor.Core.State;
+using Praetor.Core.State.Kv;
+using Praetor.Core.State.Restore;
+using Praetor.Runtime.Archives;
+using Praetor.Storage;
+
+namespace Praetor.Api.Migration;
+
+/// <summary>Gives a Praetor cluster the state of the source and the mark of the run, in one conditional restore.</summary>
+internal static class StateWrite
+{
+    /// <summary>Returns how many keys of the source were sent. Null if the target has changed since it was read; nothing is written then.</summary>
+    /// <exception cref="MigrationException">The target refuses the archive, or does not answer.</exception>
+    public static async Task<int?> TryAsync(ConsulClient client, ClusterCopy source, ClusterCopy target, CancellationToken cancellation)
+    {
+        (LoadedState from, LoadedState to) = (source.State, target.State);
+        // After a restore, indexes continue above those of both states.
+        long index = Math.Max(from.Root.ClientIndex, to.Index);
+        byte[] mark = new MigrationMark(from.Index, index, IsBack: false, MigrationMark.DigestsOf(from.Root)).Encode(source);
+        StateRoot root = from.Machine.WithKey(Encoding.UTF8.GetBytes(MigrationMark.Key), mark, index);
+        KvTable? part = PartialKeys.Of(root.Kv, to.Root.Kv, (wanted, present) => from.ValueOf(wanted).Span.SequenceEqual(to.ValueOf(present).Span));
+        root = root with { Kv = part ?? root.Kv, Acl = from.Import is null || from.HasAccessControl ? root.Acl : to.Root.Acl };
+
+        using FileStream archive = SpoolFile.Create();
+        var meta = new ArchiveMeta(root.ClientIndex, Term: 1, source.Time.ToUnixTimeMilliseconds(), new ClusterConfiguration([]), Size: 0);
+        SnapshotArchive.Write(root, from.Heap, meta, archive, cancellation, isThrottled: false);
+        archive.Position = 0;
+        ApiAnswer answer = await client.UploadAsync(new ApiQuery("/v1/snapshot").With("cas", target.Stamp).WithFlag("keep-keys", part is not null), archive, cancellation).ConfigureAwait(false);
+        return answer.Status == 409 ? null : answer.Error is { } error ? throw new MigrationException(error) : root.Kv.Count - 1;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Globalization;
+using Praetor.Core.Codec;
+using Praetor.Core.State.Acl;
+using Praetor.Core.State.Kv;
+
+namespace Praetor.Core.State.Restore;
+
+/// <summary>Makes a restore a check-and-set of the whole state (http-core 8.4).</summary>
+/// <param name="Stamp">The state that the caller has read.</param>
+/// <param name="KeepsKeys">True if the archive has only the keys that differ from that state (<see cref="PartialKeys"/>).</param>
+public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
+{
+    /// <summary>
+    /// Changes with every restore and with every change of an object that clients write, but not with coordinates or a new leader.
+    /// Applying the log depends on it, so another formula needs a feature level.
+    /// </summary>
+    public static string StampOf(StateRoot root)
+    {
+        AclTables acl = root.Acl;
+        ReadOnlySpan<long> tables =
+        [
+            root.Kv.TableIndex, root.Catalog.NodesIndex, root.Catalog.ServicesIndex, root.Catalog.ChecksIndex, root.Sessions.Index, root.Queries.Index,
+            acl.Tokens.Index, acl.Policies.Index, acl.Roles.Index, acl.AuthMethods.Index, acl.BindingRules.Index,
+            root.ConfigEntries.Index, root.CertificateAuthority.Index, root.Peerings.Index, root.Autopilot?.ModifyIndex ?? 0,
+        ];
+        long last = 0;
+        foreach (long index in tables)
+            last = Math.Max(last, index);
+        return string.Create(CultureInfo.InvariantCulture, $"{last}.{root.Catalog.VirtualIps.ManualSum()}.{root.LastRestore}");
+    }
+}
+
+/// <summary>Commits a restore if the state still has a stamp, and aborts it otherwise.</summary>
+public sealed record CommitRestoreIf(CommitRestore Commit, RestoreCondition Condition) : ICommand<CommitRestoreIf>
+{
+    public static CommandKind Kind => CommandKind.RestoreCommitIf;
+
+    public static int Level => FeatureLevel.Leases;
+
+    public void Write(FieldWriter to)
+    {
+        Commit.Write(to);
+        to.Text(Condition.Stamp);
+        to.Bool(Condition.KeepsKeys);
+    }
+
+    public static CommitRestoreIf Read(ref FieldReader from) => new(CommitRestore.Read(ref from), new RestoreCondition(from.Text(), from.Bool()));
+
+    public CommandResult Apply(long index, StateBatch state)
+    {
+        // The plain command answers a retry and a superseded restore.
+        if (state.Root.LastRestore == Commit.Id || state.Root.Staged is not { } staged || staged.Id != Commit.Id || staged.Next != Commit.Pieces)
+            return Commit.Apply(index, state);
+        // Earlier entries of this batch count, too.
+        state.Continue(state.Commit(state.Root.Index));
+        if (RestoreCondition.StampOf(state.Root) != Condition.Stamp)
+        {
+            StagedRestore.Drop(state);
+            return new CommandResult(index, CommandOutcome.NotApplied);
+        }
+
+        if (Condition.KeepsKeys)
+        {
+            // The keys move to the staged state, so that the swap does not free their values.
+            KvTable keys = PartialKeys.Complete(staged.Root.Kv, state.Root.Kv, state.Changes);
+            state.Root = state.Root with { Kv = KvTable.Empty, Staged = staged with { Root = staged.Root with { Kv = keys } } };
+        }
+
+        return Commit.Apply(index, state);
+    }
+}
