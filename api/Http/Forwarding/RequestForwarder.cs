@@ -74,7 +74,10 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         request.RequestHeaders[HeaderNames.MayStream] = MayRepeat(request) ? "1" : null;
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", WaitOf(request), request.Aborted).ConfigureAwait(false);
-        await (answer.IsEmpty && Here is not null ? Here(request) : RespondAsync(request, answer)).ConfigureAwait(false);
+        if (answer.IsEmpty && Here is not null)
+            await Here(request).ConfigureAwait(false);
+        else
+            await RespondAsync(request, answer).ConfigureAwait(false);
     }
 
     /// <summary>Returns the time that a server may take for a blocking query: its wait and a sixteenth more, and some time for a busy server.</summary>
