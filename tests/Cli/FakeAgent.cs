@@ -31,6 +31,9 @@ internal sealed class FakeAgent : IAsyncDisposable
     /// <summary>So many of the first requests get 429 with Retry-After.</summary>
     public int Refusals { get; init; }
 
+    /// <summary>A request as "METHOD target" that gets no answer until the client closes its connection.</summary>
+    public string? Unanswered { get; set; }
+
     /// <summary>Sets the answer for "METHOD /path" (without query).</summary>
     public FakeAgent Answer(string request, string body, int status = 200) => Answer(request, Encoding.UTF8.GetBytes(body), status);
 
@@ -79,6 +82,12 @@ internal sealed class FakeAgent : IAsyncDisposable
         Bodies.Add(new string(body));
         var words = requestLine.Split(' ');
         Requests.Add($"{words[0]} {words[1]}");
+        if (Requests[^1] == Unanswered)
+        {
+            await ((Task)reader.ReadToEndAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
+        }
+
         var (status, answer) = _answers.GetValueOrDefault($"{words[0]} {words[1].Split('?')[0]}", (404, []));
         var start = Requests.Count <= Refusals ? "429 X\r\nRetry-After: 0" : $"{status} X";
         await stream.WriteAsync(Encoding.UTF8.GetBytes(

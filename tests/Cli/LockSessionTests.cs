@@ -26,7 +26,8 @@ public sealed class LockSessionTests : IAsyncDisposable
             Assert.Equal(0, Renewals);
             await PassAsync(0.1);
             await PassAsync(7.5);
-            Assert.Equal(2, Renewals);
+            await PassAsync(7.5);
+            Assert.Equal(3, Renewals);
             Assert.False(session.Lost.IsCancellationRequested);
         }
 
@@ -45,7 +46,7 @@ public sealed class LockSessionTests : IAsyncDisposable
         Assert.Equal(8, Renewals);
         Assert.False(session.Lost.IsCancellationRequested);
 
-        _time.Advance(TimeSpan.FromSeconds(1));
+        _time.Advance(TimeSpan.FromSeconds(0.5));
         await AgentHarness.UntilAsync(() => session.Lost.IsCancellationRequested, "the session does not count as lost");
     }
 
@@ -57,6 +58,21 @@ public sealed class LockSessionTests : IAsyncDisposable
         _time.Advance(TimeSpan.FromSeconds(7.5));
         await AgentHarness.UntilAsync(() => session.Lost.IsCancellationRequested, "the session does not count as lost");
         Assert.Equal(1, Renewals);
+    }
+
+    [Fact]
+    public async Task It_is_lost_when_a_frozen_agent_does_not_answer_a_renewal()
+    {
+        _agent.Unanswered = Renewal;
+        using ConsulClient client = Client();
+        await using LockSession session = await CreateAsync(client);
+        _time.Advance(TimeSpan.FromSeconds(14));
+        await AgentHarness.UntilAsync(() => _agent.Requests.Count == 2, "no renewal");
+        Assert.False(session.Lost.IsCancellationRequested);
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.True(session.Lost.IsCancellationRequested);
     }
 
     private int Renewals => _agent.Requests.Count(static request => request == Renewal);
@@ -81,5 +97,5 @@ public sealed class LockSessionTests : IAsyncDisposable
         return UntilWaitingAsync();
     }
 
-    private Task UntilWaitingAsync() => AgentHarness.UntilAsync(() => _time.ActiveTimers == 1, "the session does not wait for its next renewal");
+    private Task UntilWaitingAsync() => AgentHarness.UntilAsync(() => _time.ActiveTimers == 2, "the session does not wait for its next renewal");
 }

@@ -12,13 +12,15 @@ internal sealed class LockSession : IAsyncDisposable
 
     private readonly ConsulClient _client;
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _renewing;
 
     private LockSession(ConsulClient client, TimeProvider time, string id)
     {
         (_client, _time, Id) = (client, time, id);
+        // A timer of its own, because a call to a frozen agent never fails, while the servers give the lock to another client.
+        _lost = new CancellationTokenSource(s_timeToLive, time);
         _renewing = RenewAsync();
     }
 
@@ -66,8 +68,10 @@ internal sealed class LockSession : IAsyncDisposable
             var answer = await _client.PutAsync(new ApiQuery($"/v1/session/renew/{Id}"), Encoding.UTF8.GetBytes(""), _stopping.Token).ConfigureAwait(false);
             if (answer.Error is null)
                 renewedAt = began;
-            else if (answer.IsNotFound || _time.GetElapsedTime(renewedAt) > s_timeToLive)
+            var left = s_timeToLive - _time.GetElapsedTime(renewedAt);
+            if (answer.IsNotFound || left <= TimeSpan.Zero)
                 break;
+            _lost.CancelAfter(left);
             pause = answer.Error is null ? s_timeToLive / 2 : s_retryPause;
         }
 
