@@ -106,6 +106,21 @@ public sealed class ClientDnsTests
     }
 
     [Fact]
+    public async Task With_the_down_policy_deny_no_name_is_answered_after_the_loss_of_all_servers()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1, """
+            {"acl": {"enabled": true, "default_policy": "allow", "down_policy": "deny"}, "performance": {"rpc_hold_timeout": "1s"}}
+            """);
+        HostedAgent client = cluster.Agents[1];
+        var query = new DnsQuery("consul.service.consul");
+        await client.UntilAsync(async () => (await client.GetAsync("/v1/agent/self")).Status == 200 && (await DnsClient.AskAsync(DnsOf(client), query)).Answers is [_], "an answer");
+
+        await cluster.Agents[0].StopAsync();
+
+        Assert.Equal("SERVFAIL", (await DnsClient.AskAsync(DnsOf(client), query)).Code);
+    }
+
+    [Fact]
     public async Task A_malformed_recursor_prevents_the_start()
     {
         await using var cluster = AgentCluster.Empty();
