@@ -28,6 +28,9 @@ internal sealed class FakeCatalog : ICatalogAccess
     /// <summary>Reads that began.</summary>
     public int Reads { get; private set; }
 
+    /// <summary>True once a call has waited because of <see cref="Hold"/>.</summary>
+    public bool HasHeld { get; private set; }
+
     /// <summary>False: every call ends without a leader.</summary>
     public bool HasLeader { get; set; } = true;
 
@@ -126,7 +129,11 @@ internal sealed class FakeCatalog : ICatalogAccess
     private async Task PassAsync(CancellationToken cancellation)
     {
         if (_held is { } held)
+        {
+            HasHeld = true;
             await held.Task.WaitAsync(cancellation);
+        }
+
         if (Fault is not null)
             throw Fault;
         if (!HasLeader)

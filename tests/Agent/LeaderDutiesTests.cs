@@ -34,7 +34,7 @@ public sealed class LeaderDutiesTests
             {
                 Catalog = catalog,
                 Members = () => Members,
-                IsLeader = () => Leads,
+                Term = () => Leads ? Term : null,
                 Self = "n1",
                 HasLeft = Gone.Contains,
                 Registered = () => catalog.Tables.Checks().Where(static check => check.CheckId == "serfHealth").Select(static check => check.Node),
@@ -53,6 +53,8 @@ public sealed class LeaderDutiesTests
         public HashSet<string> Gone { get; } = [];
 
         public LeaderDuties Duties { get; }
+
+        public long Term { get; set; }
 
         public bool Leads { get; set; } = true;
 
@@ -347,6 +349,24 @@ public sealed class LeaderDutiesTests
         world.Duties.Trigger();
 
         await AgentHarness.UntilAsync(() => world.Catalog.Check("serfHealth") is not null, "no pass");
+    }
+
+    [Fact]
+    public async Task A_leader_that_is_elected_again_during_a_pass_does_not_use_the_members_of_its_earlier_term()
+    {
+        var world = new World(new FakeCatalog()) { Members = [World.Client("c1", MemberStatus.Failed)] };
+        world.Catalog.Edit(MemberReconciliation.Alive(world.Members[0], null)!);
+        await using LeaderDuties end = world.Duties;
+        using (world.Catalog.Hold())
+        {
+            world.Duties.Start();
+            await AgentHarness.UntilAsync(() => world.Catalog.HasHeld, "no pass");
+            world.Term++;
+            world.Becomes(World.Client("c1", MemberStatus.Alive), s_server);
+        }
+
+        await AgentHarness.UntilAsync(() => world.Catalog.Check("serfHealth") is not null, "no second pass");
+        Assert.Equal("n1", Assert.Single(world.Catalog.Registrations).Node.Name);
     }
 
     [Fact]

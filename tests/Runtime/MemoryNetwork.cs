@@ -16,6 +16,9 @@ internal sealed class MemoryNetwork
     /// <summary>The methods of all calls.</summary>
     public ConcurrentQueue<ServerMethod> Called { get; } = new();
 
+    /// <summary>Calls over a cut link wait until they are cancelled, as those to a frozen server do.</summary>
+    public bool CutCallsHang { get; set; }
+
     /// <summary>So many calls will be carried out and their answers lost.</summary>
     public void LoseAnswers(int count) => Volatile.Write(ref _answersToLose, count);
 
@@ -45,8 +48,10 @@ internal sealed class MemoryNetwork
 
         public async ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
         {
-            IRpcHandler server = network.Reach(from, to.Id) ?? throw new ServerCallException("no way", mayHaveRun: false);
             network.Called.Enqueue(method);
+            if (network.CutCallsHang && network.Reach(from, to.Id) is null)
+                await Task.Delay(Timeout.Infinite, cancellation);
+            IRpcHandler server = network.Reach(from, to.Id) ?? throw new ServerCallException("no way", mayHaveRun: false);
             byte[] copy = request.ToArray();
             await Task.Yield();
             ReadOnlyMemory<byte> answer = await server.AnswerAsync(Caller, method, copy, cancellation);

@@ -35,9 +35,9 @@ internal sealed class ServerDuties
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
         Leader = context.Keep(new LeaderDuties(new LeaderDutyDependencies
         {
-            Catalog = new ServerCatalogAccess(server),
+            Catalog = new ServerCatalogAccess(server) { WritesAsLeader = true },
             Members = () => pools.LanMembers,
-            IsLeader = () => server.IsReadyLeader,
+            Term = () => server.ReadyTerm,
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
             Meter = context.Meter,

@@ -39,20 +39,20 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
             if (change.IsCompleted)
                 change = policies.WaitAsync(s_period, cancellation).AsTask();
             if (server.IsReadyLeader && server.Root.FeatureLevel >= FeatureLevel.AccessControl)
-                await WriteMissingAsync(cancellation).ConfigureAwait(false);
+                await WriteMissingAsync().ConfigureAwait(false);
             await Task.WhenAny(leadershipChange, change).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task WriteMissingAsync(CancellationToken cancellation)
+    private async Task WriteMissingAsync()
     {
         try
         {
             bool isNew = server.Root.Acl.BootstrapIndex == 0;
             foreach (CommandBuffer command in Missing(server.Root.Acl))
             {
-                CommandResult result = await server.ProposeAsync(command, cancellation).ConfigureAwait(false);
+                CommandResult result = await server.Writes.ProposeAsLeaderAsync(command).ConfigureAwait(false);
                 if (result.Refusal is { } refusal)
                     AclLog.NotWritten(log, refusal);
             }

@@ -26,7 +26,7 @@ internal sealed class AbandonedRestores : IDisposable
         _server = server;
         _time = time;
         _timer = time.CreateTimer(static duty => ((AbandonedRestores)duty!).Look(), this, s_interval, s_interval);
-        var uploads = new IdleUploads(server.Writes.ProposeForUploadAsync);
+        var uploads = new IdleUploads((command, _) => server.Writes.ProposeHere(command));
         _uploadTimer = time.CreateTimer(_ => uploads.Sweep(server.IsReadyLeader ? server.Root : null), null, IdleUploads.Interval, IdleUploads.Interval);
     }
 
@@ -51,19 +51,8 @@ internal sealed class AbandonedRestores : IDisposable
         }
         else if (_time.GetElapsedTime(_since) >= s_patience)
         {
-            _ = AbandonAsync(staged);
-        }
-    }
-
-    private async Task AbandonAsync(StagedRestore staged)
-    {
-        try
-        {
-            await _server.ProposeAsync(new AbandonRestore(staged.Id).Encode(), CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (Exception later) when (later is not OperationCanceledException)
-        {
-            // The next check, or the next leader, will retry.
+            // After a failure the next check, or the next leader, will retry.
+            _ = _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask();
         }
     }
 }

@@ -104,10 +104,15 @@ public sealed class Autopilot
             await RemoveAsync(gone).ConfigureAwait(false);
     }
 
-    private async Task PromoteAsync(JudgedServer newcomer)
+    private async Task<ClusterConfiguration> ServersAsync()
     {
         RaftConfiguration now = await _server.ConfigurationAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
-        var servers = new ClusterConfiguration([.. now.Servers.Select(static server => server.Server)]);
+        return new ClusterConfiguration([.. now.Servers.Select(static server => server.Server)]);
+    }
+
+    private async Task PromoteAsync(JudgedServer newcomer)
+    {
+        ClusterConfiguration servers = await ServersAsync().ConfigureAwait(false);
         if (!servers.Contains(newcomer.Id) || servers.IsVoter(newcomer.Id))
             return;
         if (await _server.ChangeServersAsync(servers.With(new ServerMember(newcomer.Id, newcomer.Address, IsVoter: true))).ConfigureAwait(false) is { } refusal)
@@ -131,7 +136,9 @@ public sealed class Autopilot
             _removedVoters.Add(gone.Id);
         if (gone.Status == MemberStatus.Failed)
             _forceLeave(gone.Name);
-        if (await _server.RemoveServerAsync(gone.Id, CancellationToken.None).ConfigureAwait(false) is { } refusal)
+        // Never forwarded: the server may answer the next leader.
+        ClusterConfiguration servers = await ServersAsync().ConfigureAwait(false);
+        if (servers.Contains(gone.Id) && await _server.ChangeServersAsync(servers.Without(gone.Id)).ConfigureAwait(false) is { } refusal)
             AutopilotLog.NotRemoved(_log, name, refusal);
         else
             OnRemoved?.Invoke(name);

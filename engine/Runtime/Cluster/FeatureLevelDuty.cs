@@ -21,7 +21,7 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         {
             Task leadershipChange = server.NextLeadershipChange;
             if (server.IsReadyLeader)
-                await RaiseAsync(cancellation).ConfigureAwait(false);
+                await RaiseAsync().ConfigureAwait(false);
             try
             {
                 await leadershipChange.WaitAsync(server.Root.FeatureLevel < FeatureLevel.Supported ? s_period : Timeout.InfiniteTimeSpan, time, cancellation).ConfigureAwait(false);
@@ -33,14 +33,14 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         }
     }
 
-    private async Task RaiseAsync(CancellationToken cancellation)
+    private async Task RaiseAsync()
     {
         int level = server.Status.Servers.Min(LevelOf);
         if (level <= server.Root.FeatureLevel)
             return;
         try
         {
-            await server.ProposeAsync(new SetFeatureLevel(level).Encode(), cancellation).ConfigureAwait(false);
+            await server.Writes.ProposeAsLeaderAsync(new SetFeatureLevel(level).Encode()).ConfigureAwait(false);
             FeatureLevelLog.Raised(log, level);
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))

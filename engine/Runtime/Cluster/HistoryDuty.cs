@@ -16,13 +16,13 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         while (true)
         {
             Task leadershipChange = server.NextLeadershipChange;
-            bool isDone = !server.IsReadyLeader || await SetAsync(cancellation).ConfigureAwait(false);
+            bool isDone = !server.IsReadyLeader || await SetAsync().ConfigureAwait(false);
             await leadershipChange.WaitAsync(isDone ? Timeout.InfiniteTimeSpan : s_pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task<bool> SetAsync(CancellationToken cancellation)
+    private async Task<bool> SetAsync()
     {
         long before = server.Root.History.MaxBytes;
         if (before == maxBytes)
@@ -31,7 +31,7 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
             return false;
         try
         {
-            await server.ProposeAsync(new LimitHistory(maxBytes).Encode(), cancellation).ConfigureAwait(false);
+            await server.Writes.ProposeAsLeaderAsync(new LimitHistory(maxBytes).Encode()).ConfigureAwait(false);
             if (maxBytes < before)
                 HistoryLog.Reduced(log, before, maxBytes);
             return true;

@@ -31,8 +31,8 @@ public sealed record LeaderDutyDependencies
     /// <summary>Returns the current LAN members.</summary>
     public required Func<IReadOnlyList<Member>> Members { get; init; }
 
-    /// <summary>True if this server leads.</summary>
-    public required Func<bool> IsLeader { get; init; }
+    /// <summary>The term in which this server leads; otherwise null.</summary>
+    public required Func<long?> Term { get; init; }
 
     /// <summary>Name of this node. A leader does not deregister itself.</summary>
     public string Self { get; init; } = "";
@@ -83,6 +83,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     private readonly ITimer _timer;
     private readonly ITimer _retry;
     private Task _loop = Task.CompletedTask;
+    private long? _passTerm;
     private int _disposed;
 
     /// <summary>Creates the duties of one server.</summary>
@@ -96,6 +97,9 @@ public sealed class LeaderDuties : IAsyncDisposable
         _timer = time.CreateTimer(static wake => ((Channel<bool>)wake!).Writer.TryWrite(true), _wake, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _retry = time.CreateTimer(static wake => ((Channel<bool>)wake!).Writer.TryWrite(true), _wake, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>The members of a pass count only in its term. They may have changed long before this server leads again.</summary>
+    private bool IsPassOutdated => _parts.Term() != _passTerm;
 
     /// <summary>Starts the duties. Call <see cref="Trigger"/> when leadership is gained.</summary>
     public void Start()
@@ -112,7 +116,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     public void OnMember(MemberChange change)
     {
         // A reaped member is no longer in the member list, so remember it here. Other servers than the leader would only collect them.
-        if (change.Kind == MemberChangeKind.Reaped && _parts.IsLeader())
+        if (change.Kind == MemberChangeKind.Reaped && _parts.Term() is not null)
             _departed.Enqueue(change.Member);
         Trigger();
     }
@@ -134,7 +138,8 @@ public sealed class LeaderDuties : IAsyncDisposable
         while (await _wake.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
         {
             _wake.Reader.TryRead(out _);
-            if (!_parts.IsLeader())
+            _passTerm = _parts.Term();
+            if (_passTerm is null)
             {
                 _departed.Clear();
                 _missingSince.Clear();
@@ -150,7 +155,7 @@ public sealed class LeaderDuties : IAsyncDisposable
                 isDone &= await ReconcileTimedAsync(member).ConfigureAwait(false);
             await ForgetMissingAsync(members).ConfigureAwait(false);
             _passes?.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
-            if (!isDone)
+            if (!isDone || IsPassOutdated)
                 _retry.Change(s_retryPause, Timeout.InfiniteTimeSpan);
             else if (_missingSince.Count > 0)
                 _retry.Change(s_missingPause, Timeout.InfiniteTimeSpan);
@@ -168,10 +173,12 @@ public sealed class LeaderDuties : IAsyncDisposable
     /// <summary>Updates the catalog and the Raft configuration for a member. Returns false if it should be retried soon.</summary>
     private async Task<bool> ReconcileAsync(Member member)
     {
+        if (IsPassOutdated)
+            return true;
         try
         {
             NodeReading held = await _parts.Catalog.ReadNodeAsync(member.Name, 0, TimeSpan.Zero, token: "", _stopping.Token).ConfigureAwait(false);
-            if (!_parts.IsLeader())
+            if (IsPassOutdated)
                 return true;
             return member.Status switch
             {

@@ -159,10 +159,14 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
         IReadOnlyList<ServiceUpdate> admitted = ImportRules.Admit(server.Root, opened.Name, updates, out string? problem);
         if (problem is not null && _refused.Length == 0)
             streams.Report(opened, _refused = problem);
-        await server.ProposeAsync(new ImportServices(opened.Name, opened.Id, admitted).Encode(), CancellationToken.None).ConfigureAwait(false);
+        await server.Writes.ProposeAsLeaderAsync(new ImportServices(opened.Name, opened.Id, admitted).Encode()).ConfigureAwait(false);
     }
 
     /// <summary>Facts follow the services, so the imports are current again.</summary>
-    private Task<PeeringRecord?> TakeFactsAsync(PeerFacts facts) =>
-        server.ChangePeeringAsync(opened.Id, peering => ImportRules.WithFacts(server.Root, peering, facts) with { LostAt = null, IsExpired = false }, CancellationToken.None);
+    private Task<PeeringRecord?> TakeFactsAsync(PeerFacts facts) => server.ChangePeeringAsync(opened.Id, peering =>
+    {
+        // The record may come from the next leader, which has newer facts.
+        Current();
+        return ImportRules.WithFacts(server.Root, peering, facts) with { LostAt = null, IsExpired = false };
+    }, CancellationToken.None);
 }

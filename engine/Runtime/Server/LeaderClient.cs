@@ -87,7 +87,8 @@ internal sealed class LeaderClient(ConsensusView consensus, IRpcClient? calls, S
         using var timer = new CancellationTokenSource(pause < left ? pause : left, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, consensus.Stopping, timer.Token);
         Task changed = consensus.LeadershipChanged.Next;
-        if (consensus.IsReadyLeader)
+        // A leader of several servers pauses, too: it refuses writes while it transfers its leadership.
+        if (IsAlone && consensus.IsReadyLeader)
             return true;
         try
         {

@@ -139,7 +139,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     public bool IsReadyLeader => _consensus.IsReadyLeader;
 
     /// <summary>The current term if <see cref="IsReadyLeader"/> holds; otherwise null.</summary>
-    internal long? ReadyTerm => _consensus.ReadyTerm;
+    public long? ReadyTerm => _consensus.ReadyTerm;
 
     /// <summary>Time since the last contact with a leader; zero on a leader.</summary>
     public TimeSpan SinceLeaderContact =>

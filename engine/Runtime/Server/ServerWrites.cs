@@ -96,6 +96,11 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         }
     }
 
+    /// <summary>As <see cref="TryProposeAsLeaderAsync"/>, for a duty whose round ends with a failed write.</summary>
+    /// <exception cref="LeadershipLostException">The write failed, or its fate is unknown.</exception>
+    public async ValueTask<CommandResult> ProposeAsLeaderAsync(CommandBuffer command) =>
+        await TryProposeAsLeaderAsync(command).ConfigureAwait(false) ?? throw new LeadershipLostException();
+
     /// <summary>
     /// Retries until the hold time has passed. From the first attempt that may have reached a leader, the command carries a request id, so
     /// that it is applied only once.

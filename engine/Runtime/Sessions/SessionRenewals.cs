@@ -74,7 +74,8 @@ internal sealed class SessionRenewals
 
     private async Task<SessionRecord?[]> AskLeaderAsync(IReadOnlyList<string> ids)
     {
-        ServerAddress leader = _leader.Elsewhere ?? throw new NoLeaderException();
+        // The leader may be gone since these renewals began to wait. Their callers retry within their hold time.
+        ServerAddress leader = _leader.Elsewhere ?? throw new NotLeaderException();
         var request = new ArrayBufferWriter<byte>(ids.Count * 40);
         new FieldWriter(request).TextList(ids);
         ReadOnlyMemory<byte> answer = await _leader.CallForAllAsync(leader, ServerMethod.RenewSession, request.WrittenMemory).ConfigureAwait(false);

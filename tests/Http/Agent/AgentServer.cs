@@ -53,7 +53,7 @@ public sealed class AgentServer : IAsyncDisposable
                 var catalog = new ServerCatalogAccess(services.Runtime);
                 agent = new LocalAgent(options, new AgentParts(catalog, new MemoryAgentStore(isPersistent: true), new CheckRunnerOptions(), time, new Random(1), NullLogger.Instance));
                 var facts = new ServerFacts();
-                duties = new LeaderDuties(new LeaderDutyDependencies { Catalog = catalog, Members = () => [OwnMember.Lan(options, facts)], IsLeader = () => services.Runtime.IsReadyLeader }, time, NullLogger.Instance);
+                duties = new LeaderDuties(new LeaderDutyDependencies { Catalog = catalog, Members = () => [OwnMember.Lan(options, facts)], Term = () => services.Runtime.ReadyTerm }, time, NullLogger.Instance);
                 CatalogEndpoints.Map(routes);
                 HealthEndpoints.Map(routes);
                 AgentRoom.Map(routes, new AgentDependencies

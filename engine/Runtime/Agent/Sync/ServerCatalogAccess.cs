@@ -12,6 +12,9 @@ namespace Praetor.Runtime.Agent.Sync;
 /// <param name="callers">Resolves the tokens of requests. Null allows everything: access control is off, or the leader writes for itself.</param>
 public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? callers = null) : ICatalogAccess
 {
+    /// <summary>True for the duties of the leader. Their writes never wait for another leader, which knows the members better.</summary>
+    public bool WritesAsLeader { get; init; }
+
     /// <inheritdoc/>
     public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
@@ -52,6 +55,8 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
 
     private async ValueTask<string?> WriteAsync<T>(T command, Func<CatalogTables, bool> isUnchanged, string token, CancellationToken cancellation) where T : IClientCommand<T>
     {
+        if (WritesAsLeader)
+            return isUnchanged(server.Root.Catalog) ? null : (await server.Writes.ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal;
         // The token or its rights may be new, so the state must be.
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         try

@@ -48,7 +48,7 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
             (Task restart, Task reload) = (rounds.NextRestart, _reloaded.Next);
             IReadOnlyList<KeyRule> wanted = rules();
             bool leads = server.IsReadyLeader;
-            if (leads && !await SetAsync(wanted, cancellation).ConfigureAwait(false))
+            if (leads && !await SetAsync(wanted).ConfigureAwait(false))
                 await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
             else if (leads && wanted.Count > 0)
                 await CopyAsync(wanted, restart, cancellation).ConfigureAwait(false);
@@ -60,14 +60,14 @@ public sealed class KeyReplication(Func<IReadOnlyList<KeyRule>> rules, ServerRun
 
     private bool AreInForce(IReadOnlyList<KeyRule> wanted) => server.Root.KeyReplicas.Select(static replica => replica.Rule).SequenceEqual(wanted);
 
-    private async Task<bool> SetAsync(IReadOnlyList<KeyRule> wanted, CancellationToken cancellation)
+    private async Task<bool> SetAsync(IReadOnlyList<KeyRule> wanted)
     {
         try
         {
             int before = server.Root.KeyReplicas.Length;
             if (!AreInForce(wanted) && server.Root.FeatureLevel >= FeatureLevel.Federation)
             {
-                await server.ProposeAsync(new SetKeyRules(wanted).Encode(), cancellation).ConfigureAwait(false);
+                await server.Writes.ProposeAsLeaderAsync(new SetKeyRules(wanted).Encode()).ConfigureAwait(false);
                 DatacenterLog.KeyRules(log, wanted.Count, before);
             }
 
