@@ -63,7 +63,7 @@ internal sealed class SimulatedClients(Random random, ClientHistory history)
     }
 
     /// <summary>
-    /// Called when an uncommitted entry was removed from a server's log. The product retries it, a command without a number as a new one.
+    /// Called when a server finds that an entry will never be committed. The product retries it, a command without a number as a new one.
     /// This would do harm if the entry were committed after all.
     /// </summary>
     public void Dropped(SimulatedServer server, SimulatedCommand command)

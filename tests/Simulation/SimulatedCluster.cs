@@ -308,13 +308,13 @@ internal sealed partial class SimulatedCluster
             {
                 server.Memory.Clear();
                 server.MemoryBase = reset;
-                Unstage(server, _sabotage == Sabotage.CoveredTakenForDropped ? 0 : reset + 1);
+                server.Committed.Unstage(reset + 1);
             }
 
             if (write.TruncateFrom is { } from)
             {
                 server.Memory.RemoveRange((int)(from - server.MemoryBase - 1), (int)(server.MemoryBase + server.Memory.Count - from + 1));
-                Unstage(server, from);
+                server.Committed.Unstage(from);
             }
 
             List<SimulatedEntry> entries = server.New.GetRange(next, write.EntryCount);
@@ -350,14 +350,6 @@ internal sealed partial class SimulatedCluster
             Step(server, RaftEvent.Persisted(server.ClockOf(_nowMs), last));
     }
 
-    private void Unstage(SimulatedServer server, long from)
-    {
-        var dropped = new List<SimulatedCommand>();
-        server.Committed.Unstage(from, dropped);
-        foreach (SimulatedCommand command in dropped)
-            _clients.Dropped(server, command);
-    }
-
     private void Commit(SimulatedServer server, long through)
     {
         for (long index = Math.Max(server.Seen, server.MemoryBase) + 1; index <= through; index++)
@@ -371,8 +363,10 @@ internal sealed partial class SimulatedCluster
     {
         var entries = new LogEntry[_random.Next(1, 20)];
         var owners = new SimulatedCommand?[entries.Length];
-        var covered = new List<SimulatedCommand>();
-        ApplyStep step = server.Committed.Take(server.Applied, entries, owners, covered, out long count);
+        List<SimulatedCommand> covered = [], dropped = [];
+        ApplyStep step = server.Committed.Take(server.Applied, entries, owners, _sabotage == Sabotage.CoveredTakenForDropped ? dropped : covered, dropped, out long count);
+        foreach (SimulatedCommand command in dropped)
+            _clients.Dropped(server, command);
         foreach (SimulatedCommand command in covered)
             _clients.Covered(server, command);
         switch (step)

@@ -34,6 +34,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly Action<ChangeSet> _onChanged;
     private readonly ApplyQueue<Proposal> _queue;
     private readonly List<Proposal> _passed = [];
+    private readonly List<Proposal> _lost = [];
     private readonly ISnapshotStore _snapshots;
     private readonly ChangeSet _changes = new();
     private readonly LogEntry[] _batch = new LogEntry[MaxBatch];
@@ -98,17 +99,12 @@ internal sealed class ApplyLoop : LoopThread
         Wake();
     }
 
-    /// <summary>
-    /// Drops the entries from an index on, which were removed from the log. They were never committed, so their proposers may retry.
-    /// </summary>
+    /// <inheritdoc cref="ApplyQueue{TOwner}.Unstage"/>
     public void Unstage(long from)
     {
         Traces?.Clear();
-        var dropped = new List<Proposal>();
         lock (Gate)
-            _queue.Unstage(from, dropped);
-        foreach (Proposal proposal in dropped)
-            proposal.Fail(new NotLeaderException());
+            _queue.Unstage(from);
     }
 
     /// <summary>Removes the proposers of all staged entries, because another leader decides whether these are committed.</summary>
@@ -147,6 +143,9 @@ internal sealed class ApplyLoop : LoopThread
             foreach (Proposal passed in _passed)
                 passed.Fail(new LeadershipLostException());
             _passed.Clear();
+            foreach (Proposal lost in _lost)
+                lost.Fail(new NotLeaderException());
+            _lost.Clear();
             switch (step)
             {
                 case ApplyStep.Apply:
@@ -180,7 +179,7 @@ internal sealed class ApplyLoop : LoopThread
 
             Meters?.Raft.ApplyThread.Works();
             count = 0;
-            return Stopping ? ApplyStep.None : _queue.Take(_root.Index, _batch, _owners, _passed, out count);
+            return Stopping ? ApplyStep.None : _queue.Take(_root.Index, _batch, _owners, _passed, _lost, out count);
         }
     }
 

@@ -27,11 +27,17 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     where TOwner : class
 {
     private readonly StagedEntries<TOwner> _staged = new();
+    private readonly Dictionary<(long Index, long Term), TOwner> _removed = [];
     private long _commitIndex = commitIndex;
     private long _restoreThrough;
 
     /// <summary>Receives an entry that was added to the log. Entries arrive in index order.</summary>
-    public void Stage(in LogEntry entry, TOwner? owner) => _staged.Add(new StagedEntry<TOwner>(entry, owner));
+    public void Stage(in LogEntry entry, TOwner? owner)
+    {
+        if (_removed.Count > 0 && _removed.Remove((entry.Index, entry.Term), out TOwner? waiting))
+            owner = waiting;
+        _staged.Add(new StagedEntry<TOwner>(entry, owner));
+    }
 
     /// <summary>Allows all entries up to this index to be applied.</summary>
     public void Commit(long index) => _commitIndex = Math.Max(_commitIndex, index);
@@ -40,12 +46,17 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     public void Restore(long index) => _restoreThrough = index;
 
     /// <summary>
-    /// Drops the entries from an index on, which were removed from the log and never committed. Adds their owners to the list.
+    /// Drops the entries from an index on, which were removed from the log. Their owners keep waiting: of five servers, one that still has
+    /// such an entry can be elected and commit it (Raft figure 8).
     /// </summary>
-    public void Unstage(long from, List<TOwner> owners) => _staged.TruncateFrom(from, owners);
+    public void Unstage(long from) => _staged.TruncateFrom(from, _removed);
 
     /// <summary>Keeps the entries, and removes their owners.</summary>
-    public void TakeOwners(List<TOwner> owners) => _staged.TakeOwners(owners);
+    public void TakeOwners(List<TOwner> owners)
+    {
+        _staged.TakeOwners(owners);
+        TakeRemoved(long.MaxValue, owners);
+    }
 
     /// <summary>True if the state is behind.</summary>
     public bool IsAheadOf(long applied) => _commitIndex > applied || IsRestoreDue(applied);
@@ -57,16 +68,21 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
     /// <param name="applied">Last applied index of the state.</param>
     /// <param name="entries">Receives the entries to apply.</param>
     /// <param name="owners">Receives the owners of these entries.</param>
-    /// <param name="passed">Receives the owners of entries that a snapshot has already applied. Their results are unknown.</param>
+    /// <param name="passed">Receives the owners of entries that a snapshot may have applied. Their results are unknown.</param>
+    /// <param name="lost">Receives the owners of entries that will never be committed. They may write again.</param>
     /// <param name="count">Number of entries for <see cref="ApplyStep.Apply"/>; last index to read for
     /// <see cref="ApplyStep.Replay"/>.</param>
-    public ApplyStep Take(long applied, Span<LogEntry> entries, Span<TOwner?> owners, List<TOwner> passed, out long count)
+    public ApplyStep Take(long applied, Span<LogEntry> entries, Span<TOwner?> owners, List<TOwner> passed, List<TOwner> lost, out long count)
     {
         count = 0;
         if (!IsAheadOf(applied))
             return ApplyStep.None;
         if (IsRestoreDue(applied))
+        {
+            TakeRemoved(long.MaxValue, passed);
             return ApplyStep.Restore;
+        }
+
         while (_staged.Count > 0 && _staged.First.Entry.Index <= applied)
         {
             if (_staged.TakeFirst().Owner is { } owner)
@@ -86,6 +102,18 @@ internal sealed class ApplyQueue<TOwner>(long commitIndex)
             owners[(int)count++] = staged.Owner;
         }
 
+        // No entry of an earlier term can follow a committed one.
+        if (_removed.Count > 0)
+            TakeRemoved(entries[(int)count - 1].Term, lost);
         return ApplyStep.Apply;
+    }
+
+    private void TakeRemoved(long beforeTerm, List<TOwner> owners)
+    {
+        foreach (((long Index, long Term) entry, TOwner owner) in _removed)
+        {
+            if (entry.Term < beforeTerm && _removed.Remove(entry))
+                owners.Add(owner);
+        }
     }
 }

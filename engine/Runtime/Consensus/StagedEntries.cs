@@ -38,7 +38,7 @@ internal sealed class StagedEntries<TOwner>
     }
 
     /// <summary>Removes the entries from an index on and adds their owners to <paramref name="owners"/>.</summary>
-    public void TruncateFrom(long index, List<TOwner> owners)
+    public void TruncateFrom(long index, Dictionary<(long Index, long Term), TOwner> owners)
     {
         while (Count > 0)
         {
@@ -46,7 +46,7 @@ internal sealed class StagedEntries<TOwner>
             if (last.Entry.Index < index)
                 return;
             if (last.Owner is not null)
-                owners.Add(last.Owner);
+                owners.Add((last.Entry.Index, last.Entry.Term), last.Owner);
             last = default;
             Count--;
         }
