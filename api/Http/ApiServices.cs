@@ -56,6 +56,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Returns the time in which a server, by node id, makes 99 of 100 writes durable; null if unknown.</summary>
     public Func<string, TimeSpan?> DiskTimeOf { get; init; } = static _ => null;
 
+    /// <summary>Returns the median time in which a leader, by node id, commits a write; null if unknown.</summary>
+    public Func<string, TimeSpan?> CommitTimeOf { get; init; } = static _ => null;
+
     /// <summary>Resolves tokens; null while access control is off.</summary>
     public ICallerResolver? Callers { get; init; }
 

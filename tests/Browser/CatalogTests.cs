@@ -9,6 +9,25 @@ namespace Praetor.Tests.Browser;
 public sealed class CatalogTests(Chromium chromium, CatalogTests.Racks agent) : IClassFixture<CatalogTests.Racks>
 {
     [Fact]
+    public Task The_bare_address_of_an_agent_shows_the_overview_1() => chromium.WalkAsync(agent.Ui, static async person =>
+    {
+        await person.OpenAsync("/");
+        await person.SeeAsync("n1 leads.");
+    });
+
+    [Fact]
+    public Task A_check_of_this_agent_shows_its_target_without_credentials_and_query() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("agent/service/register", """{"Name": "probed", "Check": {"HTTP": "http://anna:secret@127.0.0.1:1/health?key=secret", "Interval": "1h"}}""");
+        await person.OpenAsync("");
+        foreach (string path in new[] { "services/probed", "services/probed/n1/probed", "nodes/n1" })
+        {
+            await person.ShowAsync($"dc1/{path}");
+            await person.SeeAsync("GET http://127.0.0.1:1/health?..., every 1h");
+        }
+    });
+
+    [Fact]
     public Task The_browser_runs_the_files_of_the_repository_unchanged_2() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("dc1/nodes");
@@ -79,7 +98,7 @@ public sealed class CatalogTests(Chromium chromium, CatalogTests.Racks agent) : 
     });
 
     [Theory]
-    [InlineData("dc1", "n1 leader for|Writes of the last 5 min took at most")]
+    [InlineData("dc1", "n1 leader for|ms (median)")]
     [InlineData("dc1/changes", "n1 became the leader")]
     [InlineData("dc1/nodes/n1/members", "Status alive|dc dc1")]
     [InlineData("dc1/services/pay/m1/pay", "GET http://10.0.0.1/health|Service, wan 192.0.2.1:443|Node, wan 192.0.2.2")]
@@ -98,12 +117,12 @@ public sealed class CatalogTests(Chromium chromium, CatalogTests.Racks agent) : 
     {
         await person.OpenAsync("dc1/nodes/n1");
         await person.SeeHeadingAsync("n1");
-        await person.Page.EvaluateExpressionAsync("{ const ask = fetch; let turn = 0; window.fetch = (url, options) => ask(/session.node/.test(url) && !turn++ ? `${url}?index=999999` : url, options); }");
-        await person.ClickAsync("Sessions");
-        await person.SeeAsync("session/node/n1");
+        await person.Page.EvaluateExpressionAsync("{ const ask = fetch; let turn = 0; window.fetch = (url, options) => ask(/coordinate.nodes/.test(url) && !turn++ ? `${url}?index=999999` : url, options); }");
+        await person.ClickAsync("Round trip");
+        await person.SeeAsync("coordinate/nodes");
         await person.ClickAsync("Cancel");
         await person.ClickAsync("Try again");
-        await person.SeeAsync("No sessions.");
+        await person.SeeAsync("There is no distance to show");
     });
 
     [Fact]

@@ -96,6 +96,22 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     }
 
     [Fact]
+    public async Task A_follower_shows_the_time_of_writes_and_the_removal_of_a_dead_server()
+    {
+        await using var own = new ThreeServers();
+        await own.InitializeAsync();
+        string address = await own.Servers[0].Http.GetStringAsync("/v1/status/leader");
+        AgentProcess[] followers = [.. own.Servers.Where(each => !address.Contains($"{each.Address}:", StringComparison.Ordinal))];
+        await chromium.WalkAsync(UiOf(followers[0]), async person =>
+        {
+            await person.OpenAsync("dc1");
+            await person.SeeAsync("ms (median)");
+            followers[1].Kill();
+            await person.SeeRowAsync($"s{Array.IndexOf(own.Servers, followers[1]) + 1} removed from the servers");
+        });
+    }
+
+    [Fact]
     public async Task An_archive_of_Consul_is_restored_with_a_list_of_what_is_left_out()
     {
         string address = AgentProcess.FreshAddress();

@@ -261,6 +261,71 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         await person.SeeAsync("second value");
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_edited_key_keeps_its_lease_even_if_it_went_meanwhile(bool goes) => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/leased?ttl=1h", "old");
+        await person.OpenAsync("dc1/key?k=leased");
+        await person.SeeAsync("lease 1h0m0s");
+        await person.ClickAsync("Edit");
+        await person.FillAsync("Value of leased", "new");
+        if (goes)
+        {
+            await agent.DeleteAsync("kv/leased");
+            await person.ClickAsync("Keep mine");
+        }
+
+        await person.ClickAsync("Save");
+        await person.SeeAsync("Its lease of 1h0m0s begins again");
+        await person.ClickAsync("Save");
+        await person.SeeAsync("Saved at index");
+        Assert.Contains("1h0m0s", await agent.GetAsync("kv/leased"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_move_leaves_leased_keys_and_says_so_before_and_after() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await Task.WhenAll(agent.PutAsync("kv/crew/anna?ttl=1h"), agent.PutAsync("kv/crew/plan"));
+        await person.OpenAsync("dc1/kv/crew/");
+        await person.ClickAsync("More");
+        await person.ClickAsync("Move or copy");
+        await person.SeeAsync("Keys with a lease or a lock are left out");
+        await person.FillAsync("New name", "team");
+        await person.ClickAsync("Go on");
+        await person.SeeAsync("1 key moved to team/. Left out for their leases: crew/anna");
+        Assert.Contains("1h0m0s", await agent.GetAsync("kv/crew/anna"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task An_import_names_the_leases_that_it_ends_also_outside_the_open_folder() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await Task.WhenAll(agent.PutAsync("kv/in/leased?ttl=1h"), agent.PutAsync("kv/in/same?ttl=1h"), agent.PutAsync("kv/in/flag"));
+        string file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, """[{"key": "in/deep/new", "value": ""}, {"key": "in/leased", "value": "MQ=="}, {"key": "in/same", "value": ""}, {"key": "in/flag", "flags": 1, "value": ""}]""");
+        await person.OpenAsync("dc1/kv/elsewhere/");
+        await person.ClickAsync("More");
+        await (await person.FindAsync("field", "Import a file")).UploadFileAsync(file);
+        await person.SeeRowAsync("1 new key, 2 changed, 1 the same. The import ends the lease of 1 key, which will then stay for good: in/leased");
+        File.Delete(file);
+        await person.ClickAsync("Write 3 keys");
+        await person.SeeAsync("3 keys written");
+        Assert.Equal("1", await agent.GetAsync("kv/in/leased?raw"));
+    });
+
+    [Fact]
+    public Task Selected_text_of_a_value_stays_selected_while_the_page_is_drawn_again() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/selected", "take me");
+        await person.OpenAsync("dc1/key?k=selected");
+        await person.SeeAsync("take me");
+        await person.Page.EvaluateExpressionAsync("getSelection().selectAllChildren(main.querySelector('pre'))");
+        await person.PressAsync(".");
+        await person.SeeAsync("paused");
+        Assert.Equal("take me", await person.Page.EvaluateExpressionAsync<string>("getSelection().toString()"));
+    });
+
     private static async Task SaveAsync(Person person)
     {
         await person.PressAsync("Control", "s");

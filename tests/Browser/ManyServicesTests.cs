@@ -20,12 +20,13 @@ public sealed class ManyServicesTests(Chromium chromium, ManyServicesTests.Full 
         Assert.InRange(await person.Page.EvaluateExpressionAsync<int>(CountRows), 2, MaxRows);
         await person.FillAsync("Filter", "tag:us");
         await person.SeeAsync("1,000 of 10,001");
-        await person.FillAsync("Filter", "");
         await person.ClickAsync("100");
         await person.SeeAsync("100 of 10,001");
         await person.WaitAsync(() => Task.FromResult(person.Page.Url.Contains("status=critical", StringComparison.Ordinal)), "filter in the address");
         await person.Page.ReloadAsync();
         await person.SeeAsync("100 of 10,001");
+        await person.ClickAsync("100");
+        await person.SeeAsync("1,000 of 10,001");
     });
 
     [Fact]

@@ -27,11 +27,13 @@ public sealed class PageTests(Chromium chromium, StatusTests.Shop agent) : IClas
         }
     });
 
-    [Fact]
-    public Task A_screen_of_320_pixels_is_wide_enough() => chromium.WalkAsync(agent.Ui, async person =>
+    [Theory]
+    [InlineData(320, 640)]
+    [InlineData(640, 380)]
+    public Task A_narrow_or_zoomed_screen_is_wide_enough(int width, int height) => chromium.WalkAsync(agent.Ui, async person =>
     {
-        // The same as 1280 pixels at 400 %.
-        await person.ResizeAsync(320, 640);
+        // The same as 1280 pixels at 400 % and at 200 %.
+        await person.ResizeAsync(width, height);
         await person.PreferAsync(MediaFeature.PrefersReducedMotion, "reduce");
         await person.OpenAsync("");
         foreach (string path in s_pages)

@@ -6,7 +6,7 @@ public sealed class PeersTests(Chromium chromium)
     [Fact]
     public async Task Clusters_are_peered_share_a_service_lose_each_other_and_part()
     {
-        await using DevAgent east = await DevAgent.StartAsync(""), west = await DevAgent.StartAsync("");
+        await using DevAgent east = await DevAgent.StartAsync(""), west = await DevAgent.StartAsync("ports { serf_wan = -1 }");
         await east.RegisterAsync("m1", "pay", "passing", "", "theirs");
         await west.RegisterAsync("m1", "pay", "passing", "", "ours");
         await chromium.WalkAsync(east.Ui, exporter => chromium.WalkAsync(west.Ui, async importer =>
@@ -82,6 +82,8 @@ public sealed class PeersTests(Chromium chromium)
         await person.SeeAsync("No contact with the peer east");
         await person.ClickAsync("Peers");
         await person.SeeRowAsync("east failing");
+        // Clusters that only peer need no WAN pool.
+        await person.SeeRowAsync("dc1 this one 1 ");
         await person.ClickAsync("east");
         await person.ClickAsync("Delete");
         await person.SeeAsync("1 imported service will vanish here: pay");

@@ -28,13 +28,14 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     {
         Assert.SkipUnless(File.Exists("/usr/bin/jq"), "needs jq: apt-get install -y jq");
         await agent.PutAsync("kv/it's/a", "1");
+        await agent.PutAsync("kv/it's/leased?ttl=1h");
         await person.ClickAsync("More");
         await person.ClickAsync("Move or copy");
         await person.FillAsync("New name", "there");
         using Process shell = Process.Start("bash", ["-c", $"CONSUL_HTTP_TOKEN={AccessTests.Staff.Root}; {await person.ReadAsync("dialog .command code")}"]);
         await shell.WaitForExitAsync();
         Assert.Equal("1", await agent.GetAsync("kv/there/a?raw"));
-        await person.SeeAsync("There are no keys here");
+        Assert.Equal("it's/leased", (await agent.GetAsync("kv/it's/?keys")).Split('"')[1]);
     });
 
     [Fact]
@@ -114,6 +115,8 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     {
         await person.FillAsync("Config entry", """{"Redirect": {"Service": "{"}, "Failover": {"v1": {"targets": [{}, {""");
         await person.SeeRowAsync("Fields of Failover.v1.targets Service string ServiceSubset string");
+        await person.FillAsync("Config entry", "{");
+        await person.SeeRowAsync("ConnectTimeout duration, default 5s RequestTimeout");
     });
 
     [Fact]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Autopilot;
 using Praetor.Runtime.Changes;
@@ -11,6 +12,8 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>Logs the current leader, because tools wait for that line before they write. Starts the duties of a new leader.</summary>
 internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server, ServerDirectory directory, GossipPools pools, LeaderDuties duties, RecentChanges changes)
 {
+    private static readonly TimeSpan s_removalPeriod = TimeSpan.FromSeconds(2);
+
     private readonly ILogger _log = context.LogOf("agent.server");
 
     /// <summary>Runs until cancelled.</summary>
@@ -48,6 +51,23 @@ internal sealed class LeadershipWatch(AgentContext context, ServerRuntime server
             }
 
             await changed.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Notes servers that leave the cluster configuration as recent changes (ui 2.3), until cancelled. The configuration is no table, so it cannot be watched.</summary>
+    public async Task NoteRemovalsAsync(CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(s_removalPeriod, context.Time);
+        Dictionary<string, string> before = [];
+        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        {
+            // Names are kept, because a removed server can be gone from gossip and the catalog already.
+            Dictionary<string, string> now = [];
+            foreach (ServerMember member in server.Status.Servers)
+                now[member.Id] = before.Remove(member.Id, out string? name) && name != member.Address ? name : directory.Find(member.Id)?.Name ?? member.Address;
+            foreach (string name in before.Values)
+                changes.OnServerRemoved(name);
+            before = now;
         }
     }
 

@@ -52,10 +52,9 @@ internal sealed class ServerAgent : IDatacenter
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
         _changes = new RecentChanges(server, context.Time);
-        _duties.Autopilot.OnRemoved = _changes.OnServerRemoved;
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
         _departure = new ServerDeparture(context, server);
-        _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time);
+        _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time) { Commits = callee.Commits };
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
         _limits = new RequestLimits(() => server.IsReadyLeader, context.Time, context.LogOf("agent.server.rate-limit"))
         {
@@ -90,12 +89,13 @@ internal sealed class ServerAgent : IDatacenter
         NodeIdentity identity = NodeCalls.IdentityOf(context.Config, () => server?.ClusterId ?? "");
         RpcClient calls = NodeCalls.Open(context, identity, certificates);
         SyncTimes? syncs = AgentStores.DirectoryOf(context.Config) is null ? null : new SyncTimes(context.Time);
-        server = ServerStart.Run(context, calls, directory, syncs);
+        var commits = new SyncTimes(context.Time);
+        server = ServerStart.Run(context, calls, directory, syncs, commits);
         calls.Unreachable = server.OnPeerUnreachable;
         if (AgentCertificates.UnprovenServers(context.Config) is { } warning)
             HostLog.ConfigWarning(context.Log, warning);
         var tokens = new ServerTokens(context, () => server.Root);
-        var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
+        var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
             certificates.Rpc.AgentAuthority = () => server.Root.CertificateAuthority;
         await ListenAsync(context, identity, callee, certificates, cancellation).ConfigureAwait(false);
@@ -112,6 +112,7 @@ internal sealed class ServerAgent : IDatacenter
     {
         _duties.Start();
         _context.RunInBackground("leadership", _leadership.RunAsync);
+        _context.RunInBackground("removed servers", _leadership.NoteRemovalsAsync);
         _context.RunInBackground("changes", _changes.RunAsync);
         _context.RunInBackground("disk times", _disks.RunAsync);
         _federation.Start();
@@ -206,6 +207,7 @@ internal sealed class ServerAgent : IDatacenter
         Peerings = _peerings,
         Changes = _changes,
         DiskTimeOf = _disks.Of,
+        CommitTimeOf = _disks.CommitOf,
         Tracer = _context.Tracer,
         Callers = callers,
         Fairness = _context.Fairness,

@@ -16,13 +16,13 @@ internal static class ServerStart
 
     /// <summary>Starts the server. It answers other nodes as soon as an RPC listener passes their calls on.</summary>
     /// <exception cref="AgentStartException">The data directory is unusable, or too old to be used.</exception>
-    public static ServerRuntime Run(AgentContext context, IRpcClient calls, ServerDirectory directory, SyncTimes? syncs)
+    public static ServerRuntime Run(AgentContext context, IRpcClient calls, ServerDirectory directory, SyncTimes? syncs, SyncTimes commits)
     {
         KeepAge(context);
         AgentStores stores = context.Keep(AgentStores.Open(context.Config, context.Loggers, context.Fail));
         string? raft = AgentStores.DirectoryOf(context.Config);
         ClusterConfiguration? survivors = ReadPeersFile(raft);
-        ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with { Syncs = syncs }));
+        ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with { Syncs = syncs, Commits = commits }));
         if (raft is not null && survivors is not null)
         {
             PeersFile.Forget(raft);

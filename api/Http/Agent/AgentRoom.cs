@@ -67,6 +67,7 @@ public static class AgentRoom
 
         var checks = new CheckEndpoints(agent);
         routes.Map("GET", "/v1/agent/checks", checks.ListAsync, any);
+        routes.Map("GET", "/v1/internal/ui/local-checks", request => CheckTargets.AnswerAsync(request, agent), any);
         routes.Map("PUT", "/v1/agent/check/register", checks.RegisterAsync, any);
         routes.Map("PUT", "/v1/agent/check/deregister/", checks.DeregisterAsync, any);
         routes.Map("PUT", "/v1/agent/check/pass/", checks.PassAsync, any.Urgent());

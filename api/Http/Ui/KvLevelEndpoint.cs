@@ -49,8 +49,8 @@ internal static class KvLevelEndpoint
             ReadOnlySpan<byte> rest = key.Span[prefix.Length..];
             int slash = rest.IndexOf((byte)'/');
             ReadOnlySpan<byte> name = slash < 0 ? rest : rest[..slash];
-            // The page begins behind the last row of the one before, also if that was a folder.
-            if (after.Length > 0 && name.SequenceEqual(after))
+            // The page begins behind the last row of the one before, and a folder is named with its slash: a key can have the same name.
+            if (after.Length > 0 && (slash < 0 ? rest : rest[..(slash + 1)]).SequenceEqual(after))
                 continue;
             if (slash >= 0 && folder is not null && name.SequenceEqual(folder.Name))
             {

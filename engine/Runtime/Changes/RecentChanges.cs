@@ -98,8 +98,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             Take([new StateChange(ChangedThing.Node, name, "election", "", "became the leader", server.Root.Index)]);
     }
 
-    /// <summary>Notes that the autopilot of this server has removed a dead one.</summary>
-    public void OnServerRemoved(string name) => Take([new StateChange(ChangedThing.Node, name, "autopilot", "", "removed from the servers", server.Root.Index)]);
+    /// <summary>Notes that a server has left the cluster configuration: by autopilot, by an operator or by itself.</summary>
+    public void OnServerRemoved(string name) => Take([new StateChange(ChangedThing.Node, name, "raft", "", "removed from the servers", server.Root.Index)]);
 
     /// <summary>Returns the changes after an id, the newest first.</summary>
     public IReadOnlyList<RecentChange> After(long id)

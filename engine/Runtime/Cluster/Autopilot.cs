@@ -47,9 +47,6 @@ public sealed class Autopilot
         _log = log;
     }
 
-    /// <summary>Gets the name of each dead server that was removed. Optional; set it before <see cref="RunAsync"/>.</summary>
-    public Action<string>? OnRemoved { get; set; }
-
     /// <summary>The last evaluation; null on a server that does not lead.</summary>
     public AutopilotState? State => _server.IsReadyLeader ? Volatile.Read(ref _state) : null;
 
@@ -140,8 +137,6 @@ public sealed class Autopilot
         ClusterConfiguration servers = await ServersAsync().ConfigureAwait(false);
         if (servers.Contains(gone.Id) && await _server.ChangeServersAsync(servers.Without(gone.Id)).ConfigureAwait(false) is { } refusal)
             AutopilotLog.NotRemoved(_log, name, refusal);
-        else
-            OnRemoved?.Invoke(name);
     }
 }
 

@@ -7,7 +7,7 @@ using Praetor.Runtime.Telemetry;
 namespace Praetor.Runtime.Cluster;
 
 /// <summary>
-/// How long the disk of each server takes to make writes durable (ui 4.13). A server measures its own disk and asks the others now and then, apart from the messages of consensus.
+/// How long the disk of each server takes to make writes durable, and the leader to commit them (ui 4.1, 4.13). A server measures itself and asks the others now and then, apart from the messages of consensus.
 /// Thread-safe.
 /// </summary>
 /// <param name="own">This server's measurements; null without a disk.</param>
@@ -20,11 +20,18 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    private Dictionary<string, TimeSpan> _others = [];
+    private Dictionary<string, byte[]> _answers = [];
+
+    /// <summary>The commits that this server leads. Optional.</summary>
+    public SyncTimes? Commits { get; init; }
 
     /// <summary>The time in which a server ends 99 of 100 syncs. Null if it is unknown: it has no disk, an older release, or does not answer.</summary>
     /// <param name="id">Node id of the server.</param>
-    public TimeSpan? Of(string id) => id == ownId ? own?.Percentile99 : Volatile.Read(ref _others).TryGetValue(id, out TimeSpan known) ? known : null;
+    public TimeSpan? Of(string id) => id == ownId ? own?.Percentile99 : Answered(id, 0);
+
+    /// <summary>The median time of the commits that a server has led lately. Null if there was none, or it is unknown.</summary>
+    /// <param name="id">Node id of the server.</param>
+    public TimeSpan? CommitOf(string id) => id == ownId ? Commits?.Median : Answered(id, sizeof(uint));
 
     /// <summary>Asks the other servers until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -34,32 +41,38 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
         {
             // Releases before this feature level do not know the question.
             IEnumerable<DatacenterServer> others = directory.All.Where(server => server.Id != ownId && server.Status == MemberStatus.Alive && server.FeatureLevel >= FeatureLevel.History);
-            (string Id, TimeSpan? Time)[] answers = await Task.WhenAll(others.Select(server => AskAsync(server, cancellation))).ConfigureAwait(false);
-            Volatile.Write(ref _others, answers.Where(static answer => answer.Time is not null).ToDictionary(static answer => answer.Id, static answer => answer.Time!.Value));
+            (string Id, byte[] Times)[] answers = await Task.WhenAll(others.Select(server => AskAsync(server, cancellation))).ConfigureAwait(false);
+            Volatile.Write(ref _answers, answers.Where(static answer => answer.Times.Length > 0).ToDictionary(static answer => answer.Id, static answer => answer.Times));
         }
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Answers another server: microseconds, or nothing.</summary>
-    internal static ReadOnlyMemory<byte> Encode(SyncTimes? own)
+    /// <summary>Answers another server in microseconds: the disk, then commits if there were any. Older releases send and read only the first.</summary>
+    internal static ReadOnlyMemory<byte> Encode(SyncTimes? own, SyncTimes? commits)
     {
-        if (own?.Percentile99 is not { } known)
+        if (own?.Percentile99 is not { } disk)
             return default;
-        byte[] answer = new byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(answer, (uint)Math.Min(known.TotalMicroseconds, uint.MaxValue));
+        TimeSpan[] times = commits?.Median is { } commit ? [disk, commit] : [disk];
+        byte[] answer = new byte[times.Length * sizeof(uint)];
+        for (int i = 0; i < times.Length; i++)
+            BinaryPrimitives.WriteUInt32LittleEndian(answer.AsSpan(i * sizeof(uint)), (uint)Math.Min(times[i].TotalMicroseconds, uint.MaxValue));
         return answer;
     }
 
-    private async Task<(string Id, TimeSpan? Time)> AskAsync(DatacenterServer server, CancellationToken cancellation)
+    private TimeSpan? Answered(string id, int offset) => Volatile.Read(ref _answers).TryGetValue(id, out byte[]? times) && times.Length >= offset + sizeof(uint)
+        ? TimeSpan.FromMicroseconds(BinaryPrimitives.ReadUInt32LittleEndian(times.AsSpan(offset)))
+        : null;
+
+    private async Task<(string Id, byte[] Times)> AskAsync(DatacenterServer server, CancellationToken cancellation)
     {
         try
         {
             ReadOnlyMemory<byte> answer = await calls.CallAsync(server.Target, ServerMethod.SyncTime, default, s_patience, cancellation).ConfigureAwait(false);
-            return (server.Id, BinaryPrimitives.TryReadUInt32LittleEndian(answer.Span, out uint microseconds) ? TimeSpan.FromMicroseconds(microseconds) : null);
+            return (server.Id, answer[..Math.Min(answer.Length, 2 * sizeof(uint))].ToArray());
         }
         catch (Exception silent) when (silent is ServerCallException or ServerErrorException)
         {
-            return (server.Id, null);
+            return (server.Id, []);
         }
     }
 }

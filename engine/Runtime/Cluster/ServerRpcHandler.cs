@@ -49,6 +49,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>Measures this server's disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
 
+    /// <summary>How long the commits take that this server leads. Optional.</summary>
+    public SyncTimes? Commits { get; init; }
+
     /// <summary>Starts to answer a method of federation, peering or enrollment. Until then, its callers try another server.</summary>
     public void Serve(ServerMethod method, ForwardedAnswer answer) => _served[(byte)method] = answer;
 
@@ -93,7 +96,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
-        ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs)),
+        ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits)),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
             ForwardAsync(_served[(byte)method], request, cancellation),

@@ -67,6 +67,9 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Metrics. Optional; set before the start.</summary>
     public ServerMeters? Meters { get; set; }
 
+    /// <summary>Measures the commits that this server leads. Optional.</summary>
+    public SyncTimes? Commits { get; init; }
+
     /// <summary>Entries of traced writes. Optional; set before the start.</summary>
     public TracedEntries? Traces { get; set; }
 
@@ -254,6 +257,10 @@ internal sealed class ApplyLoop : LoopThread
             if (_batch[i].Kind == LogEntryKind.Configuration)
                 Servers = ClusterConfiguration.Decode(_batch[i].Payload.Span).After(Servers);
         }
+
+        // One write stands for its batch, so the cost does not grow with the load.
+        if (_owners[count / 2] is { } sample)
+            Commits?.Add(ServerMeters.Since(sample.RentedAt));
 
         // The proposers own their proposals again from here on.
         ResultDispatcher.Queue(_owners.AsSpan(0, count), _results.AsSpan(0, count));

@@ -61,6 +61,9 @@ public sealed record ServerOptions
     /// <summary>Measures the syncs of the log. Null for a log in memory.</summary>
     public SyncTimes? Syncs { get; init; }
 
+    /// <summary>Measures the commits that this server leads. Optional.</summary>
+    public SyncTimes? Commits { get; init; }
+
     /// <summary>Traces requests. Null while traces are off.</summary>
     public Tracer? Tracer { get; init; }
 

@@ -68,7 +68,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _lastSnapshotIndex = recovered.Start.SnapshotIndex;
         _lastSnapshotTerm = recovered.SnapshotTerm;
         Watches = new WatchHub(time);
-        _apply = new ApplyLoop(stores, recovered.State, Watches, time, options.History, OnApplied, OnChanged, Fail) { Servers = recovered.Start.SnapshotServers };
+        _apply = new ApplyLoop(stores, recovered.State, Watches, time, options.History, OnApplied, OnChanged, Fail) { Servers = recovered.Start.SnapshotServers, Commits = options.Commits };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time, _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };

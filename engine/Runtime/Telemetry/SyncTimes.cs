@@ -1,6 +1,6 @@
 namespace Praetor.Runtime.Telemetry;
 
-/// <summary>How long the disk took to make entries of the log durable, over the last two to four minutes (ui 4.13). Thread-safe.</summary>
+/// <summary>How long it took to make entries of the log durable, on one disk or on a majority, over the last two to four minutes (ui 4.1, 4.13). Thread-safe.</summary>
 /// <param name="time">Clock.</param>
 public sealed class SyncTimes(TimeProvider time)
 {
@@ -20,6 +20,19 @@ public sealed class SyncTimes(TimeProvider time)
                 Age();
                 long count = _times.Count;
                 return count == 0 ? null : TimeSpan.FromMilliseconds(_times.Quantile(Math.Min(0.99, (count - 1) / (double)count)));
+            }
+        }
+    }
+
+    /// <summary>Half of the syncs took no longer. Null if there was none.</summary>
+    public TimeSpan? Median
+    {
+        get
+        {
+            lock (_gate)
+            {
+                Age();
+                return _times.Count == 0 ? null : TimeSpan.FromMilliseconds(_times.Quantile(0.5));
             }
         }
     }

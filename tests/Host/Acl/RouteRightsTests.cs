@@ -58,6 +58,7 @@ public sealed class RouteRightsTests
         PUT /v1/agent/check/update/{rest}|named|{"Status":"passing"}|service:write named
         PUT /v1/agent/check/warn/{rest}|named||service:write named
         GET /v1/agent/checks|||200 {}
+        GET /v1/internal/ui/local-checks|||200 {}
         POST /v1/agent/connect/authorize||{"Target":"named","ClientCertURI":"spiffe://x.consul/ns/default/dc/dc1/svc/web"}|service:write named
         GET /v1/agent/connect/ca/leaf/{rest}|named||service:write named
         GET /v1/agent/connect/ca/roots|||200 {"ActiveRootID":*

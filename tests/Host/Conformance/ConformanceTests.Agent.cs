@@ -164,6 +164,7 @@ public sealed partial class ConformanceTests
         GET /v1/agent/health/service/id/none||404|
         GET /v1/agent/health/service/name/conf-own||503|
         GET /v1/agent/health/service/name/none||404|
+        GET /v1/internal/ui/local-checks||200|{"service:conf-own":{"target":
         GET /v1/agent/checks||200|{"service:conf-own":
         PUT /v1/agent/check/register|{"ID": "conf-check", "Name": "c", "TTL": "60s"}|200|=
         PUT /v1/agent/check/register|{"Name": ""}|400|

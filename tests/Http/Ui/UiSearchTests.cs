@@ -37,7 +37,8 @@ public sealed class UiSearchTests : IAsyncLifetime
     [InlineData("app/", ", payments/ 2, search")]
     [InlineData("app/payments/", "cache, db")]
     [InlineData("app/?limit=2", ", payments/ 2 more")]
-    [InlineData("app/?after=payments", "search")]
+    [InlineData("app/?after=payments/", "search")]
+    [InlineData("app/?after=payments", "payments/ 2, search")]
     [InlineData("nothing/", "")]
     public async Task A_level_shows_folders_with_the_number_of_their_keys(string path, string expected)
     {

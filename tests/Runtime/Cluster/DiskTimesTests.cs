@@ -21,9 +21,10 @@ public sealed class DiskTimesTests : IAsyncDisposable
     {
         _network.Join("own", new Server(null));
         _network.Join("slow", new Server(Measured(38)));
+        _network.Join("leader", new Server(Measured(1), Measured(7)));
         _network.Join("diskless", new Server(null));
         _network.Join("old", new Server(Measured(1)));
-        Member[] members = [Member("slow"), Member("diskless"), Member("silent"), Member("old", level: 0)];
+        Member[] members = [Member("slow"), Member("leader"), Member("diskless"), Member("silent"), Member("old", level: 0)];
         _disks = new DiskTimes(Measured(0.5), "own", new ServerDirectory(() => members), _network.Of("own"), _time);
         _running = _disks.RunAsync(_stop.Token);
     }
@@ -33,6 +34,15 @@ public sealed class DiskTimesTests : IAsyncDisposable
         await _stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running);
         _stop.Dispose();
+    }
+
+    [Fact]
+    public async Task The_time_of_commits_is_known_only_of_a_server_that_sends_it()
+    {
+        await UntilKnownAsync("leader");
+
+        Assert.InRange(_disks.CommitOf("leader")!.Value.TotalMilliseconds, 6.7, 7.3);
+        Assert.Null(_disks.CommitOf("slow"));
     }
 
     [Fact]
@@ -84,12 +94,12 @@ public sealed class DiskTimesTests : IAsyncDisposable
     };
 
     /// <summary>A server that is asked for its disk alone.</summary>
-    private sealed class Server(SyncTimes? syncs) : IRpcHandler
+    private sealed class Server(SyncTimes? syncs, SyncTimes? commits = null) : IRpcHandler
     {
         public void Receive(Caller from, ServerMethod method, ReadOnlyMemory<byte> message) => throw new NotSupportedException();
 
         public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
-            method == ServerMethod.SyncTime ? new(DiskTimes.Encode(syncs)) : throw new NotSupportedException();
+            method == ServerMethod.SyncTime ? new(DiskTimes.Encode(syncs, commits)) : throw new NotSupportedException();
 
         public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) => throw new NotSupportedException();
     }

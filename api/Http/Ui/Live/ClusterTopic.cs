@@ -12,9 +12,8 @@ namespace Praetor.Api.Http.Ui.Live;
 
 /// <summary>One object about the cluster: its servers and how much there is.</summary>
 /// <param name="server">The server that is asked.</param>
-/// <param name="diskTimeOf">How long a server's disk takes, by node id; null if unknown.</param>
-/// <param name="leaderSince">Since when a server leads, by node id.</param>
-internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?> diskTimeOf, Func<string, long> leaderSince) : LiveTopic
+/// <param name="services">Knows the times of disks, commits and elections.</param>
+internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) : LiveTopic
 {
     public override IReadOnlyList<WatchTopic> Watches { get; } =
         [WatchTopic.Table(WatchTable.Nodes), WatchTopic.Table(WatchTable.Checks), WatchTopic.Table(WatchTable.Services), WatchTopic.Table(WatchTable.Sessions), WatchTopic.Table(WatchTable.Peerings)];
@@ -36,7 +35,9 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
         bool hasFigures = root.Viewer?.Rights.Allows(new AclRight(AclResource.Operator, AclLevel.Read)) != false;
         json.BeginObject();
         json.Member("leader"u8, servers.FirstOrDefault(each => each.Address == status.LeaderAddress) is { } leader && status.LeaderAddress.Length > 0 ? NameOf(root, leader) : "");
-        json.Member("leaderSince"u8, server.LeaderId is { } id ? leaderSince(id) : 0);
+        json.Member("leaderSince"u8, server.LeaderId is { } id ? services.Changes.LeaderSince(id) : 0);
+        if (hasFigures && server.LeaderId is { } leaderId && services.CommitTimeOf(leaderId) is { } commit)
+            json.Member("writeTime"u8, Math.Round(commit.TotalMilliseconds, 2));
         json.Member("index"u8, root.ClientIndex);
         if (Array.TrueForAll(servers, each => IsAlive(root, each) is not null))
             json.Member("tolerance"u8, Math.Max(0, healthy - ((voters / 2) + 1)));
@@ -49,7 +50,7 @@ internal sealed class ClusterTopic(ServerRuntime server, Func<string, TimeSpan?>
             json.Member("voter"u8, each.IsVoter);
             if (IsAlive(root, each) is { } isAlive)
                 json.Member("healthy"u8, isAlive);
-            if (hasFigures && diskTimeOf(each.Id) is { } disk)
+            if (hasFigures && services.DiskTimeOf(each.Id) is { } disk)
                 json.Member("disk"u8, Math.Round(disk.TotalMilliseconds, 1));
             json.EndObject();
         }

@@ -71,10 +71,6 @@ internal sealed class InstancesTopic(string name, bool isNode, string peer = "")
         }));
     }
 
-    private static string TargetOf(CheckDefinitionRecord check) => check.Http.Length > 0
-        ? $"{(check.Method.Length > 0 ? check.Method : "GET")} {check.Http}"
-        : Array.Find<string>([check.Tcp, check.Udp, check.Grpc, check.H2Ping, check.OsService], static target => target.Length > 0) ?? "";
-
     private static void Write(GoJsonWriter json, CheckRecord check, RecentChanges changes)
     {
         json.BeginObject();
@@ -85,7 +81,7 @@ internal sealed class InstancesTopic(string name, bool isNode, string peer = "")
         json.Member("output"u8, check.Output);
         json.Member("service"u8, check.ServiceId);
         json.Member("type"u8, check.Type);
-        json.Member("target"u8, check.Definition is { } definition ? TargetOf(definition) : "");
+        json.Member("target"u8, check.Definition is { } definition ? CheckTargets.Of(definition) : "");
         json.Member("interval"u8, InstanceStatus.Duration(check.Interval, check.Definition?.IntervalNs ?? 0));
         json.Member("timeout"u8, InstanceStatus.Duration(check.Timeout, check.Definition?.TimeoutNs ?? 0));
         json.Member("notes"u8, check.Notes);

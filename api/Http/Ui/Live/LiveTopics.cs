@@ -19,7 +19,7 @@ internal static class LiveTopics
         string[] parts = name.Split(Separator, 2);
         return parts switch
         {
-            ["cluster"] => new ClusterTopic(server, services.DiskTimeOf, services.Changes.LeaderSince) { Name = name },
+            ["cluster"] => new ClusterTopic(server, services) { Name = name },
             ["services"] => new ServicesTopic { Name = name },
             ["service-details"] => new ServiceDetailsTopic { Name = name },
             ["nodes"] => new NodesTopic(server) { Name = name },

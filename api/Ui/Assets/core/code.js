@@ -1,8 +1,9 @@
 // Text of files: shown with line numbers and colours, and edited.
 import { html, render } from './html.js';
 import { post } from './api.js';
+import { settings } from './settings.js';
 
-const mostColoured = 64 * 1024;
+const mostColoured = 64 * 1024, mostShown = 1024 * 1024;
 
 /** What kind of text this is: by the name, else by its look. */
 export function languageOf(name, text) {
@@ -19,7 +20,7 @@ const tokens = /(#[^\n]*|\/\/[^\n]*|<!--[^]*?-->)|("(?:\\.|[^"\\\n])*"|'(?:[^'\\
 
 /** Colours a text without markup, where the browser can. */
 function colour(element) {
-  if (!globalThis.Highlight || element.textContent.length > mostColoured) return;
+  if (!settings.hasColours || !globalThis.Highlight || element.textContent.length > mostColoured) return;
   const node = element.firstChild, ranges = { comment: [], text: [], name: [], value: [] };
   if (!(node instanceof Text)) return;
   for (const match of node.data.matchAll(tokens)) {
@@ -34,11 +35,15 @@ function colour(element) {
 
 const numbers = text => Array.from({ length: text.replace(/\n$/, '').split('\n').length }, (_, i) => i + 1).join('\n');
 
-/** Shows a text. */
+let last = {};
+
+/** Shows a text. Its element stays while the page is drawn again, and so does a selection in it. */
 export function code(text) {
-  const pre = Object.assign(document.createElement('pre'), { textContent: text, tabIndex: 0 });
+  if (last.text === text && last.pre.isConnected) return last.view;
+  const part = text.slice(0, mostShown), pre = Object.assign(document.createElement('pre'), { textContent: part, tabIndex: 0 });
   requestAnimationFrame(() => colour(pre));
-  return html`<div class="code"><div class="lines" aria-hidden="true">${numbers(text)}</div>${pre}</div>`;
+  last = { text, pre, view: html`${text.length > mostShown ? html`<p class="banner">Only the first megabyte is shown.</p>` : ''}<div class="code"><div class="lines" aria-hidden="true">${numbers(part)}</div>${pre}</div>` };
+  return last.view;
 }
 
 /** Bytes as people read them when they are no text. */

@@ -70,8 +70,8 @@ export const copyButton = (text, title = 'Copy', size = 'small') => html`<button
 
 const messages = [];
 
-/** Says that something was done, or was not. `undo` and `request`, which is offered as a command, are optional. */
-export function say(text, { isError = false, undo, request } = {}) {
+/** Says that something was done, or was not. `undo` and `request`, which is offered as a command, are optional. A message that `isKept` stays until it is closed. */
+export function say(text, { isError = false, isKept = isError, undo, request } = {}) {
   const message = { text, isError, undo, line: request && asCurl(...request) };
   const host = document.getElementById('messages');
   const draw = () => render(messages.map(each => html`<p class=${each.isError ? 'bad' : ''}>${each.text}
@@ -79,14 +79,17 @@ export function say(text, { isError = false, undo, request } = {}) {
     ${each.line ? copyButton(each.line, 'Copy as command') : ''}
     ${each.undo ? html`<button type="button" class="small" @click=${() => { drop(each); each.undo(); }}>Undo</button>` : ''}
     <button type="button" class="plain" aria-label="Close" @click=${() => drop(each)}>x</button></p>`), host);
-  const drop = each => { messages.splice(messages.indexOf(each), 1); draw(); };
+  const drop = each => { if (messages.includes(each)) messages.splice(messages.indexOf(each), 1); draw(); };
   messages.push(message);
   draw();
-  if (!isError) setTimeout(() => messages.includes(message) && drop(message), 8000);
+  if (!isKept) setTimeout(() => drop(message), 8000);
+  return { update: next => { message.text = next; draw(); }, end: () => drop(message) };
 }
 
 /** Runs a write and says what came of it. Returns undefined if it failed. */
 export async function attempt(action, done, options) {
+  const button = document.activeElement?.closest('button');
+  button?.classList.add('busy');
   try {
     writes.last = null;
     const result = await action();
@@ -97,5 +100,7 @@ export async function attempt(action, done, options) {
   } catch (failure) {
     say(failure.message, { isError: true });
     return undefined;
+  } finally {
+    button?.classList.remove('busy');
   }
 }

@@ -22,5 +22,5 @@ const nameOf = type => typeof type === 'string' ? type : Array.isArray(type) ? `
 export function fieldHelp(fields, before) {
   const keys = openKeys(before), type = keys.reduce(below, fields);
   return typeof type !== 'object' ? '' : html`<p class="help"><b>Fields of ${keys.join('.') || 'the entry'}</b>
-    ${Object.entries(type).map(([name, of]) => html`<span>${name === '*' ? 'any name' : name} <span class="dim">${nameOf(of)}</span></span> `)}</p>`;
+    ${Object.entries(type).filter(([name]) => !name.endsWith('=')).map(([name, of]) => html`<span>${name === '*' ? 'any name' : name} <span class="dim">${nameOf(of)}${type[`${name}=`] ? `, default ${type[`${name}=`]}` : ''}</span></span> `)}</p>`;
 }

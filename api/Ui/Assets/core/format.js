@@ -47,4 +47,4 @@ export function textOf(base64) {
 }
 
 /** The bytes of base64. */
-export const bytesOf = base64 => Uint8Array.from(atob(base64 ?? ''), char => char.charCodeAt(0));
+export const bytesOf = base64 => Uint8Array.fromBase64?.(base64 ?? '') ?? Uint8Array.from(atob(base64 ?? ''), char => char.charCodeAt(0));

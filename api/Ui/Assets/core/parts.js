@@ -1,10 +1,11 @@
 // Parts that several pages share.
 import { ApiError, datacenter, facts, get, token, unanswered } from './api.js';
 import { copyButton, show as showDialog } from './dialog.js';
+import { filter } from './filter.js';
 import { clock, exact, number, since } from './format.js';
 import { html } from './html.js';
 import { rank, status } from './icons.js';
-import { explanation, keep, linkIn, linkWith } from './router.js';
+import { explanation, keep, kept, linkIn, linkWith } from './router.js';
 import { settings } from './settings.js';
 import { connection, redraw as drawAgain, topic } from './store.js';
 
@@ -28,6 +29,7 @@ export const waiting = (what, reads = [...unanswered]) => html`<div aria-busy="t
 const features = [
   [/Connect must be enabled/, 'The service mesh is off', 'It encrypts the calls between services, and decides which service may call which.', 'connect {\n  enabled = true\n}'],
   [/ACL support disabled/, 'Access control is off', 'Anyone who reaches this agent may read and change everything. With access control, tokens say who may do what.', 'acl {\n  enabled        = true\n  default_policy = "deny"\n}'],
+  [/Coordinate support disabled/, 'Coordinates are off', 'They estimate the round trip between any two nodes.', 'disable_coordinates = false'],
   [/[Pp]eering must be enabled/, 'Peering is off', 'It lets services of other clusters be found and called here.', 'peering {\n  enabled = true\n}'],
 ];
 
@@ -40,13 +42,32 @@ export function failed(failure, retry) {
   }
   const why = explanation(failure.message);
   return html`<div class="banner bad" role="alert"><p>${failure.message}</p>
-    <p>${failure instanceof ApiError ? html`<span class="dim">${failure.path}, status ${failure.status}</span>` : ''} ${why ? html`<a href=${why}>Why?</a>` : ''}
+    <p>${failure instanceof ApiError ? html`<span class="dim">${failure.path}, status ${failure.status}${failure.index ? `, index ${failure.index}` : ''}</span>` : ''} ${why ? html`<a href=${why}>Why?</a>` : ''}
     ${copyButton(failure.message)} ${retry ? html`<button type="button" class="small" @click=${retry}>Try again</button>` : ''}</p></div>`;
 }
 
 /** An empty list: why it is empty, and a command that fills it. With access control, entries can also be hidden. */
 export const empty = (why, command = '', resource = '') => html`<div class="empty"><p>${why}</p>${command ? html`<pre>${command}</pre>` : ''}
   ${facts.aclsEnabled && resource ? html`<p>Entries that your token may not read are not shown. <a href=${linkWith({ resource, access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>` : ''}</div>`;
+
+/** A list that its filter has emptied. */
+export const noMatch = what => html`<div class="empty"><p>No ${what} fits this filter.
+  <button type="button" class="small" @click=${() => { keep({ filter: '', status: '', kind: '', source: '' }); drawAgain(); }}>Clear</button></p></div>`;
+
+/** The rows that fit the filter box, in a table. `searched` names the fields that plain words look into. */
+export function filtered(table, rows, searched, what) {
+  const found = rows.filter(filter(kept('filter'), searched));
+  return found.length ? table.set(found) : noMatch(what);
+}
+
+/** A filter box for a part of a page, unless its list is seen at a glance. */
+export const filterIfLong = (place, length, hint) => length > 12 || kept('filter') ? html`<div class="title">${filterBox(place, { hint })}</div>` : '';
+
+/** Items of different heights cannot be in a table: `draw` gets the first ones, and more on request. */
+export function firstOf(items, step, draw) {
+  const steps = Number(kept('steps')) || 1, left = items.length - steps * step;
+  return html`${draw(items.slice(0, steps * step))}${left > 0 ? html`<p><button type="button" class="small" @click=${() => { keep({ steps: steps + 1 }); drawAgain(); }}>Show more</button> <span class="dim">${number(left)} not shown</span></p>` : ''}`;
+}
 
 /** Shows what a topic has, or why it has nothing. */
 export function shown(known, what, view) {
@@ -78,6 +99,8 @@ export class Reading {
 
   /** Reads again when the index of a topic has changed. The first one counts, too: a write can come between the read and the stream. */
   follow({ index }) {
+    // One read at a time: the end of this one draws the page, which comes here again.
+    if (this.turn < this.started) return this;
     if (index && index !== this.seen) this.start();
     this.seen = index || this.seen;
     return this;

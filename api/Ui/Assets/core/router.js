@@ -87,6 +87,9 @@ export function keep(values) {
   timer = setTimeout(settle, 200);
 }
 
+/** A value of the query of this page; empty if it has none. */
+export const kept = name => query.get(name) ?? '';
+
 let timer = 0;
 
 /** Brings the address up to date before the page is left. */

@@ -1,6 +1,8 @@
 // A table of any length. Only the rows that can be seen exist in the document, so the height of its box must come from outside.
 import { html, keyed, render } from './html.js';
+import { rank, status } from './icons.js';
 import { isInPair, options as keyOptions } from './keys.js';
+import { keep, kept } from './router.js';
 
 const spare = 5;
 /** Made when texts are first compared, because that takes longer than to draw the rows. */
@@ -10,26 +12,44 @@ const compare = (a, b) => typeof a === 'number' && typeof b === 'number' ? a - b
 const tintTime = 2000;
 
 /**
- * @typedef {{name: string, title: string, width?: string, isNumber?: boolean, view?: (row: any) => any, sort?: (row: any) => any, isWide?: boolean, isFixed?: boolean}} Column
- * title: heading; width: of the grid column; view: cell; sort: what to sort by; isWide: dropped on narrow screens; isFixed: not offered for hiding.
+ * @typedef {{name: string, title: string, width?: string, isNumber?: boolean, view?: (row: any) => any, sort?: (row: any) => any, isFixed?: boolean}} Column
+ * title: heading; width: of the grid column; view: cell; sort: what to sort by; isFixed: not offered for hiding.
  */
 
+/** A column with a least width in pixels, and a share of what is left. */
+export const column = (name, title, least, share, view) => ({ name, title, width: share ? `minmax(${least}px, ${share}fr)` : `${least}px`, view });
+
+/** A column of numbers or times. */
+export const numberColumn = (name, title, width, view) => ({ ...column(name, title, width, 0, view), isNumber: true });
+
+/** A column of buttons. */
+export const actionColumn = (width, view) => numberColumn('', html`<span class="hidden">Actions</span>`, width, view);
+
+/** The first column of rows that have a `status`. */
+export const statusColumn = { ...column('status', html`<span class="hidden">Status</span>`, 16, 0, row => status(row.status)), isFixed: true, sort: row => rank(row.status) };
+
+/** A cell that is cut shows its whole text under the pointer. */
+function reveal({ target }) {
+  const cell = target.closest('[role=gridcell]');
+  if (cell) cell.title = cell.scrollWidth > cell.clientWidth ? cell.textContent.slice(0, 1000) : '';
+}
+
 export class Table {
-  /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void, onSort?: (sort: string) => void, isSelectable?: boolean}} options */
+  /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void}} options */
   constructor(options) {
-    Object.assign(this, { rows: [], held: [], shownAt: 0, allColumns: options.columns, sort: '', selected: new Set(), current: undefined, top: 0, size: 32, frame: 0, isSelectable: false }, options);
+    Object.assign(this, { rows: [], held: [], shownAt: 0, allColumns: options.columns, sort: '', current: undefined, top: 0, size: 32, frame: 0 }, options);
     this.host = document.createElement('div');
     this.host.className = 'table';
     this.host.tabIndex = 0;
     this.host.setAttribute('role', 'grid');
     this.host.setAttribute('aria-label', this.label);
-    if (this.isSelectable) this.host.setAttribute('aria-multiselectable', 'true');
     this.host.addEventListener('scroll', () => this.later(), { passive: true });
     this.host.addEventListener('keydown', event => this.press(event));
-    this.host.addEventListener('dblclick', () => this.enter());
+    this.host.addEventListener('dblclick', event => event.target.closest('button') || this.enter());
+    this.host.addEventListener('pointerover', reveal);
     new ResizeObserver(() => this.later()).observe(this.host);
-    /** The button behind which new rows wait. The page gives it a place. */
-    this.news = document.createElement('span');
+    /** The button behind which new rows wait. */
+    this.news = Object.assign(document.createElement('span'), { className: 'news' });
     this.hide([]);
   }
 
@@ -43,8 +63,8 @@ export class Table {
   get rowSize() { return this.rowHeight ?? (Number.parseFloat(getComputedStyle(document.documentElement).getPropertyValue('--row')) || 32); }
 
   /** Shows other rows. Scroll, focus and selection stay with their keys. New rows wait unless the list is at its top. Rows of one `group` stand together. */
-  set(rows, sort = this.sort) {
-    const first = Math.floor(this.top / this.size), anchors = first && sort === this.sort ? this.rows.slice(first, first + 3) : [];
+  set(rows, sort = kept('sort')) {
+    const first = Math.floor(this.top / this.size), anchors = first && this.host.isConnected && sort === this.sort ? this.rows.slice(first, first + 3) : [];
     if (!anchors.length) this.shownAt = performance.now();
     const isHeld = row => row.addedAt > this.shownAt;
     this.sort = sort;
@@ -56,13 +76,13 @@ export class Table {
     if (shift) this.top = this.host.scrollTop += shift * this.size;
     // After the page has placed the table, and in the same frame.
     queueMicrotask(() => this.draw());
-    return this.host;
+    return html`<div class="rows">${this.host}${this.news}</div>`;
   }
 
   /** Lets the rows in that wait. */
   release() {
     this.shownAt = performance.now();
-    this.set([...this.rows, ...this.held]);
+    this.set([...this.rows, ...this.held], this.sort);
   }
 
   goToNews() {
@@ -74,9 +94,9 @@ export class Table {
   }
 
   sorted(rows) {
-    const column = this.allColumns.find(each => each.name === this.sort.replace('-', ''));
-    if (!column) return rows;
-    const valueOf = column.sort ?? (row => row[column.name]);
+    const by = this.sort && this.allColumns.find(each => each.name === this.sort.replace('-', ''));
+    if (!by) return rows;
+    const valueOf = by.sort ?? (row => row[by.name]);
     const sign = this.sort[0] === '-' ? -1 : 1;
     return rows.map(row => [valueOf(row), row]).sort(([a], [b]) => sign * compare(a, b)).map(([, row]) => row);
   }
@@ -84,9 +104,9 @@ export class Table {
   later() { this.frame ||= requestAnimationFrame(() => { this.frame = 0; this.draw(); }); }
 
   draw() {
-    const size = this.rowSize, needed = (this.rows.length + 1) * size + 2;
+    const size = this.rowSize, needed = (this.rows.length + 1) * size + this.host.offsetHeight - this.host.clientHeight;
     // A short list takes only the height that it needs; a long one what the page leaves.
-    Object.assign(this.host.style, { flexBasis: `${needed}px`, minHeight: `${Math.min(needed, 5 * size)}px` });
+    Object.assign(this.host.style, { height: `${needed}px`, minHeight: `${Math.min(needed, 5 * size)}px` });
     const { scrollTop, clientHeight } = this.host;
     Object.assign(this, { top: scrollTop, size });
     if (this.held.length && scrollTop < size) this.release();
@@ -105,6 +125,7 @@ export class Table {
   }
 
   heading(column) {
+    if (!column.name) return html`<span role="columnheader">${column.title}</span>`;
     const isSorted = this.sort.replace('-', '') === column.name;
     const order = isSorted ? this.sort[0] === '-' ? 'descending' : 'ascending' : 'none';
     return html`<span role="columnheader" aria-sort=${order} class=${column.isNumber ? 'number' : ''}>
@@ -113,28 +134,21 @@ export class Table {
 
   row(row, at, now) {
     const key = row[this.key];
-    const classes = ['row', key === this.current && 'current', this.selected.has(key) && 'selected', now - (row.changedAt || -tintTime) < tintTime && 'changed', row.tone].filter(Boolean).join(' ');
-    return html`<div class=${classes} role="row" id=${`${this.label}-${at}`.replaceAll(' ', '-')} data-at=${at} aria-rowindex=${at + 2} aria-selected=${this.selected.has(key) || key === this.current} @click=${event => this.choose(row, event)}>
+    const classes = ['row', key === this.current && 'current', now - (row.changedAt || -tintTime) < tintTime && 'changed', row.tone].filter(Boolean).join(' ');
+    return html`<div class=${classes} role="row" id=${`${this.label}-${at}`.replaceAll(' ', '-')} data-at=${at} aria-rowindex=${at + 2} aria-selected=${key === this.current} @click=${event => this.choose(row, event)}>
       ${this.columns.map(column => html`<span role="gridcell" class=${column.isNumber ? 'number' : ''}>${column.view ? column.view(row) : row[column.name]}</span>`)}</div>`;
   }
 
   order(name) {
     this.set([...this.rows, ...this.held], this.sort === name ? `-${name}` : name);
-    this.onSort?.(this.sort);
+    keep({ sort: this.sort });
   }
 
   choose(row, event) {
     if (event.target.closest('a, button')) return;
     this.current = row[this.key];
-    if (event.ctrlKey || event.metaKey) this.toggle(this.current);
     this.later();
     this.peek?.(row);
-  }
-
-  toggle(key) {
-    if (this.isSelectable && !this.selected.delete(key)) this.selected.add(key);
-    this.onSelect?.(this.selected);
-    this.later();
   }
 
   get currentRow() { return this.rows.find(row => row[this.key] === this.current); }
@@ -156,7 +170,6 @@ export class Table {
     if (event.key in steps) this.move(steps[event.key]);
     else if (event.key === 'Enter') this.enter();
     else if (event.key === 'o') this.enter(true);
-    else if (event.key === 'x' && this.current !== undefined) this.toggle(this.current);
     else if (event.key === ' ' && this.peek && this.currentRow) this.peek(this.currentRow, true);
     else return;
     event.preventDefault();

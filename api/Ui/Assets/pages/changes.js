@@ -1,15 +1,27 @@
 // What changed lately, and when.
+import { get } from '../core/api.js';
 import { filter } from '../core/filter.js';
 import { html } from '../core/html.js';
-import { filterBox, shown } from '../core/parts.js';
-import { changeLine } from './overview.js';
+import { empty, filterBox, firstOf, noMatch, Reading } from '../core/parts.js';
+import { changeLine, kindChips } from './overview.js';
+
+/** The stream has the newest 200 changes of all kinds. These go further back, for the chosen kind. */
+let older = {};
+
+/** Changes, the newest first. */
+export const changeList = changes => firstOf(changes, 100, some => html`<ul class="list">${some.map(change => changeLine(change))}</ul>`);
 
 export const page = {
   topics: () => ['changes'],
   title: () => ({ name: 'Recent changes' }),
-  view: place => shown(place.topic('changes'), 'changes', ({ rows }) => {
-    const found = rows.filter(filter(place.query.get('filter') ?? '', ['kind', 'name', 'from', 'to', 'by'])).sort((a, b) => b.id - a.id);
-    return html`<div class="title"><h1>Recent changes</h1>${filterBox(place, { hint: 'words, kind:key, by:accessor' })}</div>
-      ${found.length ? html`<ul class="list">${found.slice(0, 500).map(change => changeLine(change))}</ul>` : html`<p class="empty">No change that fits.</p>`}`;
-  }),
+  enter: () => { older = {}; },
+  view: place => {
+    const { query, signal, redraw } = place, kind = query.get('kind') ?? '';
+    if (older.kind !== kind) older = { kind, list: new Reading(() => get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal }), redraw) };
+    return html`<div class="title"><h1>Recent changes</h1>${filterBox(place, { hint: 'words, by:accessor' })}${kindChips(kind)}</div>
+      ${older.list.follow({ index: Math.max(0, ...place.topic('changes').rows.map(row => row.id)) }).view('changes', ({ changes }) => {
+        const found = changes.filter(filter(query.get('filter') ?? '', ['kind', 'name', 'place', 'from', 'to', 'by']));
+        return found.length ? changeList(found) : changes.length || kind ? noMatch('change') : empty('No change is known.');
+      })}<p class="dim">At most the newest 1,000 that the server has seen since it started. Keys and checks have a longer history on their own pages.</p>`;
+  },
 };

@@ -19,7 +19,7 @@ async function contact(name, { signal, redraw }) {
   const ask = path => get(`${path}?dc=${encodeURIComponent(name)}`, { signal: AbortSignal.any([signal, AbortSignal.timeout(patience)]) });
   try {
     const leader = await ask('status/leader');
-    heard.set(name, { leader, at: Date.now(), copies: leader && facts.aclsEnabled && name !== facts.primaryDatacenter ? await ask('acl/replication').catch(() => null) : null });
+    heard.set(name, { leader, at: Date.now(), voters: (await ask('status/peers').catch(() => null))?.length, copies: leader && facts.aclsEnabled && name !== facts.primaryDatacenter ? await ask('acl/replication').catch(() => null) : null });
   } catch (failure) {
     if (signal.aborted) return;
     heard.set(name, { at: heard.get(name)?.at, failure: failure.status ? failure.message : 'no answer' });
@@ -61,10 +61,10 @@ export function replication({ Enabled: isOn, SourceDatacenter: source, Tables: t
 }
 
 function row({ name, servers, trip }, _, all) {
-  const { leader, at, failure, copies } = heard.get(name) ?? {};
+  const { leader, at, failure, copies, voters } = heard.get(name) ?? {};
   const leading = servers.find(each => `${each.Addr}:${each.Tags.port}` === leader)?.Name.replace(/\.[^.]*$/, '');
   return html`<tr><td>${failure ? status('critical', 'silent') : leader ? status('passing', 'answers') : leader === '' ? status('warning', 'no leader') : status('unknown', 'is being asked')}</td>
-    <td><b><a href=${linkIn({ dc: name }, '')}>${name}</a></b> ${name === facts.datacenter ? html`<span class="tag">this one</span>` : ''}</td><td>${servers.length ? `${servers.filter(each => each.Status === isAlive).length} of ${servers.length}` : '-'}</td>
+    <td><b><a href=${linkIn({ dc: name }, '')}>${name}</a></b> ${name === facts.datacenter ? html`<span class="tag">this one</span>` : ''}</td><td>${servers.length ? `${servers.filter(each => each.Status === isAlive).length} of ${servers.length}` : voters ?? '-'}</td>
     <td>${failure ? html`<span class="bad">${failure}</span>` : leading ? toNode(leading, { dc: name }) : leader || (leader === '' ? html`<b class="warn">none</b>` : '-')}</td>
     <td>${trip}</td><td>${at ? leader === undefined ? html`${ago(at)} ago` : 'now' : '-'}</td><td>${copies ? replication(copies) : name === facts.primaryDatacenter && all.length > 1 ? 'primary' : '-'}</td></tr>`;
 }

@@ -20,8 +20,11 @@ function ask(place, name, type) {
   place.redraw();
 }
 
+/** The usual name of a service, as this agent would be asked for it. */
+export const dnsName = ({ name, peer }) => `${name}.service.${peer ? `${peer}.peer.` : datacenter.isLocal ? '' : `${datacenter.name}.`}${domain}`;
+
 function begin({ values: { name, peer }, signal, redraw }) {
-  const first = { name: `${name}.service.${peer ? `${peer}.peer.` : ''}${domain}`, type: 'SRV' };
+  const first = { name: dnsName({ name, peer }), type: 'SRV' };
   box = {
     signal, ...first, rows: null,
     answer: new Reading(() => resolve(first.name, first.type, signal), redraw),

@@ -13,6 +13,11 @@ const templates = {
   'service-resolver': { DefaultSubset: 'v1', Subsets: { v1: { Filter: 'Service.Meta.version == v1' }, v2: { Filter: 'Service.Meta.version == v2' } } },
   'service-router': { Routes: [{ Match: { HTTP: { PathPrefix: '/api' } }, Destination: { Service: 'api' } }] }, 'service-intentions': { Sources: [{ Name: 'web', Action: 'allow' }] },
   'ingress-gateway': { Listeners: [{ Port: 8080, Protocol: 'http', Services: [{ Name: 'web', Hosts: ['web.example.com'] }] }] }, 'terminating-gateway': { Services: [{ Name: 'billing' }] },
+  mesh: { TransparentProxy: { MeshDestinationsOnly: true } }, 'exported-services': { Name: 'default', Services: [{ Name: 'web', Consumers: [{ Peer: 'east' }] }] },
+  'api-gateway': { Listeners: [{ Name: 'http', Port: 8080, Protocol: 'http' }] }, 'tcp-route': { Parents: [{ Name: 'gateway' }], Services: [{ Name: 'db' }] },
+  'http-route': { Parents: [{ Name: 'gateway' }], Rules: [{ Matches: [{ Path: { Match: 'prefix', Value: '/' } }], Services: [{ Name: 'web' }] }] },
+  'inline-certificate': { Certificate: '', PrivateKey: '' }, 'file-system-certificate': { Certificate: '/etc/tls/web.crt', PrivateKey: '/etc/tls/web.key' },
+  'jwt-provider': { Issuer: 'login', JSONWebKeySet: { Local: { Filename: '/etc/keys.json' } } },
 };
 /** Made by the servers. */
 const isReadOnly = kind => kind === 'bound-api-gateway';

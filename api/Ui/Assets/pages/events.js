@@ -1,9 +1,10 @@
 // User events as this agent saw them.
 import { facts, get, put, read } from '../core/api.js';
-import { attempt, show } from '../core/dialog.js';
+import { attempt, copyButton, show } from '../core/dialog.js';
 import { count, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
 import { empty, Reading } from '../core/parts.js';
+import { actionColumn, column, numberColumn, Table } from '../core/table.js';
 
 const mostPayload = 400;
 /** Each service costs a request. */
@@ -20,7 +21,8 @@ async function follow({ signal, redraw }) {
   async function wait(index) {
     while (!signal.aborted) {
       const next = await read(`event/list?index=${index}&wait=5m`, { signal }).catch(() => null);
-      if (!next) return;
+      // The agent is away, or restarts with other indexes.
+      if (!next) { index = 0; await new Promise(done => setTimeout(done, 3000)); continue; }
       ({ index } = next);
       events.value = next.value;
       redraw();
@@ -56,11 +58,21 @@ const fire = () => show('Fire an event', close => {
     }}>Fire</button></footer>`;
 });
 
+const rowOf = each => ({
+  ...each, payload: each.Payload ? textOf(each.Payload) ?? `${each.Payload} (base64)` : '',
+  filters: [each.NodeFilter && `node ${each.NodeFilter}`, each.ServiceFilter && `service ${each.ServiceFilter}`, each.TagFilter && `tag ${each.TagFilter}`].filter(Boolean).join(', '),
+});
+
+const table = new Table({
+  label: 'Events', key: 'ID',
+  columns: [column('Name', 'Name', 110, 1), column('payload', 'Payload', 150, 3, row => html`<code>${row.payload}</code>`), column('filters', 'Filters', 110, 1), numberColumn('LTime', 'Number', 72),
+    actionColumn(64, row => row.payload && copyButton(row.payload))],
+});
+
 export const page = {
+  isFull: true,
   title: () => ({ name: 'Events' }),
   enter: follow,
   view: () => html`<div class="title"><h1>Events</h1><span class="dim">The last 256 that ${facts.node} saw.</span><span class="gap"></span><button type="button" class="main" @click=${fire}>Fire an event</button></div>
-    ${events.view('events', found => found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Name</th><th>Payload</th><th>Filters</th><th>Number</th></tr></thead><tbody>${found.toReversed().map(each => html`<tr><td><b>${each.Name}</b></td>
-      <td class="mono">${each.Payload ? textOf(each.Payload) ?? `${each.Payload} (base64)` : ''}</td><td>${[each.NodeFilter && `node ${each.NodeFilter}`, each.ServiceFilter && `service ${each.ServiceFilter}`, each.TagFilter && `tag ${each.TagFilter}`].filter(Boolean).join(', ')}</td><td>${each.LTime}</td></tr>`)}</tbody></table></div>`
-      : empty('No event since this agent started.', 'praetor event -name deploy v42', 'event'))}`,
+    ${events.view('events', found => found.length ? table.set(found.map(rowOf).reverse()) : empty('No event since this agent started.', 'praetor event -name deploy v42', 'event'))}`,
 };

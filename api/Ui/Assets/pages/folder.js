@@ -1,5 +1,5 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
-import { asCurl, datacenter, del, get, inPath, parse, put, quote } from '../core/api.js';
+import { asCurl, datacenter, del, flagsOf, get, inPath, parse, put, quote } from '../core/api.js';
 import { attempt, commandLine, confirm, download as saveFile, say, show } from '../core/dialog.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
@@ -7,6 +7,8 @@ import { html } from '../core/html.js';
 const pageSize = 1000;
 /** A transaction may have 128 operations and 512 KB; moving a key takes three. */
 const mostKeys = 42, mostCharacters = 400_000;
+
+const someOf = keys => `${keys.slice(0, 10).join(', ')}${keys.length > 10 ? ` and ${keys.length - 10} more` : ''}`;
 
 /** All entries below a folder, page by page. Keys may be deleted meanwhile. */
 async function* entriesBelow(folder, dc = datacenter.name) {
@@ -50,15 +52,23 @@ async function inTransactions(writes, afterEach = () => {}) {
   await send();
 }
 
+/** What all keys begin with. A file has whole names, which need not be in the open folder. */
+const commonFolder = keys => keys.reduce((folder, key) => {
+  while (!key.startsWith(folder)) folder = folder.replace(/[^/]*\/$/, '');
+  return folder;
+}, keys[0].replace(/[^/]*$/, ''));
+
 /** Reads a file of "kv export" and shows what it would change before it writes. */
-export async function upload(folder, file) {
-  const entries = await attempt(async () => parse(await file.text()));
-  if (!Array.isArray(entries)) return;
+export async function upload(file) {
+  const entries = parse(await file.text());
+  if (!Array.isArray(entries) || !entries.length || !entries.every(each => typeof each?.key === 'string')) throw new Error(`${file.name} has no keys in the format of "kv export".`);
   const known = new Map();
-  for await (const each of entriesBelow(folder)) known.set(each.Key, each);
-  const fresh = entries.filter(each => !known.has(each.key)), changed = entries.filter(each => known.has(each.key) && (known.get(each.key).Value ?? '') !== each.value);
-  const written = [...fresh, ...changed];
+  for await (const each of entriesBelow(commonFolder(entries.map(entry => entry.key)))) known.set(each.Key, each);
+  const differs = ({ key, value, flags }) => (known.get(key).Value ?? '') !== value || flagsOf(known.get(key)) !== flagsOf({ Flags: flags });
+  const fresh = entries.filter(each => !known.has(each.key)), changed = entries.filter(each => known.has(each.key) && differs(each));
+  const written = [...fresh, ...changed], leased = changed.map(each => each.key).filter(key => known.get(key).Lease);
   if (!await confirm({ title: 'Import keys?', action: `Write ${count(written.length, 'key')}`, text: html`<p>${count(fresh.length, 'new key')}, ${changed.length} changed, ${entries.length - written.length} the same.</p>
+    ${leased.length ? html`<p class="banner">The import ends the lease of ${count(leased.length, 'key')}, which will then stay for good: ${someOf(leased)}</p>` : ''}
     ${changed.some(each => known.get(each.key).Session) ? html`<p class="banner bad">Sessions hold some of them. Writing breaks those locks.</p>` : ''}<p class="command"><code>praetor kv import -datacenter=${datacenter.name} @${file.name}</code></p>` })) return;
   await attempt(() => inTransactions(written.map(({ key, value, flags }) => [{ KV: { Verb: 'cas', Index: known.get(key)?.ModifyIndex ?? 0, Key: key, Value: value, Flags: flags } }])), `${count(written.length, 'key')} written.`, { request: null });
 }
@@ -66,7 +76,7 @@ export async function upload(folder, file) {
 /** A move for the shell, with a transaction for each key. */
 function asCommand(folder, to, isCopy) {
   const operations = `{Verb: "check-not-exists", Key: $key}, {Verb: "set", Key: $key, Value, Flags}${isCopy ? '' : ', {Verb: "delete-cas", Key, Index: .ModifyIndex}'}`;
-  const program = `.[] | ${isCopy ? '' : 'select(.Session | not) | '}($to + (.Key | ltrimstr($from))) as $key | [{KV: (${operations})}]`;
+  const program = `.[] | select(${isCopy ? '' : '.Session or '}.Lease | not) | ($to + (.Key | ltrimstr($from))) as $key | [{KV: (${operations})}]`;
   return `${asCurl('GET', `kv/${inPath(folder)}?recurse`)} -fsS | jq -c --arg from ${quote(folder)} --arg to ${quote(to)} ${quote(program)}`
     + ` | while read -r each; do printf %s "$each" | ${asCurl('PUT', 'txn', new File([], '-'))} -fsS -o /dev/null || break; done`;
 }
@@ -77,25 +87,31 @@ export async function move(folder) {
   const asFolder = () => to.replace(/\/*$/, '/'), isPossible = () => to && !asFolder().startsWith(folder);
   const isSure = await show(`Move or copy ${folder}`, (close, draw) => html`<label>New name<input .value=${to} autofocus @input=${event => { to = event.target.value; draw(); }}></label>
     <label><input type="checkbox" @change=${event => { isCopy = event.target.checked; draw(); }}>Keep the old keys, too</label>
+    <p class="dim">Keys with a lease${isCopy ? '' : ' or a lock'} are left out: their owners go on using the old names.</p>
     ${isPossible() ? html`${commandLine(asCommand(folder, asFolder(), isCopy))}<p class="dim">The command needs jq; before version 1.7 it rounds large flags.</p>` : ''}
     <footer><button type="button" @click=${() => close(false)}>Cancel</button><button type="button" class="main" ?disabled=${!isPossible()} @click=${() => close(true)}>Go on</button></footer>`);
   if (!isSure) return undefined;
   to = asFolder();
-  const held = [];
+  const held = [], leased = [], progress = say('Working...', { isKept: true });
   let done = 0;
   async function* writes() {
-    for await (const { Key, Value, Flags, ModifyIndex, Session } of entriesBelow(folder)) {
+    for await (const { Key, Value, Flags, ModifyIndex, Session, Lease } of entriesBelow(folder)) {
+      // A transaction would make it permanent (leases 1).
+      if (Lease) { leased.push(Key); continue; }
       if (Session && !isCopy) { held.push(Key); continue; }
       const target = to + Key.slice(folder.length);
       yield [{ KV: { Verb: 'check-not-exists', Key: target } }, { KV: { Verb: 'set', Key: target, Value, Flags } }, ...isCopy ? [] : [{ KV: { Verb: 'delete-cas', Key, Index: ModifyIndex } }]];
     }
   }
   try {
-    await inTransactions(writes(), keys => { done += keys; });
-    say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'} to ${to}${held.length ? `. Held by sessions, and therefore still here: ${held.slice(0, 10).join(', ')}${held.length > 10 ? ' ...' : ''}` : ''}`);
+    await inTransactions(writes(), keys => { done += keys; progress.update(`${count(done, 'key')} so far...`); });
+    say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'} to ${to}${held.length ? `. Held by sessions, and therefore still here: ${someOf(held)}` : ''}`
+      + (leased.length ? `. Left out for their leases: ${someOf(leased)}` : ''), { isKept: held.length + leased.length > 0 });
     return to;
   } catch (failure) {
     say(`${count(done, 'key')} ${isCopy ? 'copied' : 'moved'}, then it stopped; each of the others is in one of the two folders. Do it again for those in ${folder}. ${failure.message}`, { isError: true });
     return undefined;
+  } finally {
+    progress.end();
   }
 }

@@ -1,8 +1,9 @@
 // Doors into and out of the mesh.
 import { get } from '../core/api.js';
+import { count } from '../core/format.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
-import { ofCounts, Reading, shown, toService } from '../core/parts.js';
+import { firstOf, ofCounts, Reading, shown, toService } from '../core/parts.js';
 import { link } from '../core/router.js';
 
 const kinds = { 'ingress-gateway': 'from outside into the mesh', 'api-gateway': 'from outside into the mesh', 'terminating-gateway': 'from the mesh to services outside', 'mesh-gateway': 'between datacenters and peers' };
@@ -10,7 +11,7 @@ let linked = new Map();
 
 const services = (place, name) => {
   if (!linked.has(name)) linked.set(name, new Reading(() => get(`catalog/gateway-services/${encodeURIComponent(name)}`, { signal: place.signal }), place.redraw));
-  return linked.get(name).view('its services', found => found?.length ? html`<ul class="list">${found.map(each => html`<li>${toService(each.Service.Name)} <span class="dim">${[each.Protocol, each.Port && `port ${each.Port}`, (each.Hosts ?? []).join(', ')].filter(Boolean).join(', ')}</span></li>`)}</ul>` : html`<p class="dim">No service is linked to it.</p>`);
+  return linked.get(name).view('its services', found => found?.length ? firstOf(found, 20, some => html`<ul class="list">${some.map(each => html`<li>${toService(each.Service.Name)} <span class="dim">${[each.Protocol, each.Port && `port ${each.Port}`, (each.Hosts ?? []).join(', ')].filter(Boolean).join(', ')}</span></li>`)}</ul>`) : html`<p class="dim">No service is linked to it.</p>`);
 };
 
 export const page = {
@@ -19,7 +20,7 @@ export const page = {
   enter: () => { linked = new Map(); },
   view: place => shown(place.topic('services'), 'gateways', ({ rows }) => {
     const found = rows.filter(row => row.kind in kinds);
-    return html`<h1>Gateways</h1>${found.length ? found.map(row => html`<section class="card"><h2>${status(ofCounts(row))} ${toService(row.name)} <span class="tag">${row.kind}</span></h2><p class="dim">${kinds[row.kind]}</p>${row.kind === 'mesh-gateway' ? '' : services(place, row.name)}
+    return html`<h1>Gateways</h1>${found.length ? found.map(row => html`<section class="card"><h2>${status(ofCounts(row))} ${toService(row.name)} <span class="tag">${row.kind}</span></h2><p class="dim">${count(row.instances, 'instance')}, ${kinds[row.kind]}</p>${row.kind === 'mesh-gateway' ? '' : services(place, row.name)}
         <p><a href=${link('config', row.kind, row.name)}>Its config entry</a></p></section>`)
       : html`<p class="empty">No gateway is registered. One lets services outside the mesh call those inside, or be called by them.</p>`}`;
   }),

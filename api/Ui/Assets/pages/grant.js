@@ -103,7 +103,8 @@ export const page = {
     state.list = list;
     return html`<div class="title">${heading}<span class="gap"></span>
         ${list === 'tokens' && !place.isNew ? html`<a class="button" href=${`${link('acls', 'explain')}?token=${encodeURIComponent(id)}`}>What may it do?</a><button type="button" @click=${() => clone(place)}>Clone</button>` : ''}
-        ${/^(policies|roles)$/.test(list) && !place.isNew ? html`<a class="button" href=${linkWith({ filter: state.value.Name }, 'acls', 'tokens')}>Tokens with it</a>` : ''}</div>
+        ${/^(policies|roles)$/.test(list) && !place.isNew ? html`<a class="button" href=${linkWith({ filter: state.value.Name }, 'acls', 'tokens')}>Tokens with it</a>` : ''}
+        ${list === 'policies' && !place.isNew ? html`<a class="button" href=${linkWith({ filter: `grants:${state.value.Name}` }, 'acls', 'roles')}>Roles with it</a>` : ''}</div>
       ${list === 'tokens' || list === 'roles' ? html`<p>Grants ${grants(state.object)}.</p>` : ''}
       ${state.value.SecretID && !/^<hidden>$/.test(state.value.SecretID) ? html`<details class="card" @toggle=${hideLater}><summary>Show the secret</summary><code>${state.value.SecretID}</code> ${copyButton(state.value.SecretID)}</details>` : ''}
       <section class="card fields">${list === 'tokens' && place.isNew ? template() : ''}${text('Name', 'Name')}${text('Type', 'Type', 'jwt, oidc, kubernetes, aws-iam')}${text('Description', 'Description')}${list === 'binding-rules' ? rule() : ''}${links('Policies', 'Policies')}${links('Roles', 'Roles')}${identities()}</section>

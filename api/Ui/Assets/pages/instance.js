@@ -1,5 +1,6 @@
 // One instance of a service: health, address, proxy, meta.
 import { datacenter, get, isThisAgent, put } from '../core/api.js';
+import { withLocalChecks } from '../core/checks.js';
 import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
@@ -43,8 +44,8 @@ export const page = {
   topics: ({ values }) => [topicOf('service', values)],
   title: ({ values }) => ({ name: values.id }),
   enter: ({ redraw, values, signal }) => { raw = new Reading(() => readFields(values, signal), redraw); },
-  view: ({ topic, values }) => shown(topic(topicOf('service', values)), values.id, ({ rows }) => {
-    const row = rows.find(each => each.node === values.node && each.id === values.id);
+  view: ({ topic, values, signal, redraw }) => shown(topic(topicOf('service', values)), values.id, ({ rows }) => {
+    const [row] = withLocalChecks({ signal, redraw }, rows.filter(each => each.node === values.node && each.id === values.id));
     if (!row) return html`<h1>${values.id}</h1><p class="empty">This instance is no longer registered. <span>Other instances: ${toService(values.name, values)}</span></p>`;
     return html`<div class="title">${status(statusOf(row))}<h1>${row.id}</h1><span>${toService(row.service, row)} on ${toNode(row.node, row)}</span>${origin(row)}${tags(row.tags)}<span class="gap"></span>
         ${row.peer ? '' : actions(row)}</div>${lostContact(rows)}

@@ -3,8 +3,9 @@ import { get } from '../core/api.js';
 import { filter } from '../core/filter.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, failed, filterBox, Reading, toService } from '../core/parts.js';
+import { empty, failed, filterBox, noMatch, Reading, toService } from '../core/parts.js';
 import { keep, link, linkWith } from '../core/router.js';
+import { column, numberColumn, Table } from '../core/table.js';
 
 let list;
 let asked = { source: '', destination: '' };
@@ -17,8 +18,8 @@ async function ask(place) {
     const [{ Allowed: isAllowed }, matches] = await Promise.all([
       get(`connect/intentions/check?${new URLSearchParams({ source, destination })}`, { signal: place.signal }),
       get(`connect/intentions/match?by=destination&name=${encodeURIComponent(destination)}`, { signal: place.signal })]);
-    const rule = (matches[destination] ?? []).find(each => !each.SourcePeer && (each.SourceName === source || each.SourceName === '*'));
-    verdict = { source, destination, isAllowed, rule };
+    const [rule, ...others] = (matches[destination] ?? []).filter(each => !each.SourcePeer && (each.SourceName === source || each.SourceName === '*'));
+    verdict = { source, destination, isAllowed, rule, others };
   } catch (failure) {
     verdict = { failure };
   }
@@ -29,10 +30,23 @@ const ruleText = rule => `${rule.SourceName} -> ${rule.DestinationName} (${rule.
 
 const answer = () => !verdict ? '' : verdict.failure ? failed(verdict.failure) : html`<p class=${`banner ${verdict.isAllowed ? 'ok' : 'bad'}`} role="status">
   <b>${verdict.isAllowed ? 'Allowed' : 'Denied'}</b> ${verdict.rule ? html`by ${ruleText(verdict.rule)}${verdict.rule.Permissions?.length ? ': it depends on the request' : ''}` : 'by the default'}
-  ${verdict.isAllowed ? '' : html`<a class="button" href=${linkWith({ source: verdict.source, destination: verdict.destination }, 'intentions', 'create')}>Allow</a>`}</p>`;
+  ${verdict.isAllowed ? '' : html`<a class="button" href=${linkWith({ source: verdict.source, destination: verdict.destination }, 'intentions', 'create')}>Allow</a>`}</p>
+  ${verdict.others.length ? html`<p class="dim">These fit, too, but come later: ${verdict.others.map(ruleText).join(', ')}</p>` : ''}`;
 
 /** The address of one intention, as Consul's UI has it. */
 const toIntention = each => `${link('intentions')}/${[each.SourcePeer ? 'peer' : 'default', each.SourcePeer ?? '', each.SourceNS, each.SourceName, 'default', each.DestinationNS, each.DestinationName].filter((part, i) => i !== 1 || part).map(encodeURIComponent).join(':')}`;
+
+/** An intention as a row of the table. */
+export const intentionRow = each => ({ ...each, id: toIntention(each), source: each.SourceName, destination: each.DestinationName, action: each.Action || 'by request' });
+
+const party = (name, peer) => html`${name === '*' ? 'every service' : toService(name, { peer })} ${peer ? html`<span class="tag peer">${peer}</span>` : ''}`;
+
+export const table = new Table({
+  label: 'Intentions', key: 'id', open: row => row.id,
+  columns: [column('source', 'Source', 100, 1, row => party(row.source, row.SourcePeer)),
+    column('action', 'Action', 96, 0, row => html`<a class=${row.Action === 'deny' ? 'bad' : 'ok'} href=${row.id}>${row.Action || count(row.Permissions.length, 'permission')}</a>`),
+    column('destination', 'Destination', 100, 1, row => party(row.destination)), column('Description', 'Description', 120, 2), numberColumn('Precedence', 'Precedence', 88)],
+});
 
 const mostInMatrix = 40;
 
@@ -47,9 +61,10 @@ function matrix(found) {
 }
 
 export const page = {
+  isFull: true,
   topics: () => ['intentions'],
   title: () => ({ name: 'Intentions' }),
-  enter: ({ signal, redraw }) => { verdict = null; list = new Reading(() => get('connect/intentions', { signal }), redraw); },
+  enter: ({ signal, redraw }) => { verdict = null; list = new Reading(() => get('connect/intentions', { signal }).then(found => found.map(intentionRow)), redraw); },
   view: place => {
     list.follow(place.topic('intentions'));
     const isMatrix = place.query.has('matrix');
@@ -58,12 +73,9 @@ export const page = {
       <section class="card"><h2>May one service call another?</h2><p>${box('source')} -> ${box('destination')} <button type="button" @click=${() => ask(place)}>Ask</button></p>${answer()}</section>
       <div class="title">${filterBox(place, { hint: 'words, action:deny' })}<button type="button" class="small" aria-pressed=${String(isMatrix)} @click=${() => { keep({ matrix: isMatrix ? '' : '1' }); place.redraw(); }}>Matrix</button></div>
       ${list.view('intentions', all => {
-        const found = all.map(each => ({ ...each, source: each.SourceName, destination: each.DestinationName, action: each.Action || 'by request' })).filter(filter(place.query.get('filter') ?? '', ['source', 'destination', 'action', 'Description']));
+        const found = all.filter(filter(place.query.get('filter') ?? '', ['source', 'destination', 'action', 'Description']));
         if (isMatrix && found.length) return matrix(found);
-        return found.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Source</th><td></td><th>Destination</th><th>Precedence</th><th>Description</th></tr></thead><tbody>${found.slice(0, 1000).map(each => html`<tr>
-            <td>${each.SourceName === '*' ? 'every service' : toService(each.SourceName, { peer: each.SourcePeer })} ${each.SourcePeer ? html`<span class="tag">${each.SourcePeer}</span>` : ''}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}><a href=${toIntention(each)}>${each.Action || count(each.Permissions.length, 'permission')}</a></td>
-            <td>${each.DestinationName === '*' ? 'every service' : toService(each.DestinationName)}</td><td>${each.Precedence}</td><td>${each.Description ?? ''}</td></tr>`)}</tbody></table></div>`
-          : all.length ? html`<p class="empty">No intention fits this filter.</p>` : empty('There are no intentions: the default decides for all.', 'praetor intention create -allow web db', 'intention');
+        return found.length ? table.set(found) : all.length ? noMatch('intention') : empty('There are no intentions: the default decides for all.', 'praetor intention create -allow web db', 'intention');
       })}`;
   },
 };

@@ -23,6 +23,8 @@ async function load(place) {
   try {
     [state.entry] = await get(path(key), { signal: place.signal });
     state.failure = null;
+    [state.session] = state.entry.Session && await get(`session/info/${state.entry.Session}`, { signal: place.signal }).catch(() => []) || [];
+    if (place.signal.aborted) return;
   } catch (failure) {
     if (failure.name === 'AbortError') return;
     state.entry = null;
@@ -40,7 +42,7 @@ async function begin(place, text = textOf(state.entry?.Value)) {
   if (text === null) return say('This value is no text. Save it to a file, change that, and upload it.');
   if (!await mayBreakLock('Edit')) return;
   const language = languageOf(keyOf(place), text);
-  Object.assign(state, { base: state.entry, text, problems: [], language });
+  Object.assign(state, { base: state.entry, first: state.entry, text, problems: [], language });
   state.editor = editor({
     text, language, label: `Value of ${keyOf(place)}`, save: () => save(place),
     changed: (next, problems) => {
@@ -55,10 +57,14 @@ async function begin(place, text = textOf(state.entry?.Value)) {
 
 const end = place => { state.editor = null; sessionStorage.removeItem(draftKey); place.redraw(); };
 
+/** A write without the lease would make the key permanent. */
+const leaseOf = entry => entry?.Lease ? `&ttl=${encodeURIComponent(entry.Lease)}` : '';
+
+/** The entry whose flags and lease a write keeps. A key can expire or be deleted during the edit. */
+const model = () => state.base ?? state.first;
+
 /** Writes only over the version that was read. Flags stay as they were: a write without them would reset them. */
-// A write without the lease would make the key permanent.
-const leaseOf = entry => entry?.Lease ? `&ttl=${entry.Lease}` : '';
-const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(state.base)}${leaseOf(state.base)}`);
+const target = place => path(keyOf(place), `cas=${state.base?.ModifyIndex ?? 0}&flags=${flagsOf(model())}${leaseOf(model())}`);
 
 /** Writes a whole value without the editor. */
 async function replace(place, value) {
@@ -88,6 +94,7 @@ async function save(place) {
   const isHeld = !!state.base?.Session;
   const isSure = await show(state.base ? 'Save these changes?' : 'Create this key?', close => html`${difference(before, state.text)}
     ${isHeld ? html`<p class="banner bad">A session holds this key. Writing to it breaks the lock: the holder's index becomes 0, and it may go on as if it still held the lock.</p>` : ''}
+    ${model()?.Lease ? html`<p class="banner">Its lease of ${model().Lease} begins again. An owner that renews it will write its own value back.</p>` : ''}
     ${state.problems.map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}
     ${command('PUT', target(place), state.text)}
     <footer><button type="button" ?autofocus=${isHeld} @click=${() => close(false)}>Go on editing</button><button type="button" class=${isHeld ? 'danger' : 'main'} ?autofocus=${!isHeld} @click=${() => close(true)}>${isHeld ? 'Break the lock and save' : 'Save'}</button></footer>`, { isWide: true });
@@ -155,7 +162,10 @@ function value(place) {
   return text === null ? hex(data) : code(text);
 }
 
-const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})` : ''}. <a href=${link('locks')}>Locks</a>
+/** What keeps a session alive. */
+const conditions = ({ TTL: ttl, NodeChecks: ofNode, ServiceChecks: ofServices }) => [ttl && `, TTL ${ttl}`, [...ofNode ?? [], ...(ofServices ?? []).map(each => each.ID)].map(id => `, check ${id}`)];
+
+const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})${conditions(state.session)}` : ''}. <a href=${linkWith({ filter: state.entry.Session }, 'locks')}>Renew or end it</a>
   ${copyButton(`${state.entry.Key} ${state.entry.LockIndex} ${state.entry.Session}`, 'Copy key, lock index and session')}</section>` : '';
 
 const create = place => {
@@ -175,7 +185,6 @@ export const page = {
     const draft = JSON.parse(sessionStorage.getItem(draftKey) ?? 'null');
     if (draft?.key === keyOf(place) && draft.dc === datacenter.name) state.draft = draft;
     if (place.query.get('edit') && !state.entry) begin(place);
-    if (state.entry?.Session) [state.session] = await get(`session/info/${state.entry.Session}`).catch(() => []) ?? [];
     state.isReadOnly = !await can('key', 'write', keyOf(place));
     place.redraw();
   },
@@ -199,7 +208,7 @@ export const page = {
         <button type="button" class="small" @click=${() => { state.draft = null; sessionStorage.removeItem(draftKey); place.redraw(); }}>Forget it</button></p>` : ''}
       ${!state.isRead && !state.editor ? waiting(key) : state.failure ? failed(state.failure, () => load(place))
         : state.editor ? editing(place)
-          : state.entry ? html`<p class="dim">${languageOf(key, textOf(state.entry.Value) ?? '') || (textOf(state.entry.Value) === null ? 'bytes' : 'text')}, ${bytes(bytesOf(state.entry.Value).length)}, flags ${flagsOf(state.entry)}, index ${state.entry.ModifyIndex}${lastWrite(place)}.${facts.aclsEnabled ? html` <a href=${linkWith({ resource: 'key', access: 'write', segment: key, who: 1 }, 'acls', 'explain')}>Who may write it?</a>` : ''}</p>${value(place)}`
+          : state.entry ? html`<p class="dim">${languageOf(key, textOf(state.entry.Value) ?? '') || (textOf(state.entry.Value) === null ? 'bytes' : 'text')}, ${bytes(bytesOf(state.entry.Value).length)}, flags ${flagsOf(state.entry)}, ${state.entry.Lease ? `lease ${state.entry.Lease}, ` : ''}index ${state.entry.ModifyIndex}${lastWrite(place)}.${facts.aclsEnabled ? html` <a href=${linkWith({ resource: 'key', access: 'write', segment: key, who: 1 }, 'acls', 'explain')}>Who may write it?</a>` : ''}</p>${value(place)}`
             : html`<div class="empty"><p>There is no key of this name.</p><p><button type="button" class="main" @click=${() => begin(place)}>Create it</button> <button type="button" @click=${() => history(place)}>Was it deleted?</button></p></div>`}`;
   },
 };

@@ -4,14 +4,15 @@ import { code, hex } from '../core/code.js';
 import { attempt, show } from '../core/dialog.js';
 import { bytes, bytesOf, number, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, failed, Reading, toKey, waiting } from '../core/parts.js';
+import { empty, failed, Reading, toKey } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
 import { redraw } from '../core/store.js';
-import { Table } from '../core/table.js';
+import { column, Table } from '../core/table.js';
 import { download, move, remove, upload } from './folder.js';
 
 const step = 500;
-let level = { rows: [], more: false, failure: null, folder: null };
+/** The rows of the open folder, and how many pages of them are wanted. */
+let level, pages;
 let found = null;
 /** The key whose value is shown beside the list. */
 let chosen = null;
@@ -31,16 +32,23 @@ const table = new Table({
 const toFolderOrKey = row => row.isFolder ? `${link('kv')}/${inPath(row.folder + row.name)}/` : linkWith({ k: row.folder + row.name }, 'key');
 const folderOf = ({ values }) => values.folder ? `${values.folder.replace(/\/$/, '')}/` : '';
 
-async function load(place, after = '') {
-  const folder = folderOf(place);
-  try {
-    const answer = await get(`internal/ui/kv/${inPath(folder)}?limit=${step}${after ? `&after=${encodeURIComponent(after)}` : ''}`, { signal: place.signal });
-    const rows = answer.rows.map(([name, isFolder, keys, size, flags, session, index]) => ({ id: isFolder ? `${name}/` : name, name, isFolder, keys, bytes: size, flags, session, index, folder }));
-    level = { folder, rows: after ? [...level.rows, ...rows] : rows, more: answer.more, failure: null };
-  } catch (failure) {
-    if (failure.name !== 'AbortError') level = { folder, rows: [], more: false, failure };
+/** Reads all wanted pages again. A row that appears among those that were read before is new; one of a further page is not. */
+async function readLevel(place, before) {
+  const folder = folderOf(place), wanted = pages, rows = [];
+  const known = new Map(before?.rows.map(row => [row.id, row]));
+  let more = true;
+  for (let page = 0; more && page < wanted; page++) {
+    const answer = await get(`internal/ui/kv/${inPath(folder)}?limit=${step}&after=${encodeURIComponent(rows.at(-1)?.id ?? '')}`, { signal: place.signal });
+    rows.push(...answer.rows.map(([name, isFolder, keys, size, , session, index]) => ({ id: isFolder ? `${name}/` : name, name, isFolder, keys, bytes: size, session, index, folder })));
+    ({ more } = answer);
   }
-  place.redraw();
+  const now = performance.now(), end = !before ? -1 : before.more ? rows.findLastIndex(row => known.has(row.id)) : rows.length;
+  rows.forEach((row, i) => {
+    const old = known.get(row.id);
+    row.changedAt = old?.index === row.index ? old.changedAt : i <= end ? now : 0;
+    row.addedAt = old?.addedAt ?? row.changedAt;
+  });
+  return { rows, more };
 }
 
 async function search(place, words, inValues) {
@@ -55,10 +63,25 @@ async function search(place, words, inValues) {
 }
 
 /** A text with the words of the search marked. */
-function marked(text) {
-  const words = found.words.trim().split(/\s+/).sort((a, b) => b.length - a.length).map(word => word.replace(/\W/g, '\\$&'));
+function marked(text, asked) {
+  const words = asked.trim().split(/\s+/).sort((a, b) => b.length - a.length).map(word => word.replace(/\W/g, '\\$&'));
   return text.split(new RegExp(`(${words.join('|')})`, 'i')).map((part, i) => i % 2 ? html`<mark>${part}</mark>` : part);
 }
+
+const toMatch = match => linkWith({ k: match.name }, 'key');
+
+const matches = new Table({
+  label: 'Found keys', key: 'id', open: toMatch,
+  columns: [column('name', 'Key', 240, 1, match => html`<a href=${toMatch(match)}>${marked(match.name, match.words)}</a>`), column('line', 'Line', 160, 1, match => marked(match.line ?? '', match.words))],
+});
+
+const results = folder => found.failure ? failed(found.failure) : !found.matches.length ? empty(`No key below ${folder || 'the root'} has these words.`)
+  : html`${matches.hide(found.matches.some(match => match.line) ? [] : ['line']).set(found.matches.map((match, id) => ({ ...match, id, words: found.words })))}
+    ${found.more ? html`<p class="dim">There are more: add a word.</p>` : ''}`;
+
+/** A token can be allowed to read keys that it may not list. */
+const byName = folder => html`<form class="title" @submit=${event => { event.preventDefault(); go(toMatch({ name: event.target.key.value })); }}>
+  <input name="key" required aria-label="Name of a key" placeholder="Name of a key" .value=${folder}><button type="submit">Open</button></form>`;
 
 function choose({ isFolder, folder, name }) {
   chosen = isFolder ? null : { key: folder + name, entry: new Reading(() => get(`kv/${inPath(folder + name)}`), redraw) };
@@ -75,8 +98,8 @@ const toFolder = folder => `${link('kv')}/${inPath(folder)}`;
 /** What can be done with the folder as a whole. */
 async function more(place) {
   const folder = folderOf(place);
-  await show('This folder', close => html`<p><button type="button" @click=${() => { close(); attempt(() => download(folder)); }}>Save all keys to a file</button></p>
-    <label>Import a file of "kv export"<input type="file" accept="application/json" @change=${async event => { const [file] = event.target.files; close(); await upload(folder, file); load(place); }}></label>
+  await show('This folder', close => html`<p><button type="button" @click=${() => { close(); attempt(() => download(folder)); }}>Save all keys to a file</button> <span class="dim">without locks and leases</span></p>
+    <label>Import a file of "kv export"<input type="file" accept="application/json" @change=${async event => { const [file] = event.target.files; close(); await attempt(() => upload(file)); }}></label>
     ${folder ? html`<p><button type="button" @click=${async () => { close(); const to = await move(folder); if (to) go(toFolder(to)); }}>Move or copy this folder</button></p>` : ''}
     <footer>${folder ? html`<button type="button" class="danger" @click=${async () => { close(); if (await remove(folder)) go(toFolder(folder.replace(/[^/]+\/$/, ''))); }}>Delete this folder</button>` : ''}<button type="button" autofocus @click=${() => close()}>Close</button></footer>`);
 }
@@ -85,20 +108,22 @@ export const page = {
   isFull: true,
   topics: place => [`kv:${folderOf(place)}`],
   title: place => ({ name: folderOf(place) || 'Key/Value' }),
-  enter: place => { found = chosen = null; level = { folder: null }; load(place); },
+  enter: place => {
+    abort.abort();
+    [found, chosen, level, pages] = [null, null, null, 1];
+    level = new Reading(() => readLevel(place, level?.value), redraw);
+  },
   view: place => {
     const folder = folderOf(place), { index } = place.topic(`kv:${folder}`);
     // The stream tells only that something below has changed.
-    if (index && level.folder === folder && level.seen !== undefined && index > level.seen) load(place);
-    if (index) level.seen = index;
+    level.follow({ index });
     return html`<div class="title"><h1>${crumbs(folder)}</h1>
         <input type="search" aria-label="Find keys" placeholder="Find keys below: words in any order" size="36" @input=${event => search(place, event.target.value, event.target.closest('.title').querySelector('[type=checkbox]').checked)}>
         <label><input type="checkbox" @change=${event => search(place, event.target.closest('.title').querySelector('[type=search]').value, event.target.checked)}>in values</label>
         <span class="gap"></span><a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
-      ${found ? found.failure ? failed(found.failure) : html`<ul class="list">${found.matches.map(match => html`<li><a href=${linkWith({ k: match.name }, 'key')}>${marked(match.name)}</a> <span class="why">${marked(match.line ?? '')}</span></li>`)}</ul>
-          ${found.matches.length ? found.more ? html`<p class="dim">There are more: add a word.</p>` : '' : html`<p class="empty">No key below ${folder || 'the root'} has these words.</p>`}`
-        : level.failure ? failed(level.failure, () => load(place))
-          : level.folder !== folder ? waiting('keys') : level.rows.length ? html`<div class="split"><div>${table.set(level.rows)}</div>${chosen ? beside({ index }) : ''}</div>${level.more ? html`<p><button type="button" @click=${() => load(place, level.rows.at(-1).name)}>More than ${number(level.rows.length)}: go on</button></p>` : ''}`
-            : empty('There are no keys here.', `praetor kv put ${folder}name value`, 'key')}`;
+      ${found ? results(folder) : level.view('keys', ({ rows, more: hasMore }) => !rows.length ? empty('There are no keys here.', `praetor kv put ${folder}name value`, 'key')
+        : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>
+          ${hasMore ? html`<p><button type="button" @click=${() => { pages++; level.start(); }}>More than ${number(rows.length)}: go on</button></p>` : ''}`)}
+      ${level.failure?.status === 403 ? byName(folder) : ''}`;
   },
 };

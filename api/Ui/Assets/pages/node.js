@@ -1,43 +1,51 @@
 // One node: its health, services, distance to others, sessions.
 import { datacenter, facts, get, isThisAgent, put } from '../core/api.js';
+import { withLocalChecks } from '../core/checks.js';
 import { distance } from '../core/coordinates.js';
 import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, check, dashboards, empty, lostContact, origin, pairs, Reading, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { ago, check, dashboards, empty, filtered, filterIfLong, firstOf, lostContact, origin, pairs, Reading, shown, tabs, toNode, topicOf, toService, worst } from '../core/parts.js';
 import { link, linkIn } from '../core/router.js';
-import { changeLine } from './overview.js';
+import { column, numberColumn, Table } from '../core/table.js';
+import { changeList } from './changes.js';
+import { sessionList } from './locks.js';
+import { instanceList, instanceTable } from './service.js';
 
 const parts = [['health-checks', 'Health'], ['service-instances', 'Services'], ['round-trip-time', 'Round trip'], ['lock-sessions', 'Sessions'], ['members', "Members' view"], ['metadata', 'Meta'], ['changes', 'Changes']];
 /** A peer tells only about instances. */
 const partsOfImports = parts.filter(([name]) => ['health-checks', 'service-instances', 'metadata'].includes(name));
 let readings = {};
 
-const health = (_, rows) => {
-  const checks = rows.flatMap(row => row.checks);
+function health(place, rows) {
+  const checks = withLocalChecks(place, rows).flatMap(row => row.checks).sort((a, b) => rank(a.status) - rank(b.status) || (a.service ? 1 : 0) - (b.service ? 1 : 0));
   const owners = new Map(rows.map(row => [row.id, row.service]));
-  return html`<div class="stack">${checks.toSorted((a, b) => rank(a.status) - rank(b.status) || (a.service ? 1 : 0) - (b.service ? 1 : 0)).map(each => check(each, each.service ? { about: html`<span class="tag">${owners.get(each.service) ?? each.service}</span>` } : {}))}</div>${checks.length ? '' : html`<p class="dim">It has no checks.</p>`}`;
-};
+  const card = each => check(each, each.service ? { about: html`<span class="tag">${owners.get(each.service) ?? each.service}</span>` } : {});
+  return checks.length ? html`<div class="stack">${firstOf(checks, 50, some => some.map(card))}</div>` : empty('It has no checks.');
+}
 
-const services = (_, rows) => html`<div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Service</th><th>Id</th><th>Port</th><th>Tags</th></tr></thead><tbody>
-  ${rows.filter(row => row.service).map(row => html`<tr><td>${status(row.checks.length ? worst(row.checks.map(each => each.status)) : 'unknown')}</td><td>${toService(row.service, row)}</td>
-    <td>${toInstance(row)}</td><td>${row.port || ''}</td><td>${tags(row.tags)}</td></tr>`)}</tbody></table></div>`;
+const byService = instanceTable(column('service', 'Service', 110, 1, row => toService(row.service, row)));
 
-function roundTrip({ values }) {
+const services = (place, rows) => rows.some(row => row.service) ? instanceList(place, byService, rows.filter(row => row.service)) : empty('No service is registered on it.', '', 'service');
+
+const distances = new Table({ label: 'Round trips', key: 'node', columns: [column('node', 'To', 140, 1, row => toNode(row.node)), numberColumn('ms', 'Round trip', 90, row => `${row.ms.toFixed(2)} ms`)] });
+
+function roundTrip(place) {
+  const { values } = place;
   return readings.coordinates.view('distances', found => {
     const own = found.find(each => each.Node === values.name);
     const others = own ? found.filter(each => each.Node !== values.name).map(each => ({ node: each.Node, ms: distance(own.Coord, each.Coord) })).sort((a, b) => a.ms - b.ms) : [];
     if (!others.length) return html`<p class="empty">There is no distance to show: it takes two nodes with coordinates, and some minutes.</p>`;
     const part = share => others[Math.min(others.length - 1, Math.floor(others.length * share))].ms.toFixed(2);
     return html`<dl class="facts"><dt>Least</dt><dd>${part(0)} ms</dd><dt>Median</dt><dd>${part(0.5)} ms</dd><dt>95 of 100 below</dt><dd>${part(0.95)} ms</dd><dt>Most</dt><dd>${others.at(-1).ms.toFixed(2)} ms to ${toNode(others.at(-1).node)}</dd></dl>
-      <div class="scroll"><table class="plain-table"><tbody>${others.slice(0, 200).map(each => html`<tr><td>${toNode(each.node)}</td><td class="number">${each.ms.toFixed(2)} ms</td></tr>`)}</tbody></table></div>`;
+      ${filterIfLong(place, others.length, 'node')}${filtered(distances, others, ['node'], 'node')}`;
   });
 }
 
-const sessions = () => readings.sessions.view('sessions', found => found.length
-  ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Session</th><th>Name</th><th>TTL</th><th>Then its keys are</th><td></td></tr></thead><tbody>${found.map(each => html`<tr><td class="mono">${each.ID}</td><td>${each.Name}</td><td>${each.TTL || '-'}</td><td>${each.Behavior === 'delete' ? 'deleted' : 'released'}</td>
-      <td><button type="button" class="small danger" @click=${async () => { if (await confirm({ title: 'End this session?', text: 'Its locks are released. Who holds them must stop.', action: 'End session', request: ['PUT', `session/destroy/${each.ID}`] })) { await attempt(() => put(`session/destroy/${each.ID}`), 'The session has ended.'); readings.sessions.start(); } }}>End</button></td></tr>`)}</tbody></table></div>`
-  : html`<p class="dim">No sessions.</p>`);
+const sessions = place => shown(place.topic('sessions'), 'sessions', ({ rows }) => {
+  const own = rows.filter(row => row.node === place.values.name);
+  return own.length ? html`${filterIfLong(place, own.length, 'key or session')}${sessionList(own)}` : empty('No sessions.', '', 'session');
+});
 
 const gossipStatuses = ['none', 'alive', 'leaving', 'left', 'failed'];
 
@@ -57,7 +65,7 @@ function members({ values, signal, redraw }, rows) {
 
 const meta = (_, rows) => pairs(rows[0]?.nodeMeta);
 
-const changes = () => readings.changes.view('changes', found => found.changes.length ? html`<ul class="list">${found.changes.map(change => changeLine(change))}</ul>` : html`<p class="dim">Nothing since this server started.</p>`);
+const changes = () => readings.changes.view('changes', found => found.changes.length ? changeList(found.changes) : html`<p class="dim">Nothing since this server started.</p>`);
 
 const views = { 'health-checks': health, 'service-instances': services, 'round-trip-time': roundTrip, 'lock-sessions': sessions, members, metadata: meta, changes };
 
@@ -80,7 +88,7 @@ const action = (known, rows) => isThisAgent(known.name) ? maintenance(rows)
     : known.status === 'failed' ? html`<span class="dim">To remove it, run in ${datacenter.name}: <code>praetor force-leave ${known.name}</code></span>` : '';
 
 export const page = {
-  topics: ({ values }) => [topicOf('node', values), 'nodes'],
+  topics: ({ values }) => [topicOf('node', values), 'nodes', ...values.tab === 'lock-sessions' ? ['sessions'] : []],
   title: ({ values }, { topic }) => {
     const checks = (topic(topicOf('node', values)).rows ?? []).flatMap(row => row.checks);
     return { name: values.name, bad: checks.filter(each => each.status === 'critical').length, status: worst(checks.map(each => each.status)) };
@@ -89,7 +97,6 @@ export const page = {
     readings = {
       coordinates: new Reading(() => get('coordinate/nodes', { signal }), redraw),
       changes: new Reading(() => get(`internal/ui/changes?about=${encodeURIComponent(values.name)}`, { signal }), redraw),
-      sessions: new Reading(() => get(`session/node/${encodeURIComponent(values.name)}`, { signal }), redraw),
     };
   },
   view: place => {

@@ -1,13 +1,13 @@
 // Is the machine gone, or only unreachable?
 import { datacenter, facts, get } from '../core/api.js';
 import { distance } from '../core/coordinates.js';
-import { number } from '../core/format.js';
 import { filter } from '../core/filter.js';
+import { number } from '../core/format.js';
 import { html } from '../core/html.js';
-import { rank, status } from '../core/icons.js';
-import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, origin, Reading, shown, toNode } from '../core/parts.js';
+import { rank } from '../core/icons.js';
+import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, noMatch, origin, Reading, shown, toNode } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
-import { Table } from '../core/table.js';
+import { statusColumn, Table } from '../core/table.js';
 
 const mostGroups = 12;
 let distances = null;
@@ -22,15 +22,15 @@ async function readDistances(signal) {
 const roundTrip = row => row.dc === facts.datacenter && !row.peer ? distances?.value?.get(row.name) : undefined;
 
 const table = new Table({
-  label: 'Nodes', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'nodes', row.name),
+  label: 'Nodes', key: 'unique', open: row => linkIn(row, 'nodes', row.name),
   columns: [
-    { name: 'status', isFixed: true, title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
+    statusColumn,
     { name: 'group', isFixed: true, title: 'Group', width: 'minmax(60px, .8fr)' },
     { name: 'name', isFixed: true, title: 'Node', width: 'minmax(140px, 1.2fr)', view: row => html`${toNode(row.name, row)}${origin(row)}` },
     { name: 'address', title: 'Address', width: 'minmax(100px, 1fr)' },
     { name: 'role', title: 'Role', width: '80px' },
     { name: 'services', title: 'Services', width: '72px', isNumber: true },
-    { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
+    { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
     { name: 'version', title: 'Version', width: '80px' },
     { name: 'rtt', title: 'Round trip', width: '84px', isNumber: true, view: row => roundTrip(row)?.toFixed(2).concat(' ms'), sort: row => roundTrip(row) ?? Number.MAX_VALUE },
     { name: 'since', title: 'Since', width: '72px', isNumber: true, view: row => row.failing ? ago(row.since) : '', sort: row => -Math.abs(row.since) },
@@ -66,7 +66,7 @@ export const page = {
     for (const row of rows) counts[row.status] = (counts[row.status] ?? 0) + 1;
     const found = rows.filter(row => (!query.get('status') || row.status === query.get('status')) && test(row));
     return html`<div class="title"><h1>Nodes</h1>${filterBox(place, { counts, hint: 'words, role:leader, version:1', error: test.error })}<span class="gap"></span>
-        ${table.news}${groupChoice(place, rows)}${columnsButton(place, table)}<span class="dim" role="status">${number(found.length)} of ${number(rows.length)}</span></div>${by ? groupSizes(found) : ''}
-      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? html`<p class="empty">No node fits this filter.</p>` : empty('No node is to be seen.')}${hiddenRows('node')}`;
+        ${groupChoice(place, rows)}${columnsButton(place, table)}<span class="dim" role="status">${number(found.length)} of ${number(rows.length)}</span></div>${by ? groupSizes(found) : ''}
+      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? noMatch('node') : empty('No node is to be seen.')}${hiddenRows('node')}`;
   }),
 };

@@ -34,6 +34,9 @@ async function remove(server, servers) {
 const slowDisk = 25;
 const disk = ms => ms === undefined ? '' : ms < slowDisk ? `${ms} ms` : html`<b class="warn">${ms} ms, slow</b>`;
 
+/** What every token may know. */
+const basics = cluster => cluster && readings.health.failure ? html`<p>${cluster.leader} leads. Voters: ${cluster.servers.filter(each => each.voter).map(each => each.name).join(', ')}.</p>` : '';
+
 const servers = cluster => readings.health.view('servers', found => html`<p>${found.FailureTolerance > 0 ? `The cluster can lose ${count(found.FailureTolerance, 'more server')}.` : found.Servers.length === 1 ? 'This is the only server: while it is down, nothing can be written.' : html`<b class="warn">The cluster can lose no server.</b>`}</p>
   <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Server</th><th>Role</th><th>Last contact</th><th>Behind</th><th>Version</th><th>Stable for</th><th title="99 of 100 writes were on disk in this time, over the last minutes">Disk</th><td></td></tr></thead><tbody>${found.Servers.toSorted((a, b) => a.Name.localeCompare(b.Name)).map(server => html`<tr><td>${status(server.Healthy ? 'passing' : 'critical')}</td><td>${toNode(server.Name)}</td>
     <td>${server.Leader ? 'leader' : server.Voter ? 'voter' : 'no voter'}</td><td>${server.Leader ? '-' : server.LastContact.replace(/\.\d+/, '')}</td><td>${server.Leader || !server.LastIndex ? '-' : number(Math.max(...found.Servers.map(each => each.LastIndex)) - server.LastIndex)}</td><td>${server.Version}</td><td>${server.StableSince ? span((Date.now() - Date.parse(server.StableSince)) / 1000) : ''}</td><td>${disk(cluster?.servers.find(each => each.name === server.Name)?.disk)}</td>
@@ -140,7 +143,7 @@ export const page = {
   enter: ({ signal, redraw }) => {
     readings = { health: new Reading(() => health(signal), redraw).every(period, signal), keyring: new Reading(() => get('operator/keyring', { signal }).catch(failure => /Keyring is empty/.test(failure.message) ? [] : Promise.reject(failure)), redraw), autopilot: new Reading(() => get('operator/autopilot/configuration', { signal }), redraw) };
   },
-  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }) : servers(topic('cluster').value)}</section>
+  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
     <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>

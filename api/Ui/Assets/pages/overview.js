@@ -1,11 +1,11 @@
 // Is it us? What broke, when, and what changed just before?
-import { datacenter, facts, get, isThisAgent } from '../core/api.js';
+import { datacenter, facts } from '../core/api.js';
 import { isTroubled } from '../core/banners.js';
 import { count, number } from '../core/format.js';
 import { html, keyed } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, at, origin, plainTable, Reading, shown, toKey, toNode, toService, worst, writer } from '../core/parts.js';
-import { link, linkIn, linkWith, toPage } from '../core/router.js';
+import { ago, at, origin, plainTable, shown, toKey, toNode, toService, worst, writer } from '../core/parts.js';
+import { go, link, linkIn, linkWith, toPage } from '../core/router.js';
 import { connection, topicIn } from '../core/store.js';
 
 /** Failing checks as troubles: one a service; a failed node hides the checks that it explains. */
@@ -40,20 +40,16 @@ const subject = change => {
 export const changeLine = (change, mark) => html`<li class=${change.time <= mark + 1000 && mark - change.time < 600_000 ? 'marked' : ''}>${at(change.time)} <span class="why">${subject(change)} ${change.from && change.to ? `${change.from} -> ${change.to}` : change.to || change.from} ${change.place ? `(${change.place})` : ''}
   ${change.times > 1 ? html`<span class="tag">${change.times} changes</span>` : ''}</span><span class="time">${writer(change.by)}</span></li>`;
 
-let measured = null;
+const kinds = { '': 'All', service: 'Services', node: 'Nodes', key: 'Keys', config: 'Config', acl: 'Access' };
 
-/** Only the leader measures commits, and an agent tells only its own metrics. */
-function writeTime({ signal, redraw }) {
-  measured ??= new Reading(() => get('internal/ui/metrics-history', { signal }), redraw);
-  const { lines = [], step } = measured.value ?? {};
-  const times = lines.find(line => line.name === 'raft.commitTime')?.worst.slice(-300 / step).filter(ms => ms !== null);
-  return times?.length ? `Writes of the last 5 min took at most ${Math.max(...times).toFixed(1)} ms.` : '';
-}
+/** Buttons that lead to the changes of one kind. */
+export const kindChips = chosen => html`<span class="chips">${Object.entries(kinds).map(([kind, title]) =>
+  html`<button type="button" class="small" aria-label=${`Changes: ${title}`} aria-pressed=${String(kind === chosen)} @click=${() => go(linkWith({ kind }, 'changes'))}>${title}</button>`)}</span>`;
 
-const servers = (cluster, place) => html`<section class="card"><h2>Servers</h2>
+const servers = cluster => html`<section class="card"><h2>Servers</h2>
   <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
   ${cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance === undefined ? '' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}
-  ${isThisAgent(cluster.leader) ? writeTime(place) : ''}</p>
+  ${cluster.writeTime === undefined ? '' : `Writes take ${cluster.writeTime} ms (median).`}</p>
   <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${server.healthy === undefined ? html`${status('unknown', 'not known')} ${server.name}` : html`${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)}`} <span class="dim">${server.name === cluster.leader ? cluster.leaderSince ? html`leader for ${ago(cluster.leaderSince)}` : 'leader' : server.voter ? 'voter' : 'no voter'}</span></li>`)}</ul></section>`;
 
 const figure = (title, to, value, bad = 0) => html`<div><dt>${to === null ? title : html`<a href=${link(to)}>${title}</a>`}</dt><dd>${number(value ?? 0)}${bad ? html`<small class="bad">${number(bad)} failing</small>` : ''}</dd></div>`;
@@ -76,18 +72,12 @@ const allWell = cluster => facts.aclsEnabled && !cluster?.seesAll
   ? html`<p class="banner">Nothing fails that your token may read. It may not read every service and node. <a href=${linkWith({ resource: 'service', access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>`
   : isTroubled() ? html`<p class="dim">No failing check is known.</p>` : html`<p class="banner ok">${status('passing')} Everything passes.</p>`;
 
-const recent = ({ topic, query }) => html`<section class="card"><h2>Recent changes</h2>${shown(topic('changes'), 'changes', ({ rows }) => rows.length
+const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic('changes'), 'changes', ({ rows }) => rows.length
   ? html`<ul class="list">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30).map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
   : html`<p class="dim">No change is known.</p>`)}</section>`;
 
 export const page = {
   topics: () => datacenter.isAll ? ['failing'] : ['failing', 'changes'],
-  enter: ({ signal }) => {
-    measured = null;
-    // A token that may not read the metrics is refused only once.
-    const timer = setInterval(() => !document.hidden && measured?.isDone && measured.failure?.status !== 403 && measured.start(), 10_000);
-    signal.addEventListener('abort', () => clearInterval(timer));
-  },
   title: (_, { topic }) => {
     const found = troubles(topic('failing').rows ?? []);
     return { name: '', bad: found.length, status: worst(found.map(each => each.status)) };
@@ -102,6 +92,6 @@ export const page = {
             <ul class="list troubles">${all.slice(0, 50).map(each => keyed(each.key, trouble(each)))}</ul>${all.length > 50 ? html`<p><a href=${toPage('services')}>All ${number(all.length)}</a></p>` : ''}</section>`
         : allWell(cluster))}
       ${datacenter.isAll ? html`<section class="card"><h2>Datacenters</h2>${plainTable(['', 'Datacenter', 'Health', 'Leader', 'Servers', 'Services', 'Nodes', 'Keys'], datacenter.known.map(dc => summary(dc, all)))}</section>`
-        : cluster ? html`${peers(cluster)}<div class="pair">${servers(cluster, place)}${totals(cluster, { services, nodes })}</div>${recent({ topic, query })}` : ''}`;
+        : cluster ? html`${peers(cluster)}<div class="pair">${servers(cluster)}${totals(cluster, { services, nodes })}</div>${recent({ topic, query })}` : ''}`;
   },
 };

@@ -3,7 +3,9 @@ import { del, get, post, put } from '../core/api.js';
 import { editor } from '../core/code.js';
 import { attempt, confirm, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
-import { empty, plainTable, Reading, toService } from '../core/parts.js';
+import { empty, filterBox, filtered, Reading, toService } from '../core/parts.js';
+import { redraw as drawAgain } from '../core/store.js';
+import { actionColumn, column, Table } from '../core/table.js';
 
 const template = { Name: 'web', Service: { Service: 'web', Failover: { NearestN: 2 } } };
 let list, result;
@@ -25,18 +27,24 @@ async function remove({ ID: id, Name: name }) {
   if (await confirm({ title: `Delete ${name || id}?`, action: 'Delete', request: ['DELETE', `query/${id}`], text: 'Its name is no longer found, by HTTP and by DNS.' })) await attempt(() => del(`query/${id}`), 'The query is deleted.');
 }
 
-function row({ signal, redraw }, each) {
-  const ask = verb => () => { result = new Reading(() => get(`query/${encodeURIComponent(each.Name || each.ID)}/${verb}`, { signal }), redraw); };
-  const actions = { Run: ask('execute'), Explain: ask('explain'), Edit: () => edit(each), Delete: () => remove(each) };
-  return html`<tr><td><b>${each.Name || each.ID}</b></td><td>${toService(each.Service.Service)}</td><td>${failover(each.Service.Failover ?? {})}</td>
-    <td class="number">${Object.entries(actions).map(([title, run]) => html`<button type="button" class="small" @click=${run}>${title}</button> `)}</td></tr>`;
+function buttons({ query }) {
+  const ask = verb => () => { result = new Reading(() => get(`query/${encodeURIComponent(query.Name || query.ID)}/${verb}`), drawAgain); };
+  const actions = { Run: ask('execute'), Explain: ask('explain'), Edit: () => edit(query), Delete: () => remove(query) };
+  return Object.entries(actions).map(([title, run]) => html` <button type="button" class="small" @click=${run}>${title}</button>`);
 }
+
+const rowOf = query => ({ query, name: query.Name || query.ID, service: query.Service.Service, failover: failover(query.Service.Failover ?? {}) });
+
+const table = new Table({
+  label: 'Prepared queries', key: 'name',
+  columns: [column('name', 'Name', 110, 1), column('service', 'Service', 110, 1, row => toService(row.service)), column('failover', 'Elsewhere if none is healthy', 180, 1), actionColumn(220, buttons)],
+});
 
 export const page = {
   topics: () => ['queries'],
   title: () => ({ name: 'Prepared queries' }),
   enter: ({ signal, redraw }) => { result = null; list = new Reading(() => get('query', { signal }), redraw); },
-  view: place => html`<div class="title"><h1>Prepared queries</h1><span class="gap"></span><button type="button" class="main" @click=${() => edit(template)}>New query</button></div>
-    ${list.follow(place.topic('queries')).view('queries', found => found.length ? plainTable(['Name', 'Service', 'Elsewhere if none is healthy', ''], found.map(each => row(place, each))) : empty('There are no prepared queries.', '', 'query'))}
+  view: place => html`<div class="title"><h1>Prepared queries</h1>${filterBox(place, { hint: 'name or service' })}<span class="gap"></span><button type="button" class="main" @click=${() => edit(template)}>New query</button></div>
+    ${list.follow(place.topic('queries')).view('queries', found => found.length ? filtered(table, found.map(rowOf), ['name', 'service'], 'query') : empty('There are no prepared queries.', '', 'query'))}
     ${result ? html`<section class="card"><h2>Answer</h2>${result.view('the answer', found => html`<pre class="output" tabindex="0">${JSON.stringify(found, null, 2)}</pre>`)}</section>` : ''}`,
 };

@@ -1,15 +1,19 @@
 // Why is it failing, who is hurt, how do I reach it?
 import { facts, get } from '../core/api.js';
 import { line } from '../core/chart.js';
+import { withLocalChecks } from '../core/checks.js';
 import { copyButton } from '../core/dialog.js';
+import { filter } from '../core/filter.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ofService } from '../core/metrics.js';
-import { ago, at, dashboards, empty, lasts, lostContact, origin, output, pairs, Reading, schedule, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { ago, at, dashboards, empty, filtered, filterIfLong, firstOf, lasts, lostContact, origin, output, pairs, Reading, schedule, shown, tabs, tags, toInstance, toNode, topicOf, toService, worst } from '../core/parts.js';
 import { link, linkIn, linkWith } from '../core/router.js';
-import { dns } from './dns.js';
-import { changeLine } from './overview.js';
+import { actionColumn, column, numberColumn, statusColumn, Table } from '../core/table.js';
+import { changeList } from './changes.js';
+import { dns, dnsName } from './dns.js';
+import { intentionRow, table as intentionTable } from './intentions.js';
 import { proxyCards, reportedTraffic, reportsOf } from './proxies.js';
 import { routes } from './routing.js';
 
@@ -45,29 +49,55 @@ function failures(rows) {
     if (each.status === 'passing') continue;
     const key = `${each.name}\n${each.status}\n${each.output.replace(/\d+(\.\d+)?(ms|us|s)\b/g, '')}`;
     const known = found.get(key) ?? { ...each, places: [] };
+    known.target ||= each.target;
     known.places.push(row);
     found.set(key, known);
   }
   return [...found.values()].sort((a, b) => rank(a.status) - rank(b.status) || b.places.length - a.places.length);
 }
 
-const instances = (_, rows) => html`
-  ${failures(rows).map(each => html`<section class="card"><p>${status(each.status)} <b>${each.name}</b> ${lasts(each)} on ${count(each.places.length, 'instance')}:
-    ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}${schedule(each)}</section>`)}
-  <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Node</th><th>Id</th><th>Address</th><th>Tags</th><th>Since</th><td></td></tr></thead><tbody>
-  ${rows.toSorted((a, b) => rank(statusOf(a)) - rank(statusOf(b)) || a.node.localeCompare(b.node)).slice(0, 500).map(row => html`<tr><td>${status(statusOf(row))}</td><td>${toNode(row.node, row)}</td>
-    <td>${toInstance(row)}</td><td class="mono">${addressOf(row)}</td><td>${tags(row.tags)}</td><td>${statusOf(row) === 'passing' ? '' : ago(Math.max(...row.checks.filter(each => each.status !== 'passing').map(each => each.since)))}</td>
-    <td>${copyButton(addressOf(row))}</td></tr>`)}</tbody></table></div>
-  ${rows.length > 500 ? html`<p class="dim">The worst 500 of ${count(rows.length, 'instance')}.</p>` : ''}`;
+const failure = each => html`<section class="card"><p>${status(each.status)} <b>${each.name}</b> ${lasts(each)} on ${count(each.places.length, 'instance')}:
+  ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>
+  ${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}${schedule(each)}</section>`;
+
+/** Gives rows of instances what tables show, the worst first. Rows are replaced when they change, so each is prepared once. */
+function prepared(rows) {
+  for (const row of rows) {
+    if (row.status) continue;
+    const times = row.checks.filter(each => each.status !== 'passing').map(each => each.since);
+    Object.assign(row, { status: statusOf(row), endpoint: addressOf(row), since: times.length ? Math.max(...times) : 0 });
+  }
+  return rows.toSorted((a, b) => rank(a.status) - rank(b.status) || a.key.localeCompare(b.key));
+}
+
+/** A table of instances; `first` is the column that tells them apart. */
+const instanceTable = first => new Table({
+  label: 'Instances', key: 'key', open: row => linkIn(row, 'services', row.service, 'instances', row.node, row.id),
+  columns: [statusColumn, first, column('id', 'Id', 110, 1, toInstance), column('endpoint', 'Address', 150, 1, row => html`<code>${row.endpoint}</code>`),
+    column('tags', 'Tags', 100, 1, row => tags(row.tags, 4)), numberColumn('since', 'Since', 72, row => ago(row.since)), actionColumn(64, row => copyButton(row.endpoint))],
+});
+
+const instanceList = (place, table, rows) => html`${filterIfLong(place, rows.length, 'words, tag:v1, status:critical')}
+  ${filtered(table, prepared(rows), ['node', 'service', 'id', 'endpoint', 'tags'], 'instance')}`;
+
+const byNode = instanceTable(column('node', 'Node', 110, 1, row => toNode(row.node, row)));
+
+const instances = (place, rows) => html`${firstOf(failures(withLocalChecks(place, rows)), 3, some => some.map(failure))}${instanceList(place, byNode, rows)}`;
 
 /** A check that fails everywhere points at what all depend on; one that fails once, at the machine. */
+const meaning = ({ failing, all }) => failing.length === all.length && all.length > 1 ? 'all instances: look at what they depend on' : failing.slice(0, 5).map(({ row }) => html`${toNode(row.node, row)} `);
+
+const checkTable = new Table({
+  label: 'Checks', key: 'name',
+  columns: [statusColumn, column('name', 'Check', 140, 1), column('bad', 'Fails on', 110, 0, row => `${row.bad} of ${row.all.length}`), column('', 'Where', 280, 2, meaning)],
+});
+
 function checks(_, rows) {
-  const byName = Map.groupBy(rows.flatMap(row => row.checks.map(each => ({ ...each, node: row.node }))), each => each.name);
-  return html`<div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Check</th><th>Fails on</th><th>What it means</th></tr></thead><tbody>${[...byName].map(([name, all]) => {
+  const found = [...Map.groupBy(rows.flatMap(row => row.checks.map(each => ({ ...each, row }))), each => each.name)].map(([name, all]) => {
     const failing = all.filter(each => each.status !== 'passing');
-    return html`<tr><td>${status(worst(all.map(each => each.status)))}</td><td>${name}</td><td>${failing.length} of ${all.length}</td>
-      <td class="dim">${failing.length === 0 ? '' : failing.length === all.length && all.length > 1 ? 'all instances: look at what they depend on' : html`${failing.slice(0, 5).map(each => html`${toNode(each.node, rows[0])} `)}`}</td></tr>`;
-  })}</tbody></table></div>`;
+    return { name, all, failing, bad: failing.length, status: worst(failing.map(each => each.status)) };
+  });
+  return found.length ? checkTable.set(found.sort((a, b) => rank(a.status) - rank(b.status))) : empty('It has no checks.');
 }
 
 /** Up to four numbers about traffic. */
@@ -86,30 +116,37 @@ const traffic = (place, { Protocol: protocol, Downstreams: callers }) => facts.m
   : html`${repeated(place, 'traffic', () => reportedTraffic(place.values.name, (callers ?? []).map(each => each.Name), place.signal)).view('traffic', ({ own }) => html`<p>${numbers(own)}</p>`)}
     <p class="dim">Built-in proxies report their last seconds. History and latencies need a metrics store: ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "http://prometheus:9090" } }</p>`;
 
-const topology = place => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found)}</section><div class="pair">
-  <section class="card"><h2>Calls it</h2><ul class="list">${(found.Downstreams ?? []).map(each => edge(place.values.name, each, 'down', readings.get('traffic')?.value?.callers[each.Name]))}</ul>${found.Downstreams?.length ? '' : html`<p class="dim">Nobody that the mesh knows of.</p>`}</section>
-  <section class="card"><h2>Is called by it</h2><ul class="list">${(found.Upstreams ?? []).map(each => edge(place.values.name, each, 'up', readings.get('traffic')?.value?.called[each.Name]))}</ul>${found.Upstreams?.length ? '' : html`<p class="dim">Nothing that the mesh knows of.</p>`}</section></div>`);
+/** One side of the topology. */
+function side(place, title, edges, direction, stats) {
+  const found = edges.filter(filter(place.query.get('filter') ?? '', ['Name']));
+  return html`<section class="card"><h2>${title}</h2>${firstOf(found, 12, some => html`<ul class="list">${some.map(each => edge(place.values.name, each, direction, stats?.[each.Name]))}</ul>`)}
+    ${edges.length ? '' : html`<p class="dim">No service that the mesh knows of.</p>`}</section>`;
+}
+
+const topology = place => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found)}</section>
+  ${filterIfLong(place, Math.max(found.Downstreams?.length ?? 0, found.Upstreams?.length ?? 0), 'name')}
+  <div class="pair">${side(place, 'Calls it', found.Downstreams ?? [], 'down', readings.get('traffic')?.value?.callers)}${side(place, 'Is called by it', found.Upstreams ?? [], 'up', readings.get('traffic')?.value?.called)}</div>`);
 
 const intentions = place => reading(place, 'intentions', () => get(`connect/intentions/match?by=destination&name=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('intentions', found => html`
-  <p class="dim">The first that fits decides.</p><div class="scroll"><table class="plain-table"><thead><tr><th>Source</th><th>Action</th><th>Destination</th><th>Precedence</th></tr></thead><tbody>
-  ${(found[place.values.name] ?? []).map(each => html`<tr><td>${each.SourceName}</td><td class=${each.Action === 'deny' ? 'bad' : 'ok'}>${each.Action || count(each.Permissions.length, 'permission')}</td><td>${each.DestinationName}</td><td>${each.Precedence}</td></tr>`)}
-  <tr><td>everyone else</td><td colspan="3" class="dim">as the default says</td></tr></tbody></table></div>`);
+  <div class="title"><p class="dim">The first that fits decides. For all other callers, the default does.</p><span class="gap"></span>
+    <a class="button" href=${linkWith({ destination: place.values.name }, 'intentions', 'create')}>New intention</a></div>
+  ${found[place.values.name]?.length ? intentionTable.set(found[place.values.name].map(intentionRow)) : empty('No intention has this destination.')}`);
 
 const routing = place => reading(place, 'routing', () => get(`discovery-chain/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('routes', found => routes(place, found.Chain));
 
 const proxies = place => repeated(place, 'proxies', () => reportsOf(place.values.name, place.signal)).view('proxies', proxyCards);
 
 const statuses = place => reading(place, 'statuses', () => get(`health/checks/${encodeURIComponent(place.values.name)}?history`, { signal: place.signal })).view('status changes', found => found.length
-  ? html`<ul class="list">${found.slice(-200).toReversed().map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} ${toNode(each.Node)} ${each.Name} <span class="why">${each.Output.split('\n')[0]}</span></li>`)}</ul>` : html`<p class="dim">No check has changed its status.</p>`);
+  ? firstOf(found.toReversed(), 50, some => html`<ul class="list">${some.map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} ${toNode(each.Node)} ${each.Name} <span class="why">${each.Output.split('\n')[0]}</span></li>`)}</ul>`) : html`<p class="dim">No check has changed its status.</p>`);
 
 const others = place => reading(place, 'changes', () => get(`internal/ui/changes?about=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('changes', found => found.changes.length
-  ? html`<ul class="list">${found.changes.map(change => changeLine(change))}</ul>` : html`<p class="dim">Nothing since this server remembers.</p>`);
+  ? changeList(found.changes) : html`<p class="dim">Nothing since this server remembers.</p>`);
 
 const changes = place => html`<section class="card"><h2>Status of its checks</h2>${statuses(place)}</section><section class="card"><h2>All changes since this server started</h2>${others(place)}</section>`;
 
 /** Services behind a gateway. */
 const linked = place => reading(place, 'linked', () => get(`catalog/gateway-services/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('linked services', found => found?.length
-  ? html`<ul class="list">${found.map(each => html`<li>${toService(each.Service.Name)}</li>`)}</ul>` : html`<p class="empty">Only gateways have linked services, and none is linked to this one.</p>`);
+  ? firstOf(found, 50, some => html`<ul class="list">${some.map(each => html`<li>${toService(each.Service.Name)}</li>`)}</ul>`) : html`<p class="empty">Only gateways have linked services, and none is linked to this one.</p>`);
 
 const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, proxies, changes, tags: (_, rows) => html`<section class="card"><h2>Tags</h2><p>${tags([...new Set(rows.flatMap(row => row.tags ?? []))], 100)}</p></section><section class="card"><h2>Meta</h2>${pairs(rows[0]?.meta)}</section>` };
 
@@ -129,11 +166,11 @@ export const page = {
       else return html`<h1>${values.name}</h1>${empty(html`No instance of this service is registered. <a href=${link('services')}>All services</a>`, '', 'service')}`;
       const passing = rows.filter(row => statusOf(row) === 'passing' || statusOf(row) === 'unknown').length;
       return html`<div class="title">${status(worst(rows.map(statusOf)))}<h1>${values.name}</h1>${origin(values)}<span>${passing} of ${count(rows.length, 'instance')} ok</span>${tags([...new Set(rows.flatMap(row => row.tags ?? []))])}<span class="gap"></span>
-          ${dashboards('service', { 'Service.Name': values.name, 'Service.Namespace': 'default', 'Service.Partition': 'default' }, rows[0].meta)}</div>
+          ${dashboards('service', { 'Service.Name': values.name, 'Service.Namespace': 'default', 'Service.Partition': 'default' }, rows[0].meta)}${copyButton(dnsName(values), 'Copy DNS name', '')}</div>
         ${lostContact(rows)}${tabs(values.peer ? partsOfImports : parts, tab, linkIn(values, 'services', values.name))}
         ${(values.peer && !partsOfImports.some(([name]) => name === tab) ? instances : views[tab])(place, rows)}`;
     });
   },
 };
 
-export { addressOf, statusOf };
+export { addressOf, instanceList, instanceTable, statusOf };

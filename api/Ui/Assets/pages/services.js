@@ -1,13 +1,13 @@
 // Which services fail, and why?
 import { get } from '../core/api.js';
 import { download, show } from '../core/dialog.js';
-import { count, number } from '../core/format.js';
 import { filter } from '../core/filter.js';
+import { count, number } from '../core/format.js';
 import { html } from '../core/html.js';
-import { rank, status } from '../core/icons.js';
-import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, ofCounts, origin, output, Reading, shown, tags, toNode, toService, waiting } from '../core/parts.js';
+import { status } from '../core/icons.js';
+import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, noMatch, ofCounts, origin, output, Reading, shown, tags, toNode, toService, waiting } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
-import { Table } from '../core/table.js';
+import { statusColumn, Table } from '../core/table.js';
 
 const searched = ['name', 'tags', 'why', 'kind', 'source', 'peer'];
 
@@ -22,13 +22,13 @@ const peek = (row, isAsked) => isAsked && show(row.name, (close, draw) => {
 let peeked = null;
 
 const table = new Table({
-  label: 'Services', key: 'unique', onSort: sort => keep({ sort }), open: row => linkIn(row, 'services', row.name), peek,
+  label: 'Services', key: 'unique', open: row => linkIn(row, 'services', row.name), peek,
   columns: [
-    { name: 'status', isFixed: true, title: html`<span class="hidden">Status</span>`, width: '16px', view: row => status(row.status), sort: row => rank(row.status) },
+    statusColumn,
     { name: 'name', isFixed: true, title: 'Service', width: 'minmax(190px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
     { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? `${number(row.instances - row.bad)} of ${number(row.instances)} ok` : number(row.instances) },
-    { name: 'why', title: 'Why', width: 'minmax(0, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says')}</span>` },
-    { name: 'tags', title: 'Tags', width: 'minmax(0, 1fr)', view: row => tags(row.tags, 4) },
+    { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says')}</span>` },
+    { name: 'tags', title: 'Tags', width: 'minmax(80px, 1fr)', view: row => tags(row.tags, 4) },
     { name: 'nodes', title: 'Nodes', width: '60px', isNumber: true },
     { name: 'since', title: 'Since', width: '72px', isNumber: true, view: row => row.bad ? ago(row.since) : '', sort: row => -Math.abs(row.since) },
   ],
@@ -82,9 +82,9 @@ export const page = {
       for (const row of all) counts[row.status]++;
       const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && (!source || row.source === source) && test(row));
       return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, node:db, meta.a:b, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
-          <span class="gap"></span>${table.news}${columnsButton(place, table)}<button type="button" class="small" aria-label="Save as CSV" title="Save as CSV" @click=${() => save(found)}>CSV</button>
+          <span class="gap"></span>${columnsButton(place, table)}<button type="button" class="small" aria-label="Save as CSV" title="Save as CSV" @click=${() => save(found)}>CSV</button>
           <button type="button" class="small" aria-label="Save as JSON" title="Save as JSON" @click=${() => saveJson(found)}>JSON</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
-        ${details && !details.isKnown ? waiting('nodes and meta') : all.length ? found.length ? table.hide(hiddenColumns(query)).set(found, query.get('sort') || table.sort || 'status') : html`<p class="empty">No service fits this filter.</p>`
+        ${details && !details.isKnown ? waiting('nodes and meta') : all.length ? found.length ? table.hide(hiddenColumns(query)).set(found, query.get('sort') || table.sort || 'status') : noMatch('service')
           : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080')}${hiddenRows('service')}`;
     });
   },

@@ -53,7 +53,7 @@ public sealed class RemoteJwtKeySet
     public static readonly ObjectFields<RemoteJwtKeySet> Fields = new ObjectFields<RemoteJwtKeySet>()
         .String("URI", static r => r.Uri, static (r, v) => r.Uri = v)
         .Int("RequestTimeoutMs", static r => r.RequestTimeoutMs, static (r, v) => r.RequestTimeoutMs = v)
-        .Duration("CacheDuration", static r => r.CacheDurationNs, static (r, v) => r.CacheDurationNs = v)
+        .Duration("CacheDuration", static r => r.CacheDurationNs, static (r, v) => r.CacheDurationNs = v).Default("5m")
         .Bool("FetchAsynchronously", static r => r.FetchAsynchronously, static (r, v) => r.FetchAsynchronously = v)
         .Bool("UseSNI", static r => r.UseSni, static (r, v) => r.UseSni = v)
         .Object("RetryPolicy", JwksRetryPolicy.Fields, static r => r.RetryPolicy, static (r, v) => r.RetryPolicy = v)

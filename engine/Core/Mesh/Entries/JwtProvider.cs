@@ -14,7 +14,7 @@ public sealed class JwtProvider : ConfigEntry
         .Object("JSONWebKeySet", JwtKeySet.Fields, static e => e.JsonWebKeySet, static (e, v) => e.JsonWebKeySet = v)
         .ObjectList("Locations", JwtLocation.Fields, static e => e.Locations, static (e, v) => e.Locations = v)
         .Object("Forwarding", JwtForwarding.Fields, static e => e.Forwarding, static (e, v) => e.Forwarding = v)
-        .Int("ClockSkewSeconds", static e => e.ClockSkewSeconds, static (e, v) => e.ClockSkewSeconds = v)
+        .Int("ClockSkewSeconds", static e => e.ClockSkewSeconds, static (e, v) => e.ClockSkewSeconds = v).Default("30")
         .Object("CacheConfig", JwtCache.Fields, static e => e.CacheConfig, static (e, v) => e.CacheConfig = v));
 
     /// <inheritdoc/>
@@ -147,7 +147,7 @@ public sealed class JwtCache
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<JwtCache> Fields = new ObjectFields<JwtCache>()
-        .Int("Size", static c => c.Size, static (c, v) => c.Size = v);
+        .Int("Size", static c => c.Size, static (c, v) => c.Size = v).Default("100");
 
     /// <summary>Maximum number of tokens; 0 for the default.</summary>
     public long Size { get; internal set; }

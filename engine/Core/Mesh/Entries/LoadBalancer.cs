@@ -12,7 +12,7 @@ public sealed class LoadBalancer
 
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<LoadBalancer> Fields = new ObjectFields<LoadBalancer>()
-        .String("Policy", static b => b.Policy, static (b, v) => b.Policy = v)
+        .String("Policy", static b => b.Policy, static (b, v) => b.Policy = v).Default("round_robin")
         .Object("RingHashConfig", RingHashSettings.Fields, static b => b.RingHashConfig, static (b, v) => b.RingHashConfig = v)
         .Object("LeastRequestConfig", LeastRequestSettings.Fields, static b => b.LeastRequestConfig, static (b, v) => b.LeastRequestConfig = v)
         .ObjectList("HashPolicies", HashPolicy.Fields, static b => b.HashPolicies, static (b, v) => b.HashPolicies = v);
@@ -65,7 +65,7 @@ public sealed class LeastRequestSettings
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<LeastRequestSettings> Fields = new ObjectFields<LeastRequestSettings>()
-        .Int("ChoiceCount", static r => r.ChoiceCount, static (r, v) => r.ChoiceCount = v);
+        .Int("ChoiceCount", static r => r.ChoiceCount, static (r, v) => r.ChoiceCount = v).Default("2");
 
     /// <summary>Number of random instances of which the least busy is taken; 0 for the default.</summary>
     public long ChoiceCount { get; private set; }

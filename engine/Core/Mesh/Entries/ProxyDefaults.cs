@@ -15,9 +15,9 @@ public sealed class ProxyDefaults : ConfigEntry
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ProxyDefaults> Description = new("proxy-defaults", EntryRights.PublicMesh, new ObjectFields<ProxyDefaults>()
         .Json("Config", static e => e.Config, static (e, v) => e.Config = v, FieldStyle.Shown)
-        .String("Mode", static e => e.Mode, static (e, v) => e.Mode = v)
+        .String("Mode", static e => e.Mode, static (e, v) => e.Mode = v).Default("direct")
         .Object("TransparentProxy", TransparentProxySettings.Fields, static e => e.TransparentProxy, static (e, v) => e.TransparentProxy = v, FieldStyle.Shown)
-        .String("MutualTLSMode", static e => e.MutualTlsMode, static (e, v) => e.MutualTlsMode = v)
+        .String("MutualTLSMode", static e => e.MutualTlsMode, static (e, v) => e.MutualTlsMode = v).Default("strict")
         .Object("MeshGateway", MeshGatewaySettings.Fields, static e => e.MeshGateway, static (e, v) => e.MeshGateway = v, FieldStyle.Shown)
         .Object("Expose", ExposeSettings.Fields, static e => e.Expose, static (e, v) => e.Expose = v, FieldStyle.Shown)
         .Object("AccessLogs", AccessLogSettings.Fields, static e => e.AccessLogs, static (e, v) => e.AccessLogs = v, FieldStyle.Shown)

@@ -9,7 +9,7 @@ public sealed class TransparentProxySettings
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<TransparentProxySettings> Fields = new ObjectFields<TransparentProxySettings>()
-        .Int("OutboundListenerPort", static t => t.OutboundListenerPort, static (t, v) => t.OutboundListenerPort = v)
+        .Int("OutboundListenerPort", static t => t.OutboundListenerPort, static (t, v) => t.OutboundListenerPort = v).Default("15001")
         .Bool("DialedDirectly", static t => t.DialedDirectly, static (t, v) => t.DialedDirectly = v);
 
     /// <summary>Port that outgoing connections are redirected to; 0 if it was not given.</summary>
@@ -24,7 +24,7 @@ public sealed class MeshGatewaySettings
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<MeshGatewaySettings> Fields = new ObjectFields<MeshGatewaySettings>()
-        .String("Mode", static m => m.Mode, static (m, v) => m.Mode = v);
+        .String("Mode", static m => m.Mode, static (m, v) => m.Mode = v).Default("none");
 
     /// <summary>Empty, none, local or remote. It is not validated (mesh 4.1).</summary>
     public string Mode { get; private set; } = "";
@@ -53,7 +53,7 @@ public sealed class ExposedPathSettings
         .Int("ListenerPort", static p => p.ListenerPort, static (p, v) => p.ListenerPort = v)
         .String("Path", static p => p.Path, static (p, v) => p.Path = v)
         .Int("LocalPathPort", static p => p.LocalPathPort, static (p, v) => p.LocalPathPort = v)
-        .String("Protocol", static p => p.Protocol, static (p, v) => p.Protocol = v)
+        .String("Protocol", static p => p.Protocol, static (p, v) => p.Protocol = v).Default("http")
         .Bool("ParsedFromCheck", static p => p.ParsedFromCheck, static (p, v) => p.ParsedFromCheck = v);
 
     /// <summary>Port of the proxy.</summary>
@@ -104,11 +104,11 @@ public sealed class PassiveHealthCheck
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<PassiveHealthCheck> Fields = new ObjectFields<PassiveHealthCheck>()
-        .Duration("Interval", static p => p.IntervalNs, static (p, v) => p.IntervalNs = v)
-        .Int("MaxFailures", static p => p.MaxFailures, static (p, v) => p.MaxFailures = v)
-        .Add("EnforcingConsecutive5xx", FieldTypes.OptionalNumber, static p => p.EnforcingConsecutive5xx, static (p, v) => p.EnforcingConsecutive5xx = v)
-        .Add("MaxEjectionPercent", FieldTypes.OptionalNumber, static p => p.MaxEjectionPercent, static (p, v) => p.MaxEjectionPercent = v)
-        .Add("BaseEjectionTime", FieldTypes.OptionalDuration, static p => p.BaseEjectionTimeNs, static (p, v) => p.BaseEjectionTimeNs = v);
+        .Duration("Interval", static p => p.IntervalNs, static (p, v) => p.IntervalNs = v).Default("10s")
+        .Int("MaxFailures", static p => p.MaxFailures, static (p, v) => p.MaxFailures = v).Default("5")
+        .Add("EnforcingConsecutive5xx", FieldTypes.OptionalNumber, static p => p.EnforcingConsecutive5xx, static (p, v) => p.EnforcingConsecutive5xx = v).Default("100")
+        .Add("MaxEjectionPercent", FieldTypes.OptionalNumber, static p => p.MaxEjectionPercent, static (p, v) => p.MaxEjectionPercent = v).Default("10")
+        .Add("BaseEjectionTime", FieldTypes.OptionalDuration, static p => p.BaseEjectionTimeNs, static (p, v) => p.BaseEjectionTimeNs = v).Default("30s");
 
     /// <summary>Time between two counts, in nanoseconds.</summary>
     public long IntervalNs { get; private set; }

@@ -11,8 +11,8 @@ public sealed partial class ServiceResolver : ConfigEntry
 
     /// <summary>The kind.</summary>
     public static readonly EntryKind<ServiceResolver> Description = new("service-resolver", EntryRights.Service, new ObjectFields<ServiceResolver>()
-        .Duration("ConnectTimeout", static e => e.ConnectTimeoutNs, static (e, v) => e.ConnectTimeoutNs = v, FieldStyle.AsText | FieldStyle.First)
-        .Duration("RequestTimeout", static e => e.RequestTimeoutNs, static (e, v) => e.RequestTimeoutNs = v, FieldStyle.AsText | FieldStyle.First)
+        .Duration("ConnectTimeout", static e => e.ConnectTimeoutNs, static (e, v) => e.ConnectTimeoutNs = v, FieldStyle.AsText | FieldStyle.First).Default("5s")
+        .Duration("RequestTimeout", static e => e.RequestTimeoutNs, static (e, v) => e.RequestTimeoutNs = v, FieldStyle.AsText | FieldStyle.First).Default("15s")
         .String("DefaultSubset", static e => e.DefaultSubset, static (e, v) => e.DefaultSubset = v)
         .ObjectMap("Subsets", ResolverSubset.Fields, static e => e.Subsets, static (e, v) => e.Subsets = v)
         .Object("Redirect", ResolverRedirect.Fields, static e => e.Redirect, static (e, v) => e.Redirect = v)

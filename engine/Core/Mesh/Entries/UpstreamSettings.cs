@@ -27,7 +27,7 @@ public sealed class UpstreamSettings
         .String("EnvoyListenerJSON", static u => u.EnvoyListenerJson, static (u, v) => u.EnvoyListenerJson = v)
         .String("EnvoyClusterJSON", static u => u.EnvoyClusterJson, static (u, v) => u.EnvoyClusterJson = v)
         .String("Protocol", static u => u.Protocol, static (u, v) => u.Protocol = v)
-        .Int("ConnectTimeoutMs", static u => u.ConnectTimeoutMs, static (u, v) => u.ConnectTimeoutMs = v)
+        .Int("ConnectTimeoutMs", static u => u.ConnectTimeoutMs, static (u, v) => u.ConnectTimeoutMs = v).Default("5000")
         .Object("Limits", UpstreamLimits.Fields, static u => u.Limits, static (u, v) => u.Limits = v)
         .Object("PassiveHealthCheck", Entries.PassiveHealthCheck.Fields, static u => u.PassiveHealthCheck, static (u, v) => u.PassiveHealthCheck = v)
         .Object("MeshGateway", MeshGatewaySettings.Fields, static u => u.MeshGateway, static (u, v) => u.MeshGateway = v, FieldStyle.Shown)
@@ -89,9 +89,9 @@ public sealed class UpstreamLimits
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<UpstreamLimits> Fields = new ObjectFields<UpstreamLimits>()
-        .Add("MaxConnections", FieldTypes.OptionalNumber, static l => l.MaxConnections, static (l, v) => l.MaxConnections = v)
-        .Add("MaxPendingRequests", FieldTypes.OptionalNumber, static l => l.MaxPendingRequests, static (l, v) => l.MaxPendingRequests = v)
-        .Add("MaxConcurrentRequests", FieldTypes.OptionalNumber, static l => l.MaxConcurrentRequests, static (l, v) => l.MaxConcurrentRequests = v);
+        .Add("MaxConnections", FieldTypes.OptionalNumber, static l => l.MaxConnections, static (l, v) => l.MaxConnections = v).Default("1024")
+        .Add("MaxPendingRequests", FieldTypes.OptionalNumber, static l => l.MaxPendingRequests, static (l, v) => l.MaxPendingRequests = v).Default("1024")
+        .Add("MaxConcurrentRequests", FieldTypes.OptionalNumber, static l => l.MaxConcurrentRequests, static (l, v) => l.MaxConcurrentRequests = v).Default("1024");
 
     /// <summary>Connections. Optional.</summary>
     public long? MaxConnections { get; internal set; }

@@ -70,6 +70,13 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
         return this;
     }
 
+    /// <summary>Names what is in force without the field that was added last. This is help for editors (ui 4.10), and changes no entry.</summary>
+    public ObjectFields<T> Default(string text)
+    {
+        _fields[^1].Default = text;
+        return this;
+    }
+
     /// <summary>Adds a field of any type.</summary>
     public ObjectFields<T> Add<TValue>(string name, FieldType<TValue> type, Func<T, TValue> get, Action<T, TValue> set, FieldStyle style = default)
     {
@@ -157,6 +164,10 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
         {
             json.Name(field.Name);
             field.Describe(json);
+            if (field.Default is null)
+                continue;
+            json.Name($"{field.Name}=");
+            json.String(field.Default);
         }
 
         json.EndObject();
@@ -193,6 +204,8 @@ public sealed class ObjectFields<T> : FieldType<T?>, ISelectableObject<T> where 
         public string Name { get; } = name;
 
         public FieldStyle Style { get; } = style;
+
+        public string? Default { get; set; }
 
         public abstract void Read(T into, object? value, string path, DocumentReader reader);
 

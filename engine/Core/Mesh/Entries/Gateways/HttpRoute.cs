@@ -103,7 +103,7 @@ public sealed class HttpRouteService
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<HttpRouteService> Fields = new ObjectFields<HttpRouteService>()
         .String("Name", static s => s.Name, static (s, v) => s.Name = v, FieldStyle.Shown)
-        .Int("Weight", static s => s.Weight, static (s, v) => s.Weight = v, FieldStyle.Shown)
+        .Int("Weight", static s => s.Weight, static (s, v) => s.Weight = v, FieldStyle.Shown).Default("1")
         .Object("Filters", HttpRouteFilters.Fields, static s => s.Filters, static (s, v) => s.Filters = v, FieldStyle.Shown)
         .Object("ResponseFilters", HttpRouteResponseFilters.Fields, static s => s.ResponseFilters, static (s, v) => s.ResponseFilters = v, FieldStyle.Shown | FieldStyle.OneWord);
 

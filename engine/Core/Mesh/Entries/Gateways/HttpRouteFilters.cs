@@ -98,8 +98,8 @@ public sealed class HttpTimeoutFilter
 {
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<HttpTimeoutFilter> Fields = new ObjectFields<HttpTimeoutFilter>()
-        .Duration("RequestTimeout", static f => f.RequestTimeoutNs, static (f, v) => f.RequestTimeoutNs = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .Duration("IdleTimeout", static f => f.IdleTimeoutNs, static (f, v) => f.IdleTimeoutNs = v, FieldStyle.Shown | FieldStyle.OneWord);
+        .Duration("RequestTimeout", static f => f.RequestTimeoutNs, static (f, v) => f.RequestTimeoutNs = v, FieldStyle.Shown | FieldStyle.OneWord).Default("15s")
+        .Duration("IdleTimeout", static f => f.IdleTimeoutNs, static (f, v) => f.IdleTimeoutNs = v, FieldStyle.Shown | FieldStyle.OneWord).Default("5m");
 
     /// <summary>Time for the whole request in nanoseconds; 0 for the default.</summary>
     public long RequestTimeoutNs { get; internal set; }

@@ -54,7 +54,7 @@ public sealed class IngressListener
     /// <summary>Its fields.</summary>
     public static readonly ObjectFields<IngressListener> Fields = new ObjectFields<IngressListener>()
         .Int("Port", static l => l.Port, static (l, v) => l.Port = v, FieldStyle.Shown)
-        .String("Protocol", static l => l.Protocol, static (l, v) => l.Protocol = v, FieldStyle.Shown)
+        .String("Protocol", static l => l.Protocol, static (l, v) => l.Protocol = v, FieldStyle.Shown).Default("tcp")
         .Object("TLS", IngressTls.Fields, static l => l.Tls, static (l, v) => l.Tls = v)
         .ObjectList("Services", IngressService.Fields, static l => l.Services, static (l, v) => l.Services = v, FieldStyle.Shown);
 

@@ -1,0 +1,37 @@
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent;
+
+namespace Praetor.Api.Http.Ui;
+
+/// <summary>What checks connect to (ui 4.3). Credentials, queries, headers, bodies and command lines are left out: they can hold secrets.</summary>
+internal static class CheckTargets
+{
+    /// <summary>The target of a check whose definition is in the catalog; empty if it has none.</summary>
+    public static string Of(CheckDefinitionRecord check) => Of(check.Method, check.Http, [check.Tcp, check.Udp, check.Grpc, check.H2Ping, check.OsService]);
+
+    /// <summary>Answers with the checks that this agent runs (ui 2.2). The catalog has neither their targets nor their newest outputs.</summary>
+    public static ValueTask AnswerAsync(ApiRequest request, LocalAgent agent)
+    {
+        IReadOnlyList<LocalCheck> checks = request.Visible(agent.Snapshot.Checks.Values, static (rights, check) => CatalogRights.MayRead(rights, check.Record));
+        return request.RespondJsonAsync(json =>
+        {
+            json.BeginObject();
+            foreach (LocalCheck check in checks)
+            {
+                json.Name(check.Record.CheckId);
+                json.BeginObject();
+                json.Member("target"u8, check.Spec is { } spec ? Of(spec.Method, spec.Http, [spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping, spec.OsService, spec.AliasService, spec.AliasNode]) : "");
+                json.Member("status"u8, check.Record.Status);
+                json.Member("output"u8, check.Record.Output);
+                json.EndObject();
+            }
+
+            json.EndObject();
+        });
+    }
+
+    private static string Of(string method, string http, string[] others) => Uri.TryCreate(http, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"
+        ? $"{(method.Length > 0 ? method : "GET")} {url.Scheme}://{url.Authority}{url.AbsolutePath}{(url.Query.Length > 0 ? "?..." : "")}"
+        : Array.Find(others, static target => target.Length > 0) ?? "";
+}
