@@ -113,6 +113,14 @@ public sealed class CatalogTests(Chromium chromium, CatalogTests.Racks agent) : 
     });
 
     [Fact]
+    public Task A_link_to_a_part_of_an_instance_scrolls_there() => chromium.WalkAsync(agent.Ui, static async person =>
+    {
+        await person.ResizeAsync(1280, 300);
+        await person.OpenAsync("dc1/services/pay/instances/m1/pay/metadata");
+        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("main.scrollTop > 100"), "scrolled page");
+    });
+
+    [Fact]
     public Task A_read_that_hangs_is_cancelled_and_tried_again() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("dc1/nodes/n1");

@@ -112,6 +112,19 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     }
 
     [Fact]
+    public async Task A_server_without_a_cluster_says_how_many_it_waits_for()
+    {
+        string address = AgentProcess.FreshAddress();
+        using AgentProcess agent = AgentProcess.LaunchAgent(address, ["-server", "-ui", "-bootstrap-expect=3", $"-data-dir={cluster.Data}/alone", $"-bind={address}", $"-client={address}"]);
+        await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Length > 0, "an answer");
+        await chromium.WalkAsync(UiOf(agent), static async person =>
+        {
+            await person.OpenAsync("dc1/operator");
+            await person.SeeAsync("1 server has met, and 3 are expected");
+        });
+    }
+
+    [Fact]
     public async Task An_archive_of_Consul_is_restored_with_a_list_of_what_is_left_out()
     {
         string address = AgentProcess.FreshAddress();
@@ -151,7 +164,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     {
         private const string Key = "cg8StVXbQJ0gPvMd9o7yrg==";
 
-        private readonly string _data = Directory.CreateTempSubdirectory("praetor-browser-").FullName;
+        public string Data { get; } = Directory.CreateTempSubdirectory("praetor-browser-").FullName;
 
         public AgentProcess[] Servers { get; } = new AgentProcess[3];
 
@@ -161,7 +174,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
             for (int i = 0; i < Servers.Length; i++)
             {
                 string address = $"{prefix}.{i + 1}";
-                Servers[i] = AgentProcess.LaunchAgent(address, ["-server", "-ui", "-bootstrap-expect=3", $"-data-dir={_data}/{i}", $"-bind={address}", $"-client={address}", $"-node=s{i + 1}", $"-retry-join={prefix}.1", $"-encrypt={Key}"]);
+                Servers[i] = AgentProcess.LaunchAgent(address, ["-server", "-ui", "-bootstrap-expect=3", $"-data-dir={Data}/{i}", $"-bind={address}", $"-client={address}", $"-node=s{i + 1}", $"-retry-join={prefix}.1", $"-encrypt={Key}"]);
             }
 
             await Servers[0].WaitAsync(async () => (await Servers[0].Http.GetStringAsync("/v1/operator/autopilot/health")).Contains("\"FailureTolerance\":1", StringComparison.Ordinal), "three healthy servers");
@@ -171,7 +184,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
         {
             foreach (AgentProcess? server in Servers)
                 server?.Dispose();
-            Directory.Delete(_data, recursive: true);
+            Directory.Delete(Data, recursive: true);
             return ValueTask.CompletedTask;
         }
     }

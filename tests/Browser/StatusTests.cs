@@ -12,7 +12,7 @@ public sealed class StatusTests(Chromium chromium, StatusTests.Shop agent) : ICl
         ("dc1/services/db/instances", "db"), ("dc1/services/db/topology", "db"), ("dc1/services/db/upstreams", "db"), ("dc1/services/db/intentions/create", "db"),
         ("dc1/services/db/instances/m1/db-1/health-checks", "db-1"), ("dc1/services/db/m1/db-1", "db-1"), ("dc1/nodes", "Nodes"), ("dc1/nodes/m1/round-trip-time", "m1"),
         ("dc1/kv", "Key/Value"), ("dc1/kv/a/", "Key/Value / a"), ("dc1/kv/a/b/edit", "a/b"), ("dc1/kv/a/create", "New key"), ("dc1/kv/create", "New key"), ("dc1/key?k=a/edit", "a/edit"),
-        ("dc1/intentions", "Intentions"), ("dc1/intentions/create", "? -> ?"), ("dc1/intentions/default:default:web:default:default:db", "web -> db"),
+        ("dc1/intentions", "Intentions"), ("dc1/intentions/create", "New intention"), ("dc1/intentions/default:default:web:default:default:db", "web -> db"),
         ("dc1/acls", "Access"), ("dc1/acls/tokens", "Access"), ("dc1/acls/explain", "Why is this denied?"), ("dc1/peers", "Peers and datacenters"), ("dc1/peers/east/addresses", "Peers / east"),
         ("dc1/routing-config/db", "Config entries of db"), ("settings", "Settings"), ("setting", "Settings"), ("~default/dc1/nodes", "Nodes"), ("_default/~default/dc1/nodes", "Nodes"),
         ("~other/dc1/nodes", "Not part of this edition"), ("dc9/services", "There is no datacenter dc9"), ("dc1/nowhere", "Nothing is here"), ("dc1/locks", "Locks and sessions"),

@@ -131,6 +131,22 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     });
 
     [Fact]
+    public Task A_misspelt_rule_is_marked() => WalkAsync("acls/policies/create", static async person =>
+    {
+        await person.FillAsync("Rules", "key \"{a\" { policy = \"read\" } # {note\nkeyprefix \"\" { policy = \"deny\" }");
+        Assert.Equal("Line 2: \"keyprefix\" is unknown, and has no effect", await person.ReadAsync("main .warn"));
+    });
+
+    [Fact]
+    public Task A_list_says_that_the_token_sees_only_a_part() => WalkAsync("intentions", async person =>
+    {
+        foreach (string name in new[] { "seen", "secret" })
+            await agent.PutAsync($"connect/intentions/exact?source=caller&destination={name}", """{"Action": "allow"}""");
+        await SignInWithAsync(person, "part", """service "seen" { policy = "read" }""");
+        await person.SeeRowAsync("caller allow seen 9 Entries that your token may not read are not shown");
+    });
+
+    [Fact]
     public Task A_token_is_made_from_a_template() => WalkAsync("acls/tokens/create", static async person =>
     {
         await person.ChooseAsync("Template", "service");

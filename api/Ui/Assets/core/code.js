@@ -74,6 +74,12 @@ function checkYaml(text) {
   return problems;
 }
 
+const ruleWords = /^((agent|key|node|service|session|event|query)(_prefix)?|acl|keyring|operator|mesh|peering|policy|intentions)$/i;
+
+/** The language of rules ignores words that it does not know, so a misspelt rule would do nothing. */
+const unknownRules = text => text.replace(/"(?:\\.|[^"\\\n])*"|(?:#|\/\/).*|\/\*[^]*?\*\//g, skipped => skipped.replace(/./g, '.')).split('\n').flatMap((line, i) =>
+  [...line.matchAll(/(?:^|[{}])\s*([\w-]+)/g)].filter(([, word]) => !ruleWords.test(word)).map(found => ({ line: i + 1, column: found.index + 1, text: `"${found[1]}" is unknown, and has no effect` })));
+
 /** Finds errors: [{line, column, text}]. JSON and YAML in the page, all else by the agent, which has the real parser. */
 export async function check(language, text, signal) {
   if (language === 'yaml') return checkYaml(text);
@@ -84,7 +90,7 @@ export async function check(language, text, signal) {
     }
   }
   if (!['hcl', 'acl-rules', 'config-entry'].includes(language)) return [];
-  return post(`internal/ui/check?as=${language}`, text, { signal });
+  return [...await post(`internal/ui/check?as=${language}`, text, { signal }), ...language === 'acl-rules' ? unknownRules(text) : []];
 }
 
 const lineHeight = 18;

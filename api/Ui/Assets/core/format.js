@@ -39,6 +39,9 @@ export const number = value => Number.isInteger(value) ? String(value).replace(/
 /** 1 service, 2 services. */
 export const count = (value, one, many = `${one}s`) => `${number(value)} ${value === 1 ? one : many}`;
 
+/** The first ten names, and how many follow. */
+export const someOf = names => `${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${number(names.length - 10)} more` : ''}`;
+
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** The text of base64; null if it is no UTF-8. */

@@ -1,5 +1,5 @@
 // Parts that several pages share.
-import { ApiError, datacenter, facts, get, token, unanswered } from './api.js';
+import { ApiError, datacenter, facts, get, read as readAnswer, token, unanswered } from './api.js';
 import { copyButton, show as showDialog } from './dialog.js';
 import { filter } from './filter.js';
 import { clock, exact, number, since } from './format.js';
@@ -46,9 +46,12 @@ export function failed(failure, retry) {
     ${copyButton(failure.message)} ${retry ? html`<button type="button" class="small" @click=${retry}>Try again</button>` : ''}</p></div>`;
 }
 
+/** Says that a list can be longer than the token sees. */
+export const hiddenNotice = resource => html`<p class="dim">Entries that your token may not read are not shown. <a href=${linkWith({ resource, access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>`;
+
 /** An empty list: why it is empty, and a command that fills it. With access control, entries can also be hidden. */
 export const empty = (why, command = '', resource = '') => html`<div class="empty"><p>${why}</p>${command ? html`<pre>${command}</pre>` : ''}
-  ${facts.aclsEnabled && resource ? html`<p>Entries that your token may not read are not shown. <a href=${linkWith({ resource, access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>` : ''}</div>`;
+  ${facts.aclsEnabled && resource ? hiddenNotice(resource) : ''}</div>`;
 
 /** A list that its filter has emptied. */
 export const noMatch = what => html`<div class="empty"><p>No ${what} fits this filter.
@@ -92,7 +95,7 @@ export class Reading {
 
   /** Reads again at an interval until the signal ends: for what changes without an event. */
   every(ms, signal) {
-    const next = () => setTimeout(async () => { if (signal.aborted) return; if (!document.hidden && this.isDone) await this.start(); next(); }, ms);
+    const next = () => setTimeout(async () => { if (signal.aborted) return; if (!document.hidden && this.isDone && this.failure?.status !== 403) await this.start(); next(); }, ms);
     next();
     return this;
   }
@@ -111,6 +114,12 @@ export class Reading {
     return this.isDone ? show(this.value) : waiting(what);
   }
 }
+
+/** Reads a list as rows. Its `notice` says if the agent has left some out for the token. */
+export const readList = ({ signal, redraw }, path, rowOf, resource) => new Reading(async () => {
+  const { value, isFiltered } = await readAnswer(path, { signal });
+  return Object.assign(value.map(rowOf), { notice: isFiltered && value.length ? hiddenNotice(resource) : '' });
+}, redraw);
 
 /** The box above a list, and buttons that count each status. Both live in the address. */
 export function filterBox({ query, redraw }, { counts = {}, hint = 'words, tag:v1, node:db, -not, /regex/', error = '' } = {}) {
@@ -140,7 +149,7 @@ export const tags = (list, most = 6) => html`${(list ?? []).slice(0, most).map(t
 
 /** Pairs as a list; addresses of the web become links. */
 export const pairs = map => Object.keys(map ?? {}).length
-  ? html`<dl class="facts">${Object.entries(map).map(([name, value]) => html`<dt>${name}</dt><dd>${/^https?:\/\//.test(value) ? html`<a href=${value} target="_blank" rel="noopener noreferrer">${value}</a>` : String(value)}</dd>`)}</dl>`
+  ? html`<dl class="facts">${Object.entries(map).map(([name, value]) => html`<dt>${name}</dt><dd>${/^https?:\/\/\S+$/.test(value) ? html`<a href=${value} target="_blank" rel="noopener noreferrer">${value}</a>` : String(value)}</dd>`)}</dl>`
   : html`<p class="dim">None.</p>`;
 
 const mostOutput = 4096;
@@ -153,6 +162,9 @@ export function output(text) {
   return shownText.length <= mostOutput ? html`<pre class="output" tabindex="0">${shownText}</pre>`
     : html`<pre class="output" tabindex="0">${shownText.slice(0, mostOutput)}</pre><details><summary>All ${number(text.length)} characters</summary><pre class="output" tabindex="0">${shownText}</pre></details>`;
 }
+
+/** A reason beside the name of its service, without the generated name of its check. */
+export const brief = why => why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says');
 
 /** How a check with this status is said in a sentence. */
 export const lasts = each => each.since ? html`${each.status} for ${ago(each.since)}` : each.status;
@@ -206,7 +218,7 @@ export function nameOfToken(accessor) {
 export const writer = accessor => accessor ? html`by <a href=${linkIn({}, 'acls', 'tokens', accessor)}>${nameOfToken(accessor)}</a>` : '';
 
 /** Says below a list of the catalog that the token may not read all of it. */
-export const hiddenRows = resource => topic('cluster').value?.seesAll === false ? empty('', '', resource) : '';
+export const hiddenRows = resource => topic('cluster').value?.seesAll === false ? hiddenNotice(resource) : '';
 
 /** Where a thing of the catalog is found. `where` is a row, for its datacenter and peer. */
 export const toService = (name, where = {}) => html`<a href=${linkIn(where, 'services', name)}>${name}</a>`;

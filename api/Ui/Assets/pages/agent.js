@@ -4,7 +4,7 @@ import { line } from '../core/chart.js';
 import { attempt } from '../core/dialog.js';
 import { bytes, count, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
-import { Reading } from '../core/parts.js';
+import { failed, Reading } from '../core/parts.js';
 
 const mostLines = 5000;
 let readings = {};
@@ -90,11 +90,11 @@ export const page = {
   },
   view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'} in ${facts.datacenter}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
       <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was read again.').then(() => readings.self.start())}>Reload configuration</button></div>
-    ${pending(readings.self.value?.Stats?.reload?.needs_restart)}
+    ${pending(readings.self.value?.Stats?.reload?.needs_restart)}${readings.self.failure?.status === 403 ? failed(readings.self.failure) : html`
     <section class="card"><div class="title"><h2>Log</h2><select aria-label="Level" @change=${event => { wanted.level = event.target.value; lines = []; follow(place); }}>${['error', 'warn', 'info', 'debug', 'trace'].map(level => html`<option ?selected=${level === wanted.level}>${level}</option>`)}</select>${box(place, 'log', 'Words in the log')}
       <button type="button" aria-pressed=${String(!!held)} @click=${() => { held = held ? null : lines; place.redraw(); }}>Pause</button></div>
       <pre class="output log" tabindex="0">${(held ?? lines).filter(each => each.toLowerCase().includes(wanted.log)).slice(-200).join('\n') || 'Waiting for the next line.'}</pre></section>
     <section class="card"><h2>The last hour</h2>${readings.charts.view('the last hour', found => charts(found, place.redraw))}</section>
     <section class="card"><div class="title"><h2>Metrics</h2>${box(place, 'filter', 'Name')}</div>${readings.metrics.view('metrics', metrics)}</section>
-    <section class="card"><div class="title"><h2>Configuration</h2>${box(place, 'settings', 'Name or value')}</div>${readings.self.view('the configuration', found => settings(found.DebugConfig ?? found.Config))}</section>`,
+    <section class="card"><div class="title"><h2>Configuration</h2>${box(place, 'settings', 'Name or value')}</div>${readings.self.view('the configuration', found => settings(found.DebugConfig ?? found.Config))}</section>`}`,
 };

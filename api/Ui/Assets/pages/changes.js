@@ -8,16 +8,26 @@ import { changeLine, kindChips } from './overview.js';
 /** The stream has the newest 200 changes of all kinds. These go further back, for the chosen kind. */
 let older = {};
 
+/** A busy cluster changes all the time, so reads are a second apart. */
+function readChanges(kind, { signal, redraw }) {
+  let pause;
+  return new Reading(async () => {
+    await pause;
+    pause = new Promise(done => setTimeout(done, 1000));
+    return get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal });
+  }, redraw);
+}
+
 /** Changes, the newest first. */
-export const changeList = changes => firstOf(changes, 100, some => html`<ul class="list">${some.map(change => changeLine(change))}</ul>`);
+export const changeList = changes => firstOf(changes, 100, some => html`<ul class="list changes">${some.map(change => changeLine(change))}</ul>`);
 
 export const page = {
   topics: () => ['changes'],
   title: () => ({ name: 'Recent changes' }),
   enter: () => { older = {}; },
   view: place => {
-    const { query, signal, redraw } = place, kind = query.get('kind') ?? '';
-    if (older.kind !== kind) older = { kind, list: new Reading(() => get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal }), redraw) };
+    const { query } = place, kind = query.get('kind') ?? '';
+    if (older.kind !== kind) older = { kind, list: readChanges(kind, place) };
     return html`<div class="title"><h1>Recent changes</h1>${filterBox(place, { hint: 'words, by:accessor' })}${kindChips(kind)}</div>
       ${older.list.follow({ index: Math.max(0, ...place.topic('changes').rows.map(row => row.id)) }).view('changes', ({ changes }) => {
         const found = changes.filter(filter(query.get('filter') ?? '', ['kind', 'name', 'place', 'from', 'to', 'by']));

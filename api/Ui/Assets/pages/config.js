@@ -1,7 +1,6 @@
 // What is configured for services, proxies and gateways?
-import { get } from '../core/api.js';
 import { html } from '../core/html.js';
-import { empty, filterBox, filtered, Reading } from '../core/parts.js';
+import { empty, filterBox, filtered, readList } from '../core/parts.js';
 import { go, link } from '../core/router.js';
 import { column, numberColumn, Table } from '../core/table.js';
 
@@ -21,7 +20,7 @@ export const page = {
   isFull: true,
   topics: () => ['config'],
   title: () => ({ name: 'Config entries' }),
-  enter: ({ signal, redraw }) => { list = new Reading(() => get('config/', { signal }).then(found => found.map(rowOf)), redraw); },
+  enter: place => { list = readList(place, 'config/', rowOf, 'service'); },
   view: place => {
     list.follow(place.topic('config'));
     const { kind, service } = place.values;
@@ -30,6 +29,6 @@ export const page = {
       ${list.view('config entries', all => {
         const found = all.filter(row => (!kind || row.kind === kind) && (!service || row.name === service));
         return found.length ? filtered(table, found, ['kind', 'name'], 'entry') : empty('There are no config entries here: services have their defaults.', 'praetor config write web.hcl', 'operator');
-      })}`;
+      })}${list.value?.notice}`;
   },
 };

@@ -1,14 +1,12 @@
 // What is done with a whole folder of keys: save, import, copy, move, delete.
 import { asCurl, datacenter, del, flagsOf, get, inPath, parse, put, quote } from '../core/api.js';
 import { attempt, commandLine, confirm, download as saveFile, say, show } from '../core/dialog.js';
-import { count } from '../core/format.js';
+import { count, someOf } from '../core/format.js';
 import { html } from '../core/html.js';
 
 const pageSize = 1000;
 /** A transaction may have 128 operations and 512 KB; moving a key takes three. */
 const mostKeys = 42, mostCharacters = 400_000;
-
-const someOf = keys => `${keys.slice(0, 10).join(', ')}${keys.length > 10 ? ` and ${keys.length - 10} more` : ''}`;
 
 /** All entries below a folder, page by page. Keys may be deleted meanwhile. */
 async function* entriesBelow(folder, dc = datacenter.name) {

@@ -9,6 +9,13 @@ import { linkIn } from '../core/router.js';
 import { addressOf, statusOf } from './service.js';
 
 let raw;
+/** The heading of the part that the address names, until the page has gone there. */
+let wanted;
+
+function goToWanted() {
+  [...document.querySelectorAll('main h2')].find(heading => heading.textContent === wanted)?.parentElement.scrollIntoView();
+  wanted = null;
+}
 
 const maintain = row => attempt(() => put(`agent/service/maintenance/${encodeURIComponent(row.id)}?enable=${!row.maintenance}`), row.maintenance ? 'Maintenance has ended.' : `${row.id} is in maintenance.`);
 
@@ -43,10 +50,14 @@ const proxy = ({ Mode: mode, Upstreams: upstreams, Expose: expose, Config: confi
 export const page = {
   topics: ({ values }) => [topicOf('service', values)],
   title: ({ values }) => ({ name: values.id }),
-  enter: ({ redraw, values, signal }) => { raw = new Reading(() => readFields(values, signal), redraw); },
+  enter: ({ redraw, values, signal }) => {
+    raw = new Reading(() => readFields(values, signal), redraw);
+    wanted = { addresses: 'Address', upstreams: 'Proxy', 'exposed-paths': 'Proxy', metadata: 'Meta' }[values.tab];
+  },
   view: ({ topic, values, signal, redraw }) => shown(topic(topicOf('service', values)), values.id, ({ rows }) => {
     const [row] = withLocalChecks({ signal, redraw }, rows.filter(each => each.node === values.node && each.id === values.id));
     if (!row) return html`<h1>${values.id}</h1><p class="empty">This instance is no longer registered. <span>Other instances: ${toService(values.name, values)}</span></p>`;
+    if (wanted && raw.isDone) requestAnimationFrame(goToWanted);
     return html`<div class="title">${status(statusOf(row))}<h1>${row.id}</h1><span>${toService(row.service, row)} on ${toNode(row.node, row)}</span>${origin(row)}${tags(row.tags)}<span class="gap"></span>
         ${row.peer ? '' : actions(row)}</div>${lostContact(rows)}
       <section class="stack"><h2>Health</h2>${row.checks.toSorted((a, b) => rank(a.status) - rank(b.status)).map(each => check(each))}${row.checks.length ? '' : html`<p class="dim">It has no checks.</p>`}</section>

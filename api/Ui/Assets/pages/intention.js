@@ -1,7 +1,7 @@
 // One intention. It is a part of the config entry of its destination, which is written as a whole.
 import { del, get, ofPrimary, put } from '../core/api.js';
-import { attempt, command, confirm } from '../core/dialog.js';
 import { editor } from '../core/code.js';
+import { attempt, command, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { failed, waiting } from '../core/parts.js';
 import { go, link } from '../core/router.js';
@@ -79,7 +79,7 @@ export const page = {
     if (state.failure) return failed(state.failure, () => load(place));
     const { names } = state, name = (key, label, hint = 'name or *') => html`<label>${label}<input .value=${names[key]} ?disabled=${state.isKnown} placeholder=${hint} @change=${event => { names[key] = event.target.value.trim(); place.redraw(); }}></label>`;
     const choice = (value, text) => html`<label><input type="radio" name="action" .checked=${(state.isByRequest ? 'request' : state.action) === value} @change=${() => { state.isByRequest = value === 'request'; if (!state.isByRequest) state.action = value; place.redraw(); }}>${text}</label>`;
-    return html`<h1>${names.source || '?'} -> ${names.destination || '?'}</h1>
+    return html`<h1>${names.source && names.destination ? `${names.source} -> ${names.destination}` : 'New intention'}</h1>
       <section class="card"><div class="fields">${name('source', 'Source')}${name('peer', 'Peer of the source', 'empty: this cluster')}${name('destination', 'Destination')}</div>
         <p>${choice('allow', 'Allow all calls')}${choice('deny', 'Deny all calls')}${choice('request', 'Decide by path, method, header or token')}</p>
         ${state.isByRequest ? html`${permissions(state.permissions, state.editor.replace)}<details><summary>All permissions as JSON</summary>${state.editor}</details>` : ''}

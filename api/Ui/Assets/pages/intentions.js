@@ -3,7 +3,7 @@ import { get } from '../core/api.js';
 import { filter } from '../core/filter.js';
 import { count } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, failed, filterBox, noMatch, Reading, toService } from '../core/parts.js';
+import { empty, failed, filterBox, noMatch, readList, toService } from '../core/parts.js';
 import { keep, link, linkWith } from '../core/router.js';
 import { column, numberColumn, Table } from '../core/table.js';
 
@@ -64,7 +64,7 @@ export const page = {
   isFull: true,
   topics: () => ['intentions'],
   title: () => ({ name: 'Intentions' }),
-  enter: ({ signal, redraw }) => { verdict = null; list = new Reading(() => get('connect/intentions', { signal }).then(found => found.map(intentionRow)), redraw); },
+  enter: place => { verdict = null; list = readList(place, 'connect/intentions', intentionRow, 'intention'); },
   view: place => {
     list.follow(place.topic('intentions'));
     const isMatrix = place.query.has('matrix');
@@ -76,6 +76,6 @@ export const page = {
         const found = all.filter(filter(place.query.get('filter') ?? '', ['source', 'destination', 'action', 'Description']));
         if (isMatrix && found.length) return matrix(found);
         return found.length ? table.set(found) : all.length ? noMatch('intention') : empty('There are no intentions: the default decides for all.', 'praetor intention create -allow web db', 'intention');
-      })}`;
+      })}${list.value?.notice}`;
   },
 };

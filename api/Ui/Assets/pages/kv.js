@@ -21,7 +21,7 @@ let abort = new AbortController();
 const table = new Table({
   label: 'Keys', key: 'id', open: row => toFolderOrKey(row), peek: row => choose(row),
   columns: [
-    { name: 'name', title: 'Name', width: 'minmax(100px, 1fr)', view: row => html`<a href=${toFolderOrKey(row)}>${row.isFolder ? `${row.name}/` : row.name || '(this folder)'}</a>` },
+    { name: 'name', title: 'Name', width: 'minmax(160px, 1fr)', view: row => html`<a href=${toFolderOrKey(row)}>${row.isFolder ? `${row.name}/` : row.name || '(this folder)'}</a>` },
     { name: 'keys', title: 'Keys', width: '72px', isNumber: true, view: row => row.isFolder ? number(row.keys) : '' },
     { name: 'bytes', title: 'Size', width: '60px', isNumber: true, view: row => bytes(row.bytes) },
     { name: 'session', title: 'Lock', width: '36px', view: row => row.session ? html`<a href=${link('locks')}>held</a>` : '' },

@@ -23,9 +23,9 @@ const delayOf = ({ session, since, delay }) => session ? span(delay / 1000) : ht
 
 const locks = new Table({
   label: 'Locks', key: 'key',
-  columns: [column('key', 'Key', 160, 2, row => toKey(row.key)), column('name', 'Holder', 100, 1, row => row.name || row.session || none), column('node', 'Node', 80, 1, row => row.node && toNode(row.node)),
+  columns: [column('key', 'Key', 130, 2, row => toKey(row.key)), column('name', 'Holder', 80, 1, row => row.name || row.session || none), column('node', 'Node', 80, 1, row => row.node && toNode(row.node)),
     numberColumn('since', 'Unchanged for', 104, row => ago(row.since)), numberColumn('lockIndex', 'Lock index', 80), numberColumn('delay', 'Lock-delay', 124, delayOf),
-    actionColumn(140, row => row.holder && html`${copyButton(`${row.key} ${row.lockIndex} ${row.session}`, 'Copy triple')} ${endButton(row.holder)}`)],
+    actionColumn(110, row => row.holder && html`${copyButton(`${row.key} ${row.lockIndex} ${row.session}`, 'Copy')} ${endButton(row.holder)}`)],
 });
 
 /** The view by key has those that do not fit. */
@@ -33,7 +33,7 @@ const heldKeys = ({ id, keys }) => keys.length > 1 ? html`<a href=${linkWith({ b
 
 const sessions = new Table({
   label: 'Sessions', key: 'id',
-  columns: [column('keys', 'Keys held', 160, 2, heldKeys), column('node', 'Node', 80, 1, row => toNode(row.node)), column('name', 'Name', 100, 1.4), column('ttl', 'TTL', 56, 0, row => row.ttl || none),
+  columns: [column('keys', 'Keys held', 130, 2, heldKeys), column('node', 'Node', 60, 1, row => toNode(row.node)), column('name', 'Name', 70, 1.4), column('ttl', 'TTL', 44, 0, row => row.ttl || none),
     column('checks', 'Node checks', 90, 1, row => row.checks.join(', ') || none), column('behavior', 'At its end', 84, 0, row => `${row.behavior} keys`),
     column('id', 'Session', 64, 0, row => html`<code title=${row.id}>${row.id.slice(0, 8)}</code>`), actionColumn(170, row => html`${row.ttl && renewButton(row)} ${copyButton(row.id, 'Copy id')} ${endButton(row)}`)],
 });

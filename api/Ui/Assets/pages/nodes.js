@@ -28,10 +28,10 @@ const table = new Table({
     { name: 'group', isFixed: true, title: 'Group', width: 'minmax(60px, .8fr)' },
     { name: 'name', isFixed: true, title: 'Node', width: 'minmax(140px, 1.2fr)', view: row => html`${toNode(row.name, row)}${origin(row)}` },
     { name: 'address', title: 'Address', width: 'minmax(100px, 1fr)' },
-    { name: 'role', title: 'Role', width: '80px' },
-    { name: 'services', title: 'Services', width: '72px', isNumber: true },
-    { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
-    { name: 'version', title: 'Version', width: '80px' },
+    { name: 'role', title: 'Role', width: '64px' },
+    { name: 'services', title: 'Services', width: '64px', isNumber: true },
+    { name: 'why', title: 'Why', width: 'minmax(110px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why}</span>` },
+    { name: 'version', title: 'Version', width: '60px' },
     { name: 'rtt', title: 'Round trip', width: '84px', isNumber: true, view: row => roundTrip(row)?.toFixed(2).concat(' ms'), sort: row => roundTrip(row) ?? Number.MAX_VALUE },
     { name: 'since', title: 'Since', width: '72px', isNumber: true, view: row => row.failing ? ago(row.since) : '', sort: row => -Math.abs(row.since) },
   ],
@@ -65,7 +65,7 @@ export const page = {
     const counts = { failed: 0, critical: 0, warning: 0, unknown: 0, passing: 0 };
     for (const row of rows) counts[row.status] = (counts[row.status] ?? 0) + 1;
     const found = rows.filter(row => (!query.get('status') || row.status === query.get('status')) && test(row));
-    return html`<div class="title"><h1>Nodes</h1>${filterBox(place, { counts, hint: 'words, role:leader, version:1', error: test.error })}<span class="gap"></span>
+    return html`<div class="title"><h1>Nodes</h1>${filterBox(place, { counts, hint: 'words, role:leader', error: test.error })}<span class="gap"></span>
         ${groupChoice(place, rows)}${columnsButton(place, table)}<span class="dim" role="status">${number(found.length)} of ${number(rows.length)}</span></div>${by ? groupSizes(found) : ''}
       ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? noMatch('node') : empty('No node is to be seen.')}${hiddenRows('node')}`;
   }),

@@ -67,7 +67,8 @@ const keyring = () => readings.keyring.view('encryption keys', pools => !pools.l
   <ul class="list">${Object.entries(pool.Keys).map(([key, nodes]) => html`<li><code>${key.slice(0, 6)}...</code> on ${nodes} of ${pool.NumNodes}${pool.PrimaryKeys?.[key] ? html` <span class="tag">in use</span>` : html`<button type="button" class="small danger" @click=${() => removeKey(key)}>Remove this key</button>`}</li>`)}</ul>`)}
   <p><button type="button" @click=${rotate}>Change the key</button></p>`);
 
-const fieldsOf = found => Object.entries(found).filter(([name]) => !/Index$/.test(name));
+/** Zones and upgrade migrations are features of Consul Enterprise. */
+const fieldsOf = found => Object.entries(found).filter(([name]) => !/Index$|Zone|Upgrade/.test(name));
 
 /** Writes all settings, because those that are left out would fall back to their defaults. */
 const editAutopilot = found => show('Autopilot', close => {
@@ -83,13 +84,20 @@ const editAutopilot = found => show('Autopilot', close => {
     <footer><button type="button" autofocus @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${() => attempt(save, 'The settings of autopilot are changed.')}>Save</button></footer>`;
 });
 
-/** Without a leader only gossip tells which servers are there. */
-function leaderless({ signal, redraw }) {
+/** Servers that have never had a leader wait for each other. */
+const unformed = alive => html`<p><b class="bad">No cluster has formed yet: ${count(alive.length, 'server has', 'servers have')} met${alive[0]?.Tags.expect ? `, and ${alive[0].Tags.expect} are expected` : ''}.</b></p>
+  <p>Start the others with <code>-retry-join ${alive[0]?.Addr ?? 'ADDRESS'}</code> and the same <code>-bootstrap-expect</code>.</p>`;
+
+/** Without a leader only gossip tells which voters are there. It does not know all of them after a restart. */
+function leaderless({ signal, redraw }, cluster) {
   readings.members ??= new Reading(() => get(datacenter.isLocal ? 'agent/members' : 'agent/members?wan=1', { signal }), redraw).every(period, signal);
   return readings.members.view('members', found => {
-    const all = found.filter(each => each.Tags?.role === 'consul' && each.Tags.dc === datacenter.name), alive = all.filter(each => each.Status === 1), needed = Math.floor(all.length / 2) + 1;
-    return html`<p><b class="bad">${count(alive.length, 'server')} of ${all.length} can be reached; a leader needs ${needed}.</b></p>
-      <ul class="list">${all.map(each => html`<li>${status(each.Status === 1 ? 'passing' : 'failed')} ${each.Name} <span class="mono dim">${each.Addr}</span> <span class="why">${each.Status === 1 ? '' : 'start its agent again; its data directory brings it back into the cluster'}</span></li>`)}</ul>`;
+    const alive = found.filter(each => each.Tags?.role === 'consul' && each.Tags.dc === datacenter.name && each.Status === 1), voters = cluster.servers.filter(each => each.voter);
+    if (!voters.length) return unformed(alive);
+    const isThere = ({ name }) => alive.some(each => [name, `${name}.${datacenter.name}`].includes(each.Name) || `${each.Addr}:${each.Tags.port}` === name);
+    return html`<p><b class="bad">${count(voters.filter(isThere).length, 'server')} of ${voters.length} can be reached${cluster.seesAll ? '' : ', as far as your token sees'}; a leader needs ${Math.floor(voters.length / 2) + 1}.</b></p>
+      <ul class="list">${voters.map(each => html`<li>${status(isThere(each) ? 'passing' : cluster.seesAll ? 'failed' : 'unknown')} ${each.name}</li>`)}</ul>
+      <p>Start the missing ones again: their data directories bring them back. Only if a majority is lost for good, stop the others, list them in <code>raft/peers.json</code> of each data directory, and start them. That can lose writes.</p>`;
   });
 }
 
@@ -143,7 +151,7 @@ export const page = {
   enter: ({ signal, redraw }) => {
     readings = { health: new Reading(() => health(signal), redraw).every(period, signal), keyring: new Reading(() => get('operator/keyring', { signal }).catch(failure => /Keyring is empty/.test(failure.message) ? [] : Promise.reject(failure)), redraw), autopilot: new Reading(() => get('operator/autopilot/configuration', { signal }), redraw) };
   },
-  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
+  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }, topic('cluster').value) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
     <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>

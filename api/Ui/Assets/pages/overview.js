@@ -4,7 +4,7 @@ import { isTroubled } from '../core/banners.js';
 import { count, number } from '../core/format.js';
 import { html, keyed } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, at, origin, plainTable, shown, toKey, toNode, toService, worst, writer } from '../core/parts.js';
+import { ago, at, brief, origin, plainTable, shown, toKey, toNode, toService, worst, writer } from '../core/parts.js';
 import { go, link, linkIn, linkWith, toPage } from '../core/router.js';
 import { connection, topicIn } from '../core/store.js';
 
@@ -29,11 +29,11 @@ function troubles(rows) {
 const trouble = each => html`<li>${status(each.isNode && each.status === 'critical' ? 'failed' : each.status)}
   <b>${each.isNode ? toNode(each.name, each) : toService(each.name, each)}${origin(each)}</b>
   <span class="dim places">${each.isNode ? each.hidden ? `and ${count(each.hidden, 'check')} on it` : '' : `on ${count(each.places.size, 'node')}`}</span>
-  <span class="why" title=${each.why}>${each.why}</span><span class="time"><a href=${`${linkIn(each, '')}?near=${Math.abs(each.since)}`} title="Mark what changed just before">${ago(each.since)}</a></span></li>`;
+  <span class="why" title=${each.why}>${brief(each.why)}</span><span class="time"><a href=${`${linkIn(each, '')}?near=${Math.abs(each.since)}`} title="Mark what changed just before">${ago(each.since)}</a></span></li>`;
 
 const subject = change => {
   const name = change.name;
-  return { key: () => toKey(name), service: () => toService(name), node: () => toNode(name), session: () => html`Session on ${toNode(name)}`, config: () => html`<a href=${link('config', ...name.split('/'))}>${name}</a>` }[change.kind]?.() ?? name;
+  return { key: () => toKey(name), service: () => toService(name), node: () => toNode(name), session: () => toNode(name), config: () => html`<a href=${link('config', ...name.split('/'))}>${name}</a>` }[change.kind]?.() ?? name;
 };
 
 /** One line of what changed. */
@@ -48,7 +48,7 @@ export const kindChips = chosen => html`<span class="chips">${Object.entries(kin
 
 const servers = cluster => html`<section class="card"><h2>Servers</h2>
   <p>${cluster.leader ? `${cluster.leader} leads.` : html`<b class="bad">There is no leader.</b>`}
-  ${cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance === undefined ? '' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}
+  ${!cluster.leader ? '' : cluster.servers?.length === 1 ? 'It is the only server: while it is down, nothing can be written.' : cluster.tolerance === undefined ? '' : cluster.tolerance > 0 ? `The cluster can lose ${count(cluster.tolerance, 'more server')}.` : html`<b class="warn">The cluster can lose no server.</b>`}
   ${cluster.writeTime === undefined ? '' : `Writes take ${cluster.writeTime} ms (median).`}</p>
   <ul class="list">${(cluster.servers ?? []).map(server => html`<li>${server.healthy === undefined ? html`${status('unknown', 'not known')} ${server.name}` : html`${status(server.healthy ? 'passing' : 'critical')} ${toNode(server.name)}`} <span class="dim">${server.name === cluster.leader ? cluster.leaderSince ? html`leader for ${ago(cluster.leaderSince)}` : 'leader' : server.voter ? 'voter' : 'no voter'}</span></li>`)}</ul></section>`;
 
@@ -73,7 +73,7 @@ const allWell = cluster => facts.aclsEnabled && !cluster?.seesAll
   : isTroubled() ? html`<p class="dim">No failing check is known.</p>` : html`<p class="banner ok">${status('passing')} Everything passes.</p>`;
 
 const recent = ({ topic, query }) => html`<section class="card"><div class="title"><h2>Recent changes</h2><span class="gap"></span>${kindChips('')}</div>${shown(topic('changes'), 'changes', ({ rows }) => rows.length
-  ? html`<ul class="list">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30).map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
+  ? html`<ul class="list changes">${rows.toSorted((a, b) => b.id - a.id).slice(0, 30).map(change => changeLine(change, Number(query.get('near'))))}</ul><p><a href=${link('changes')}>More</a></p>`
   : html`<p class="dim">No change is known.</p>`)}</section>`;
 
 export const page = {

@@ -3,7 +3,7 @@ import { del, get, post, put } from '../core/api.js';
 import { editor } from '../core/code.js';
 import { attempt, confirm, show } from '../core/dialog.js';
 import { html } from '../core/html.js';
-import { empty, filterBox, filtered, Reading, toService } from '../core/parts.js';
+import { empty, filterBox, filtered, Reading, readList, toService } from '../core/parts.js';
 import { redraw as drawAgain } from '../core/store.js';
 import { actionColumn, column, Table } from '../core/table.js';
 
@@ -43,8 +43,8 @@ const table = new Table({
 export const page = {
   topics: () => ['queries'],
   title: () => ({ name: 'Prepared queries' }),
-  enter: ({ signal, redraw }) => { result = null; list = new Reading(() => get('query', { signal }), redraw); },
+  enter: place => { result = null; list = readList(place, 'query', rowOf, 'query'); },
   view: place => html`<div class="title"><h1>Prepared queries</h1>${filterBox(place, { hint: 'name or service' })}<span class="gap"></span><button type="button" class="main" @click=${() => edit(template)}>New query</button></div>
-    ${list.follow(place.topic('queries')).view('queries', found => found.length ? filtered(table, found.map(rowOf), ['name', 'service'], 'query') : empty('There are no prepared queries.', '', 'query'))}
+    ${list.follow(place.topic('queries')).view('queries', found => found.length ? filtered(table, found, ['name', 'service'], 'query') : empty('There are no prepared queries.', '', 'query'))}${list.value?.notice}
     ${result ? html`<section class="card"><h2>Answer</h2>${result.view('the answer', found => html`<pre class="output" tabindex="0">${JSON.stringify(found, null, 2)}</pre>`)}</section>` : ''}`,
 };

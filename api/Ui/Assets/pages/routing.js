@@ -31,7 +31,7 @@ function step(chain, id) {
 export function routes({ values, redraw }, chain) {
   const { Routes: all } = chain.Nodes[chain.StartNode], taken = tried.path && all?.find(route => matches(conditionOf(route)));
   const field = (name, label, hint) => html`<label>${label}<input placeholder=${hint} .value=${tried[name]} @input=${event => { tried[name] = event.target.value; redraw(); }}></label>`;
-  const line = route => html`<li class=${route === taken ? 'marked' : ''}><code>${JSON.stringify(conditionOf(route)).slice(1, -1)}</code> -> ${step(chain, route.NextNode)}</li>`;
+  const line = route => html`<li class=${route === taken ? 'marked' : ''}><span>${Object.entries(conditionOf(route)).map(([name, value]) => html`<span class="dim">${name}</span> <code>${typeof value === 'string' ? value : JSON.stringify(value)}</code> `)}-> ${step(chain, route.NextNode)}</span></li>`;
   return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''} <a href=${link('routing-config', values.name)}>Its config entries</a></p>
     <section class="card"><h2>${all ? 'The first route that fits decides' : 'All calls go to'}</h2><ul class="list">${all ? all.map(line) : html`<li>${step(chain, chain.StartNode)}</li>`}</ul></section>
     ${all ? html`<section class="card"><h2>Try a request</h2><div class="fields">${field('method', 'Method', 'GET')}${field('path', 'Path', '/api?debug=1')}${field('headers', 'Headers', 'x-canary: 1; x-team: pay')}</div>

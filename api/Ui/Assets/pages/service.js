@@ -4,7 +4,7 @@ import { line } from '../core/chart.js';
 import { withLocalChecks } from '../core/checks.js';
 import { copyButton } from '../core/dialog.js';
 import { filter } from '../core/filter.js';
-import { count } from '../core/format.js';
+import { count, someOf } from '../core/format.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
 import { ofService } from '../core/metrics.js';
@@ -57,7 +57,7 @@ function failures(rows) {
 }
 
 const failure = each => html`<section class="card"><p>${status(each.status)} <b>${each.name}</b> ${lasts(each)} on ${count(each.places.length, 'instance')}:
-  ${each.places.slice(0, 8).map(row => html`${toNode(row.node, row)} `)}${each.places.length > 8 ? '...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>
+  ${each.places.slice(0, 8).map((row, i) => html`${i ? ', ' : ''}${toNode(row.node, row)}`)}${each.places.length > 8 ? ' ...' : ''} ${each.output ? copyButton(each.output, 'Copy output') : ''}</p>
   ${each.places[0].peer && !each.output ? html`<p class="dim">A peer tells the status, but not the reason.</p>` : output(each.output)}${schedule(each)}</section>`;
 
 /** Gives rows of instances what tables show, the worst first. Rows are replaced when they change, so each is prepared once. */
@@ -104,7 +104,7 @@ function checks(_, rows) {
 const numbers = stats => (stats ?? []).slice(0, 4).map(each => html`<span class="tag" title=${each.desc}>${each.label} ${each.value}</span> `);
 
 const edge = (name, each, direction, stats) => html`<li>${status(each.ChecksCritical ? 'critical' : each.ChecksWarning ? 'warning' : 'passing')} ${toService(each.Name)}
-  ${each.Intention?.Allowed ? html`<span class="ok">allowed</span>` : html`<span class="bad">denied</span> <a class="button" href=${`${link('intentions', 'create')}?${new URLSearchParams(direction === 'up' ? { source: name, destination: each.Name } : { source: each.Name, destination: name })}`}>Allow</a>`}
+  ${each.Intention?.HasPermissions ? html`<span>by request</span>` : each.Intention?.Allowed ? html`<span class="ok">allowed</span>` : html`<span class="bad">denied</span> <a class="button" href=${`${link('intentions', 'create')}?${new URLSearchParams(direction === 'up' ? { source: name, destination: each.Name } : { source: each.Name, destination: name })}`}>Allow</a>`}
   <span class="dim">${each.Source ?? ''}</span> ${numbers(stats)}</li>`;
 
 /** The traffic of the last minutes; without a provider, that of the last seconds from the built-in proxies. */
@@ -114,12 +114,12 @@ const traffic = (place, { Protocol: protocol, Downstreams: callers }) => facts.m
     return html`<p>${numbers(own)}</p>${problems.map(text => html`<p class="warn">${text}</p>`)}${label && series.data.length ? html`<p class="dim">${title}</p>${line(series.data.map(point => point[label] ?? null), { width: 800, label: title })}` : ''}`;
   })
   : html`${repeated(place, 'traffic', () => reportedTraffic(place.values.name, (callers ?? []).map(each => each.Name), place.signal)).view('traffic', ({ own }) => html`<p>${numbers(own)}</p>`)}
-    <p class="dim">Built-in proxies report their last seconds. History and latencies need a metrics store: ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "http://prometheus:9090" } }</p>`;
+    <p class="dim">Built-in proxies report their last seconds. History and latencies need a metrics store: <code>ui_config { metrics_provider = "prometheus", metrics_proxy { base_url = "http://prometheus:9090" } }</code></p>`;
 
 /** One side of the topology. */
 function side(place, title, edges, direction, stats) {
   const found = edges.filter(filter(place.query.get('filter') ?? '', ['Name']));
-  return html`<section class="card"><h2>${title}</h2>${firstOf(found, 12, some => html`<ul class="list">${some.map(each => edge(place.values.name, each, direction, stats?.[each.Name]))}</ul>`)}
+  return html`<section class="card"><h2>${title}</h2>${firstOf(found, 12, some => html`<ul class="list edges">${some.map(each => edge(place.values.name, each, direction, stats?.[each.Name]))}</ul>`)}
     ${edges.length ? '' : html`<p class="dim">No service that the mesh knows of.</p>`}</section>`;
 }
 
@@ -137,7 +137,7 @@ const routing = place => reading(place, 'routing', () => get(`discovery-chain/${
 const proxies = place => repeated(place, 'proxies', () => reportsOf(place.values.name, place.signal)).view('proxies', proxyCards);
 
 const statuses = place => reading(place, 'statuses', () => get(`health/checks/${encodeURIComponent(place.values.name)}?history`, { signal: place.signal })).view('status changes', found => found.length
-  ? firstOf(found.toReversed(), 50, some => html`<ul class="list">${some.map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} ${toNode(each.Node)} ${each.Name} <span class="why">${each.Output.split('\n')[0]}</span></li>`)}</ul>`) : html`<p class="dim">No check has changed its status.</p>`);
+  ? firstOf(found.toReversed(), 50, some => html`<ul class="list changes">${some.map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} <span class="why">${toNode(each.Node)} ${each.Name}: ${each.Output.split('\n')[0]}</span></li>`)}</ul>`) : html`<p class="dim">No check has changed its status.</p>`);
 
 const others = place => reading(place, 'changes', () => get(`internal/ui/changes?about=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('changes', found => found.changes.length
   ? changeList(found.changes) : html`<p class="dim">Nothing since this server remembers.</p>`);
@@ -148,7 +148,14 @@ const changes = place => html`<section class="card"><h2>Status of its checks</h2
 const linked = place => reading(place, 'linked', () => get(`catalog/gateway-services/${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('linked services', found => found?.length
   ? firstOf(found, 50, some => html`<ul class="list">${some.map(each => html`<li>${toService(each.Service.Name)}</li>`)}</ul>`) : html`<p class="empty">Only gateways have linked services, and none is linked to this one.</p>`);
 
-const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, proxies, changes, tags: (_, rows) => html`<section class="card"><h2>Tags</h2><p>${tags([...new Set(rows.flatMap(row => row.tags ?? []))], 100)}</p></section><section class="card"><h2>Meta</h2>${pairs(rows[0]?.meta)}</section>` };
+/** Instances can differ: each name of their meta comes with all its values. */
+function tagsAndMeta(_, rows) {
+  const all = [...new Set(rows.flatMap(row => row.tags))], meta = Map.groupBy(rows.flatMap(row => Object.entries(row.meta)), ([name]) => name);
+  return html`<section class="card"><h2>Tags</h2><p class="whole dim">${all.length ? tags(all, 100) : 'None.'}</p></section>
+    <section class="card"><h2>Meta</h2>${pairs(Object.fromEntries([...meta].map(([name, found]) => [name, someOf([...new Set(found.map(([, value]) => value))])])))}</section>`;
+}
+
+const views = { instances, services: linked, upstreams: linked, checks, dns, topology, intentions, routing, proxies, changes, tags: tagsAndMeta };
 
 export const page = {
   topics: place => [topicOf('service', place.values)],

@@ -5,7 +5,7 @@ import { filter } from '../core/filter.js';
 import { count, number } from '../core/format.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
-import { ago, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, noMatch, ofCounts, origin, output, Reading, shown, tags, toNode, toService, waiting } from '../core/parts.js';
+import { ago, brief, columnsButton, empty, filterBox, hiddenColumns, hiddenRows, noMatch, ofCounts, origin, output, Reading, shown, tags, toNode, toService, waiting } from '../core/parts.js';
 import { keep, linkIn } from '../core/router.js';
 import { statusColumn, Table } from '../core/table.js';
 
@@ -25,9 +25,9 @@ const table = new Table({
   label: 'Services', key: 'unique', open: row => linkIn(row, 'services', row.name), peek,
   columns: [
     statusColumn,
-    { name: 'name', isFixed: true, title: 'Service', width: 'minmax(190px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
+    { name: 'name', isFixed: true, title: 'Service', width: 'minmax(150px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },
     { name: 'instances', title: 'Instances', width: '92px', isNumber: true, view: row => row.bad ? `${number(row.instances - row.bad)} of ${number(row.instances)} ok` : number(row.instances) },
-    { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${row.why.replace(/^Service '.*?' check: /, '').replace(/^overall-check$/, 'as the peer says')}</span>` },
+    { name: 'why', title: 'Why', width: 'minmax(140px, 2fr)', view: row => html`<span class="dim" title=${row.why}>${brief(row.why)}</span>` },
     { name: 'tags', title: 'Tags', width: 'minmax(80px, 1fr)', view: row => tags(row.tags, 4) },
     { name: 'nodes', title: 'Nodes', width: '60px', isNumber: true },
     { name: 'since', title: 'Since', width: '72px', isNumber: true, view: row => row.bad ? ago(row.since) : '', sort: row => -Math.abs(row.since) },
@@ -81,11 +81,11 @@ export const page = {
       const counts = { critical: 0, maintenance: 0, warning: 0, unknown: 0, passing: 0 };
       for (const row of all) counts[row.status]++;
       const found = all.filter(row => (!wanted || row.status === wanted) && (!kind || row.kind === kind) && (!source || row.source === source) && test(row));
-      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, node:db, meta.a:b, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
+      return html`<div class="title"><h1>Services</h1>${filterBox(place, { counts, hint: 'words, tag:v1, node:db, -not', error: test.error })}<button type="button" class="small" aria-pressed=${String(query.has('proxies'))} title="Proxies beside the services that they belong to" @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); place.redraw(); }}>Sidecars</button>
           <span class="gap"></span>${columnsButton(place, table)}<button type="button" class="small" aria-label="Save as CSV" title="Save as CSV" @click=${() => save(found)}>CSV</button>
           <button type="button" class="small" aria-label="Save as JSON" title="Save as JSON" @click=${() => saveJson(found)}>JSON</button><span class="dim" role="status">${number(found.length)} of ${number(all.length)}</span></div>
         ${details && !details.isKnown ? waiting('nodes and meta') : all.length ? found.length ? table.hide(hiddenColumns(query)).set(found, query.get('sort') || table.sort || 'status') : noMatch('service')
-          : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080')}${hiddenRows('service')}`;
+          : hiddenRows('service') ? empty('Your token sees no service.') : empty('There are no services. One is registered like this:', 'praetor services register -name web -port 8080')}${hiddenRows('service')}`;
     });
   },
 };
