@@ -3,7 +3,7 @@ namespace Praetor.Tests.Browser;
 /// <summary>Every list that can grow has all its rows within reach, and only a screenful in the document (ui 3.5).</summary>
 public sealed class LongListTests(Chromium chromium, LongListTests.Crowd agent) : IClassFixture<LongListTests.Crowd>
 {
-    private const string ToTheEnd = "(table => !!table && (table.scrollTop = 1e9, table.scrollTop > 0))(document.querySelector('.table'))";
+    private const string ToTheEnd = "(table => !!table && (table.scrollTop = 1e9, table.scrollTop > 0))(document.querySelector('.table:has(.row)'))";
 
     [Fact]
     public Task The_last_row_is_reached_and_the_document_stays_small_9() => chromium.WalkAsync(agent.Ui, static async person =>

@@ -56,7 +56,7 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         await other.ClickAsync("anna");
         await other.ClickAsync("Sign out");
         await person.SeeAsync("Sign in");
-        await person.SeeAsync("There are no services");
+        await person.SeeAsync("Your token sees no service");
     });
 
     [Fact]
