@@ -69,17 +69,16 @@ public sealed class DeposedLeaderTests : IAsyncLifetime
         await _cluster.SkipAsync(0, 5000);
         static Member Server(string id, MemberStatus status) => new() { Name = id, Addr = "", Status = status, Tags = new SortedList<string, string> { ["id"] = id } };
         var log = new RecordedLog();
-        bool isRemoved = false;
+        bool IsRemoved() => !Next.Status.Servers.Any(static server => server.Id == "s3");
         // The server learns of its successor between the judgement and the removal.
         var autopilot = new Autopilot(Old, () => [Server("s2", MemberStatus.Alive), Server("s3", MemberStatus.Failed)], () => new AutopilotConfig { CleanupDeadServers = true },
-            _ => Task.Run(_cluster.HealAsync).Wait(TimeSpan.FromSeconds(30)), _time, log)
-        { OnRemoved = _ => isRemoved = true };
+            _ => Task.Run(_cluster.HealAsync).Wait(TimeSpan.FromSeconds(30)), _time, log);
 
         _ = autopilot.RunAsync(_end.Token);
         _time.Advance(TimeSpan.FromSeconds(10));
-        await AgentHarness.UntilAsync(() => isRemoved || log.Contains("not removed"), "no attempt");
+        await AgentHarness.UntilAsync(() => IsRemoved() || log.Contains("not removed"), "no attempt");
 
-        Assert.False(isRemoved);
+        Assert.False(IsRemoved());
     }
 
     [Fact]
