@@ -35,6 +35,7 @@ internal sealed class MigrationPlan
                 continue;
             if (BelongsToAgent(each.Subject.Node))
             {
+                // Such a service stays, but shows that the target is in use.
                 if (IsFirst && !isBack && each.Before is { Kind: ObjectKind.Service, Id: not ServiceRecord.OfServers })
                     Conflicts.Add(each);
             }

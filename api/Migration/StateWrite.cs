@@ -29,6 +29,11 @@ internal static class StateWrite
         SnapshotArchive.Write(root, from.Heap, meta, archive, cancellation, isThrottled: false);
         archive.Position = 0;
         ApiAnswer answer = await client.UploadAsync(new ApiQuery("/v1/snapshot").With("cas", target.Stamp).WithFlag("keep-keys", part is not null), archive, cancellation).ConfigureAwait(false);
-        return answer.Status == 409 ? null : answer.Error is { } error ? throw new MigrationException(error) : root.Kv.Count - 1;
+        if (answer.Status == 409)
+            return null;
+        if (answer.Error is { } error)
+            throw new MigrationException($"{error}. The target has all changes or none; it is safe to run the command again");
+        // The mark is not a key of the source.
+        return root.Kv.Count - 1;
     }
 }

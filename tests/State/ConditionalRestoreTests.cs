@@ -1,7 +1,9 @@
 using System.Buffers;
 using Praetor.Api.Migration;
+using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Restore;
@@ -14,6 +16,10 @@ namespace Praetor.Tests.State;
 public sealed class ConditionalRestoreTests
 {
     private const string Session = "11111111-2222-3333-4444-555555555555";
+    private const string NodeId = "aaaaaaaa-2222-3333-4444-555555555555";
+
+    private static readonly CheckRecord s_alive = StateHarness.Check("serfHealth", CheckStatus.Passing);
+    private static readonly CheckRecord s_awaited = AwaitedAgents.Marked(s_alive, DateTimeOffset.UnixEpoch);
 
     private readonly StateHarness _source = new();
     private readonly StateHarness _target = new();
@@ -72,6 +78,38 @@ public sealed class ConditionalRestoreTests
         }
 
         static string[] Keys(StateHarness state) => Array.ConvertAll(state.Keys(""), key => $"{key} {state.Value(key)} {state.Get(key)! with { Version = 0 }}");
+    }
+
+    [Theory]
+    [InlineData(NodeId, 1)]
+    [InlineData("bbbbbbbb-2222-3333-4444-555555555555", 0)]
+    public void A_running_agent_keeps_its_latest_services_and_checks_and_aborts_no_restore(string idAtSource, int sessions)
+    {
+        for (int i = 0; i < 50; i++)
+            _source.Put("raises the index", $"{i}");
+        _source.Register(StateHarness.Node("n", id: idAtSource) with { Service = StateHarness.Service("old"), Checks = [s_awaited, StateHarness.Check("disk", CheckStatus.Passing)] });
+        _source.Apply(new CreateSession(new SessionRecord { Id = Session, Node = "n" }).Encode());
+        RegisterRequest agent = StateHarness.Node("n", id: NodeId) with { Service = StateHarness.Service("web"), Checks = [s_alive] };
+        _target.Register(agent);
+        CommitRestoreIf commit = Stage(_source.Root, keepsKeys: false);
+        _target.Register(agent with { Checks = [StateHarness.Check("http", CheckStatus.Critical, "web")] });
+
+        Assert.True(Apply(_target, commit.Encode()));
+
+        Assert.Equal(["web"], _target.Catalog.ServiceNames());
+        Assert.Equal(["http critical", "serfHealth passing"], _target.Catalog.Checks().Select(static check => $"{check.CheckId} {check.Status}"));
+        Assert.Equal((NodeId, sessions, _target.Root.ClientIndex), (_target.Catalog.FindNode("n")!.Id, _target.Root.Sessions.Count, _target.Catalog.ServicesIndex));
+    }
+
+    [Fact]
+    public void The_removal_of_a_node_whose_agent_is_only_awaited_aborts_the_restore()
+    {
+        _target.Register(StateHarness.Node("n") with { Checks = [s_awaited] });
+        _target.Put("later", "x");
+        CommitRestoreIf commit = Stage(_source.Root, keepsKeys: false);
+        _target.Deregister("n");
+
+        Assert.False(Apply(_target, commit.Encode()));
     }
 
     private static void Change(StateHarness state, Random random)

@@ -88,7 +88,7 @@ public readonly record struct ArchiveSummary(int Version, string Id, long Index,
 /// <summary>An archive that cannot be restored. The text is for the client (http-core 8.4).</summary>
 public sealed class ArchiveException(string message) : IOException(message)
 {
-    /// <summary>True if the archive is fit, but the condition of its restore does not hold.</summary>
+    /// <summary>True if the archive is valid, but the condition of its restore does not hold.</summary>
     public bool IsConflict { get; init; }
 
     internal static ArchiveException NotGzip(string cause) => new($"failed to decompress snapshot: {cause}");

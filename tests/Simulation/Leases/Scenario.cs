@@ -40,7 +40,7 @@ internal abstract class Scenario
         _cluster = new SimulatedCluster(seed) { Applied = OnApplied };
     }
 
-    /// <summary>Number of expired leases or refused writes.</summary>
+    /// <summary>Number of expired leases, refused writes or restores.</summary>
     protected int Events { get; set; }
 
     protected Random Random { get; }

@@ -14,7 +14,7 @@ internal sealed class MigrateCommand : ClientCommand
     /// <summary>Changes that a run lists. A dry run lists all.</summary>
     private const int MaxLines = 20;
 
-    /// <summary>The servers of the target write, too: they end sessions and register agents.</summary>
+    /// <summary>The servers of the target write, too: they end sessions and leases.</summary>
     private const int MaxAttempts = 5;
 
     private readonly SourceFlags _source = new();

@@ -11,7 +11,7 @@ namespace Praetor.Core.State.Restore;
 public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
 {
     /// <summary>
-    /// Changes with every restore and with every change of an object that clients write, but not with coordinates or a new leader.
+    /// Changes with every restore and with every change of an object that clients write, but not with coordinates, <see cref="RunningAgents"/> or a new leader.
     /// Applying the log depends on it, so another formula needs a feature level.
     /// </summary>
     public static string StampOf(StateRoot root)
@@ -19,14 +19,14 @@ public sealed record RestoreCondition(string Stamp, bool KeepsKeys)
         AclTables acl = root.Acl;
         ReadOnlySpan<long> tables =
         [
-            root.Kv.TableIndex, root.Catalog.NodesIndex, root.Catalog.ServicesIndex, root.Catalog.ChecksIndex, root.Sessions.Index, root.Queries.Index,
+            root.Kv.TableIndex, root.Sessions.Index, root.Queries.Index,
             acl.Tokens.Index, acl.Policies.Index, acl.Roles.Index, acl.AuthMethods.Index, acl.BindingRules.Index,
             root.ConfigEntries.Index, root.CertificateAuthority.Index, root.Peerings.Index, root.Autopilot?.ModifyIndex ?? 0,
         ];
-        long last = 0;
+        (int nodes, long last) = RunningAgents.OtherNodes(root.Catalog);
         foreach (long index in tables)
             last = Math.Max(last, index);
-        return string.Create(CultureInfo.InvariantCulture, $"{last}.{root.Catalog.VirtualIps.ManualSum()}.{root.LastRestore}");
+        return string.Create(CultureInfo.InvariantCulture, $"{last}.{nodes}.{root.Catalog.VirtualIps.ManualSum()}.{root.LastRestore}");
     }
 }
 
@@ -66,6 +66,10 @@ public sealed record CommitRestoreIf(CommitRestore Commit, RestoreCondition Cond
             state.Root = state.Root with { Kv = KvTable.Empty, Staged = staged with { Root = staged.Root with { Kv = keys } } };
         }
 
-        return Commit.Apply(index, state);
+        StateRoot before = state.Root;
+        CommandResult result = Commit.Apply(index, state);
+        // The restore may have raised the index that clients see for this entry.
+        RunningAgents.Keep(index - before.IndexOffset + state.Root.IndexOffset, before.Catalog, state);
+        return result;
     }
 }
