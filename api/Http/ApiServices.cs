@@ -53,6 +53,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>What changed recently. Only on a server, as <see cref="Runtime"/>.</summary>
     public RecentChanges Changes { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
 
+    /// <summary>Tells whether a server, by node id, is alive in this server's gossip pool.</summary>
+    public Func<string, bool> IsAliveInGossip { get; init; } = static _ => true;
+
     /// <summary>Returns the time in which a server, by node id, makes 99 of 100 writes durable; null if unknown.</summary>
     public Func<string, TimeSpan?> DiskTimeOf { get; init; } = static _ => null;
 

@@ -73,6 +73,22 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     }
 
     [Fact]
+    public async Task The_overview_marks_dead_servers_without_a_leader()
+    {
+        await using var own = new ThreeServers();
+        await own.InitializeAsync();
+        await chromium.WalkAsync(UiOf(own.Servers[0]), async person =>
+        {
+            await person.OpenAsync("dc1");
+            await person.SeeAsync("can lose 1 more server");
+            foreach (AgentProcess other in own.Servers[1..])
+                other.Pause();
+
+            await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("document.querySelectorAll('main .list .status.critical').length === 2"), "two dead servers");
+        });
+    }
+
+    [Fact]
     public async Task An_open_page_shows_the_successor_of_a_killed_leader_and_writes_go_on()
     {
         await using var own = new ThreeServers();

@@ -41,12 +41,13 @@ internal sealed class ServerAgent : IDatacenter
     private readonly HttpMeters _meters;
     private readonly RecentChanges _changes;
     private readonly DiskTimes _disks;
+    private readonly ServerDirectory _directory;
     private OwnRequests? _own;
     private Peerings? _peerings;
 
     private ServerAgent(AgentContext context, ServerRuntime server, ServerTokens tokens, ServerDirectory directory, IRpcClient calls, ServerRpcHandler callee, GossipPools pools)
     {
-        (_context, _server, _tokens, _callee, Pools) = (context, server, tokens, callee, pools);
+        (_context, _server, _tokens, _directory, _callee, Pools) = (context, server, tokens, directory, callee, pools);
         Catalog = new ServerCatalogAccess(server, tokens.Callers);
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
@@ -206,6 +207,7 @@ internal sealed class ServerAgent : IDatacenter
         Issuer = _duties.Authority.Issuer,
         Peerings = _peerings,
         Changes = _changes,
+        IsAliveInGossip = id => _directory.Find(id)?.Status == MemberStatus.Alive,
         DiskTimeOf = _disks.Of,
         CommitTimeOf = _disks.CommitOf,
         Tracer = _context.Tracer,

@@ -88,7 +88,7 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
 
     private static string NameOf(StateRoot root, ServerMember member) => root.Catalog.FindNodeById(member.Id)?.Name ?? member.Address;
 
-    /// <summary>Null if the caller does not see the node.</summary>
-    private static bool? IsAlive(StateRoot root, ServerMember member) =>
-        root.Catalog.FindNodeById(member.Id) is { } node ? root.Catalog.FindCheck(node.Name, "serfHealth") is not { Status: not CheckStatus.Passing } : null;
+    /// <summary>Null if the caller does not see the node. Without a leader the catalog cannot change, so gossip counts, too.</summary>
+    private bool? IsAlive(StateRoot root, ServerMember member) =>
+        root.Catalog.FindNodeById(member.Id) is { } node ? services.IsAliveInGossip(member.Id) && root.Catalog.FindCheck(node.Name, "serfHealth") is not { Status: not CheckStatus.Passing } : null;
 }
