@@ -62,6 +62,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Returns the median time in which a leader, by node id, commits a write; null if unknown.</summary>
     public Func<string, TimeSpan?> CommitTimeOf { get; init; } = static _ => null;
 
+    /// <summary>Returns whether another server, by node id, lately said that it is a candidate.</summary>
+    public Func<string, bool> IsCandidate { get; init; } = static _ => false;
+
     /// <summary>Resolves tokens; null while access control is off.</summary>
     public ICallerResolver? Callers { get; init; }
 

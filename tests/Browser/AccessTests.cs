@@ -122,7 +122,7 @@ public sealed class AccessTests(Chromium chromium, AccessTests.Staff agent) : IC
 
         protected override string Token => Root;
 
-        protected override string Configuration => $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Root}}" } }""";
+        protected override string Configuration => $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Root}}" } } telemetry { prometheus_retention_time = "1m" }""";
 
         protected override async Task FillAsync()
         {

@@ -16,6 +16,8 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
         {
             await person.OpenAsync("dc1/operator");
             await person.SeeAsync("The cluster can lose 1 more server");
+            await person.SeeAsync(", term ");
+            Assert.Matches(@"Leader s\d for .+, term \d+, commit \d", await person.TextAsync());
             await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("[...document.querySelectorAll('main tbody tr')].filter(row => / ms/.test(row.cells[7]?.textContent)).length === 3"), "disks of three servers");
             await File.WriteAllBytesAsync(archive, await person.DownloadAsync("Save to a file"));
             await server.PutAsync("/v1/kv/later", "1");
@@ -65,6 +67,8 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
 
             await person.ClickAsync("Which servers are missing?");
             await person.SeeAsync("a leader needs 2");
+            await person.SeeAsync("The last leader was s");
+            await person.SeeRowAsync("s1 candidate");
             foreach (AgentProcess other in cluster.Servers[1..])
                 other.Resume();
             await person.SeeNoLongerAsync("No leader for");

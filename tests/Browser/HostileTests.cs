@@ -27,7 +27,7 @@ public sealed class HostileTests(Chromium chromium, DevAgent agent) : IClassFixt
         await agent.PutAsync("connect/intentions/exact?source=a&destination=b", $$"""{"Action": "allow", "Description": {{text}}}""");
         string[] paths =
         [
-            "", "services", $"services/{name}", $"services/{name}/checks", $"services/{name}/tags", $"services/{name}/changes", $"services/{name}/{name}/{name}", "nodes", $"nodes/{name}", $"nodes/{name}/metadata",
+            "", "services", $"services/{name}", $"services/{name}/checks", $"services/{name}/tags", $"services/{name}/topology", $"services/{name}/changes", $"services/{name}/{name}/{name}", "nodes", $"nodes/{name}", $"nodes/{name}/metadata",
             "kv", $"key?k={key}", "key?k=broken", "events", "locks", "queries", "changes", "intentions", "config/service-intentions/b",
         ];
         await chromium.WalkAsync(agent.Ui, async person =>

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
 namespace Praetor.Tests.Browser;
 
 /// <summary>Who may call whom is asked, seen and changed (ui 4.9).</summary>
@@ -76,11 +79,110 @@ public sealed class MeshTests(Chromium chromium, MeshTests.Mesh agent) : IClassF
         await agent.RegisterAsync("m1", "db", "passing", "");
         await agent.PutAsync("config", """{"Kind": "service-defaults", "Name": "next", "Protocol": "http"}""");
         await agent.PutAsync("config", """{"Kind": "service-router", "Name": "db", "Routes": [{"Match": {"HTTP": {"PathPrefix": "/v2", "Header": [{"Name": "X-New", "Exact": "1"}]}}, "Destination": {"Service": "next"}}]}""");
+        await agent.PutAsync("config", """{"Kind": "service-resolver", "Name": "next", "Failover": {"*": {"Datacenters": ["dc2"]}}}""");
+        await agent.PutAsync("config", """{"Kind": "service-splitter", "Name": "next", "Splits": [{"Weight": 90}, {"Weight": 10, "Service": "db"}]}""");
         await person.OpenAsync("dc1/services/db/routing");
+        await person.SeeRowAsync("splitter next 90 % resolver next next in dc1 failover 1 next in dc2 10 % resolver db db in dc1");
         await person.FillAsync("Path", "/v2/rows");
         await person.SeeAsync("It should go to db in dc1.");
         await person.FillAsync("Headers", "x-new: 1");
-        await person.SeeAsync("It should go to next in dc1.");
+        await person.SeeAsync("It should go to 90 % next in dc1, else next in dc2, 10 % db in dc1.");
+        Assert.Equal("next", await person.ReadAsync(".marked a[href$='config/service-splitter/next']"));
+        Assert.Empty(await person.FindingsAsync());
+    });
+
+    [Fact]
+    public Task The_topology_tells_denied_calls_from_those_decided_by_request_and_filters_a_long_side() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("connect/intentions/exact?source=api&destination=far0", """{"Action": "deny"}""");
+        string[] called = ["db", .. Enumerable.Range(0, 12).Select(static i => $"far{i}")];
+        foreach (string name in called)
+            await agent.RegisterAsync("m1", name, "passing", "");
+        string upstreams = string.Join(',', called.Select(static (name, i) => $$"""{"DestinationName": "{{name}}", "LocalBindPort": {{i + 1}} }"""));
+        await agent.RegisterAsync("m1", "api", "passing", "");
+        await agent.PutAsync("catalog/register", $$"""
+            {"Node": "m1", "Address": "10.0.0.1", "Service": {"Kind": "connect-proxy", "Service": "api-proxy", "Port": 99, "Proxy": {"DestinationServiceName": "api", "Upstreams": [{{upstreams}}] } } }
+            """);
+        await person.OpenAsync("dc1/services/api/topology");
+        await person.SeeAsync("1 not shown");
+        Assert.Contains("by request", await person.ReadAsync(".up li:has([href$='/db']) .wire:not(.bad)"), StringComparison.Ordinal);
+        Assert.Equal("dashed", await person.Page.EvaluateExpressionAsync<string>("getComputedStyle(document.querySelector('.up .wire:has(svg)'), '::after').borderTopStyle"));
+        Assert.Empty(await person.FindingsAsync());
+        await person.FillAsync("Filter", "far0");
+        await person.SeeNoLongerAsync("far1");
+        await person.ClickAsync("Allow");
+        await person.SeeHeadingAsync("api -> far0");
+    });
+
+    [Fact]
+    public Task An_old_intention_is_marked_and_opens_by_its_id() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        using var body = new StringContent("""{"SourceName": "fax", "DestinationName": "archive", "Action": "allow"}""");
+        using HttpResponseMessage made = await agent.Process.Http.PostAsync("/v1/connect/intentions", body);
+        await person.OpenAsync("dc1/intentions");
+        await person.SeeRowAsync("fax old, with ID allow archive");
+        await person.GoAsync($"dc1/intentions/{(await made.Content.ReadAsStringAsync()).Split('"')[3]}");
+        await person.SeeHeadingAsync("fax -> archive");
+        await person.SeeAsync("A change here removes their IDs");
+    });
+
+    [Fact]
+    public Task An_error_of_the_graph_has_its_line_and_links_to_the_entry_that_it_names() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("config", """{"Kind": "service-resolver", "Name": "back", "Redirect": {"Service": "forth"}}""");
+        await person.OpenAsync("dc1/config/service-resolver/forth?new=1");
+        foreach ((string redirect, string link) in new[] { ("service = \"plain\" service_subset = \"v9\"", "config/service-resolver/plain"), ("service = \"db\"", "config/service-defaults/db"), ("service = \"back\"", "routing-config/back") })
+        {
+            await person.FillAsync("Config entry", $"kind = \"service-resolver\"\nname = \"forth\"\nredirect {{\n{redirect}\n}}");
+            Assert.StartsWith("Line 4: ", await person.ReadAsync($"main p:has([href$='{link}'])"), StringComparison.Ordinal);
+        }
+
+        await person.GoAsync("dc1/config/service-defaults/db");
+        await person.ClickAsync("Delete");
+        await person.ClickAsync("Delete");
+        await person.ReadAsync("main .warn + a");
+    });
+
+    [Fact]
+    public async Task The_template_of_every_kind_of_entry_is_accepted()
+    {
+        await using DevAgent empty = await DevAgent.StartAsync("");
+        using var key = RSA.Create(2048);
+        using X509Certificate2 certificate = new CertificateRequest("CN=web.example.com", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(100));
+        await chromium.WalkAsync(empty.Ui, async person =>
+        {
+            await person.OpenAsync("dc1/config");
+            await person.FindAsync("field", "New entry");
+            string[] kinds = await person.Page.EvaluateExpressionAsync<string[]>("[...main.querySelectorAll('option')].map(each => each.value).filter(Boolean)");
+            Assert.NotEmpty(kinds);
+            // The splitter uses the subsets of the resolver, and gateways cannot share a name.
+            foreach (string kind in kinds.OrderBy(static kind => kind == "service-splitter"))
+            {
+                await person.GoAsync($"dc1/config/{kind}/{kind.Split('-')[0]}?new=1");
+                string text = "";
+                await person.WaitAsync(async () => (text = await person.Page.EvaluateExpressionAsync<string>("main.querySelector('textarea').value")).Contains($"\"{kind}\"", StringComparison.Ordinal), kind);
+                // A template cannot contain a private key.
+                await empty.PutAsync("config", text.Replace("\"Certificate\": \"\"", $"\"Certificate\": {DevAgent.TextOf(certificate.ExportCertificatePem())}", StringComparison.Ordinal)
+                    .Replace("\"PrivateKey\": \"\"", $"\"PrivateKey\": {DevAgent.TextOf(key.ExportRSAPrivateKeyPem())}", StringComparison.Ordinal));
+            }
+        });
+    }
+
+    [Fact]
+    public Task The_strip_of_round_trips_names_the_outliers() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        foreach (int ms in new[] { 0, 1, 2, 3, 4, 80 })
+        {
+            await agent.RegisterAsync($"at{ms}", "ping", "passing", "");
+            await agent.PutAsync("coordinate/update", $$"""{"Node": "at{{ms}}", "Coord": {"Vec": [{{ms}}e-3, 0, 0, 0, 0, 0, 0, 0], "Error": 1, "Height": 0} }""");
+        }
+
+        await person.WaitAsync(async () => (await agent.GetAsync("coordinate/nodes")).Contains("at80", StringComparison.Ordinal), "coordinates");
+        await person.OpenAsync("dc1/nodes/at0/round-trip-time");
+        Assert.EndsWith("Outliers: at80 80.00 ms", await person.ReadAsync("svg.chart + p"), StringComparison.Ordinal);
+        await person.FillAsync("Filter", "at3");
+        await person.SeeRowAsync("Round trip at3 3.00 ms");
+        Assert.Empty(await person.FindingsAsync());
     });
 
     [Fact]

@@ -182,11 +182,16 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
         Assert.Equal("api.http", await person.ReadAsync(".large code"));
         await person.PressAsync("ArrowLeft");
         await person.ReadAsync(".charts > :not(.large) .cursor[d]");
+        await person.SeeAsync("Applied log entries");
+        await person.SeeAsync("p99, from 0 to");
+        await person.SeeRowAsync($"Machine System {Environment.MachineName},");
     });
 
     [Fact]
     public Task Parameters_of_a_request_are_a_form() => WalkAsync("api", static async person =>
     {
+        await person.FillAsync("Find an endpoint", "leader");
+        await person.SeeRowAsync("operator POST operator/raft/transfer-leader status GET status/leader");
         await person.FillAsync("Path", "kv/?raw");
         await person.FillAsync("Name in the path", "app/color");
         await person.FillAsync("dc", "dc1");

@@ -210,6 +210,7 @@ internal sealed class ServerAgent : IDatacenter
         IsAliveInGossip = id => _directory.Find(id)?.Status == MemberStatus.Alive,
         DiskTimeOf = _disks.Of,
         CommitTimeOf = _disks.CommitOf,
+        IsCandidate = _disks.IsCandidate,
         Tracer = _context.Tracer,
         Callers = callers,
         Fairness = _context.Fairness,

@@ -40,7 +40,11 @@ internal sealed class MetricsEndpoints(MetricStore store)
             json.Member("kind"u8, line.Kind switch { MetricKind.Gauge => "gauge", MetricKind.Counter => "counter", _ => "sample" });
             WritePoints(json, "values"u8, line.Values);
             if (line.Kind == MetricKind.Sample)
+            {
                 WritePoints(json, "worst"u8, line.Worst);
+                WritePoints(json, "p99"u8, line.Percentile99);
+            }
+
             json.EndObject();
         }
 

@@ -124,7 +124,23 @@ internal static class CheckEndpoint
             refusal = denied.Message;
         }
 
-        return refusal is null ? null : (new HclPosition(1, 1), refusal.Trim());
+        return refusal is null ? null : (PlaceOfName(text, refusal, entry.Name), refusal.Trim());
+    }
+
+    /// <summary>The graph knows no lines. Its errors end with their most exact name, so the last one that the text quotes gives the place; else the entry's name does.</summary>
+    private static HclPosition PlaceOfName(string text, string refusal, string entryName)
+    {
+        const int MaxWords = 32;
+        string[] words = refusal.Split([' ', '"', '[', ']', ':', ',', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        // Nodes of a chain are named like web.default.default.dc1.
+        foreach (string name in words.TakeLast(MaxWords).Reverse().Select(static word => word.Split(".default.")[0]).Where(word => word != entryName).Append(entryName))
+        {
+            int at = text.IndexOf($"\"{name}\"", StringComparison.Ordinal);
+            if (at >= 0)
+                return new HclPosition(text.AsSpan(0, at).Count('\n') + 1, at - text.LastIndexOf('\n', at));
+        }
+
+        return new HclPosition(1, 1);
     }
 
     /// <summary>Texts of the parsers contain their place: <c>At 2:1: ...</c>.</summary>

@@ -56,6 +56,16 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     /// <summary>Id of the newest change; 0 if there is none.</summary>
     public long LastId => Volatile.Read(ref _lastId);
 
+    /// <summary>Node id of the last leader that this server knew; null if there was none since its start.</summary>
+    public string? LastLeaderId
+    {
+        get
+        {
+            lock (_gate)
+                return _leader.Id;
+        }
+    }
+
     /// <summary>Completes with the next change.</summary>
     public Task Next => Volatile.Read(ref _next).Task;
 

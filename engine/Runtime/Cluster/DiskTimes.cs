@@ -33,6 +33,10 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
     /// <param name="id">Node id of the server.</param>
     public TimeSpan? CommitOf(string id) => id == ownId ? Commits?.Median : Answered(id, sizeof(uint));
 
+    /// <summary>True if another server was a candidate at its last answer.</summary>
+    /// <param name="id">Node id of the server.</param>
+    public bool IsCandidate(string id) => Volatile.Read(ref _answers).GetValueOrDefault(id)?.Length % sizeof(uint) == 1;
+
     /// <summary>Asks the other servers until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -47,13 +51,11 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
         while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Answers another server in microseconds: the disk, then commits if there were any. Older releases send and read only the first.</summary>
-    internal static ReadOnlyMemory<byte> Encode(SyncTimes? own, SyncTimes? commits)
+    /// <summary>Answers another server in microseconds: the disk, then commits if there were any. A candidate appends one byte. Older releases ignore what they do not know.</summary>
+    internal static ReadOnlyMemory<byte> Encode(SyncTimes? own, SyncTimes? commits, bool isCandidate)
     {
-        if (own?.Percentile99 is not { } disk)
-            return default;
-        TimeSpan[] times = commits?.Median is { } commit ? [disk, commit] : [disk];
-        byte[] answer = new byte[times.Length * sizeof(uint)];
+        TimeSpan[] times = own?.Percentile99 is not { } disk ? [] : commits?.Median is { } commit ? [disk, commit] : [disk];
+        byte[] answer = new byte[(times.Length * sizeof(uint)) + (isCandidate ? 1 : 0)];
         for (int i = 0; i < times.Length; i++)
             BinaryPrimitives.WriteUInt32LittleEndian(answer.AsSpan(i * sizeof(uint)), (uint)Math.Min(times[i].TotalMicroseconds, uint.MaxValue));
         return answer;
@@ -68,7 +70,7 @@ public sealed class DiskTimes(SyncTimes? own, string ownId, ServerDirectory dire
         try
         {
             ReadOnlyMemory<byte> answer = await calls.CallAsync(server.Target, ServerMethod.SyncTime, default, s_patience, cancellation).ConfigureAwait(false);
-            return (server.Id, answer[..Math.Min(answer.Length, 2 * sizeof(uint))].ToArray());
+            return (server.Id, answer[..Math.Min(answer.Length, (2 * sizeof(uint)) + 1)].ToArray());
         }
         catch (Exception silent) when (silent is ServerCallException or ServerErrorException)
         {

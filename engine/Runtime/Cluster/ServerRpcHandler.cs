@@ -96,7 +96,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
-        ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits)),
+        ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
             ForwardAsync(_served[(byte)method], request, cancellation),

@@ -145,6 +145,9 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     public TimeSpan SinceLeaderContact =>
         _consensus.Now.Role == RaftRole.Leader ? TimeSpan.Zero : TimeSpan.FromMilliseconds(_raftLoop.NowMs - Volatile.Read(ref _leaderContactMs));
 
+    /// <summary>True while this server asks for votes or pre-votes.</summary>
+    public bool IsCandidate => _consensus.Now.Role is RaftRole.PreCandidate or RaftRole.Candidate;
+
     /// <summary>The current state of consensus.</summary>
     public ConsensusStatus Status
     {

@@ -121,6 +121,13 @@ public sealed class MetricSeries
         }
     }
 
+    /// <summary>Adds the measurements since the last call to a sketch, if this series keeps quantiles.</summary>
+    internal void CopyNewTo(ref QuantileSketch? sum)
+    {
+        lock (_gate)
+            _quantiles?.CopyNewTo(sum ??= new QuantileSketch());
+    }
+
     /// <summary>Lets measurements of long ago go.</summary>
     internal void Age()
     {

@@ -15,6 +15,7 @@ internal sealed class QuantileSketch
 
     private int[] _now = new int[Buckets];
     private int[] _before = new int[Buckets];
+    private int[]? _copied;
 
     public void Add(double value)
     {
@@ -27,6 +28,16 @@ internal sealed class QuantileSketch
     {
         (_now, _before) = (_before, _now);
         Array.Clear(_now);
+        _copied = null;
+    }
+
+    /// <summary>Adds the numbers that came since the last call to another sketch.</summary>
+    public void CopyNewTo(QuantileSketch sum)
+    {
+        _copied ??= new int[Buckets];
+        for (int i = 0; i < Buckets; i++)
+            sum._now[i] += _now[i] - _copied[i];
+        _now.CopyTo(_copied, 0);
     }
 
     /// <summary>How many numbers there are.</summary>

@@ -24,7 +24,9 @@ public sealed class DiskTimesTests : IAsyncDisposable
         _network.Join("leader", new Server(Measured(1), Measured(7)));
         _network.Join("diskless", new Server(null));
         _network.Join("old", new Server(Measured(1)));
-        Member[] members = [Member("slow"), Member("leader"), Member("diskless"), Member("silent"), Member("old", level: 0)];
+        _network.Join("deposed", new Server(Measured(1), Measured(7), isCandidate: true));
+        _network.Join("idle", new Server(null, isCandidate: true));
+        Member[] members = [Member("deposed"), Member("idle"), Member("slow"), Member("leader"), Member("diskless"), Member("silent"), Member("old", level: 0)];
         _disks = new DiskTimes(Measured(0.5), "own", new ServerDirectory(() => members), _network.Of("own"), _time);
         _running = _disks.RunAsync(_stop.Token);
     }
@@ -34,6 +36,16 @@ public sealed class DiskTimesTests : IAsyncDisposable
         await _stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _running);
         _stop.Dispose();
+    }
+
+    [Fact]
+    public async Task A_candidate_is_known_with_and_without_times()
+    {
+        await UntilKnownAsync("deposed");
+
+        Assert.All(["deposed", "idle"], id => Assert.True(_disks.IsCandidate(id)));
+        Assert.All(["slow", "leader", "diskless", "silent"], id => Assert.False(_disks.IsCandidate(id)));
+        Assert.Null(_disks.Of("idle"));
     }
 
     [Fact]
@@ -94,12 +106,12 @@ public sealed class DiskTimesTests : IAsyncDisposable
     };
 
     /// <summary>A server that is asked for its disk alone.</summary>
-    private sealed class Server(SyncTimes? syncs, SyncTimes? commits = null) : IRpcHandler
+    private sealed class Server(SyncTimes? syncs, SyncTimes? commits = null, bool isCandidate = false) : IRpcHandler
     {
         public void Receive(Caller from, ServerMethod method, ReadOnlyMemory<byte> message) => throw new NotSupportedException();
 
         public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
-            method == ServerMethod.SyncTime ? new(DiskTimes.Encode(syncs, commits)) : throw new NotSupportedException();
+            method == ServerMethod.SyncTime ? new(DiskTimes.Encode(syncs, commits, isCandidate)) : throw new NotSupportedException();
 
         public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) => throw new NotSupportedException();
     }

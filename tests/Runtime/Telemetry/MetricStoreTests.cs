@@ -44,6 +44,39 @@ public sealed class MetricStoreTests : IDisposable
     }
 
     [Fact]
+    public void The_history_sums_families_of_metrics_and_keeps_the_growth_of_the_index()
+    {
+        long index = 5_000_000_000;
+        _meter.CreateObservableGauge("raft.applied_index", () => index);
+        Next();
+        index += 3;
+        foreach (string name in new[] { "fsm.kvs", "fsm.txn", "fsm.persist" })
+            _meter.CreateHistogram<double>(name).Record(1);
+        _meter.CreateCounter<long>("acl.blocked.service.registration").Add(4);
+        Next();
+
+        Assert.Equal(["raft.applied_index NaN 3", "fsm.* 0 2", "acl.blocked.* 0 4"], _store.History.Lines.Select(static line => $"{line.Name} {string.Join(' ', line.Values)}"));
+    }
+
+    [Fact]
+    public void The_history_has_the_p99_of_each_interval_over_all_labels()
+    {
+        _store.Dispose();
+        _store = Store(new MetricOptions(Retention: TimeSpan.FromHours(1)));
+        Histogram<double> requests = _meter.CreateHistogram<double>("api.http");
+        // Longer than a window of the quantiles.
+        for (int usual = 40; usual > 0; usual--)
+        {
+            for (int i = 0; i < 200; i++)
+                requests.Record(usual);
+            requests.Record(900, new KeyValuePair<string, object?>("path", "slow"));
+            Next();
+
+            Assert.InRange(Assert.Single(_store.History.Lines).Percentile99[^1], usual * 0.97, usual * 1.03);
+        }
+    }
+
+    [Fact]
     public void The_last_hour_of_some_metrics_is_remembered()
     {
         _counter.Add(3);

@@ -36,6 +36,8 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
         json.BeginObject();
         json.Member("leader"u8, servers.FirstOrDefault(each => each.Address == status.LeaderAddress) is { } leader && status.LeaderAddress.Length > 0 ? NameOf(root, leader) : "");
         json.Member("leaderSince"u8, server.LeaderId is { } id ? services.Changes.LeaderSince(id) : 0);
+        if (status.LeaderAddress.Length == 0 && Array.Find(servers, each => each.Id == services.Changes.LastLeaderId) is { } former)
+            json.Member("formerLeader"u8, NameOf(root, former));
         if (hasFigures && server.LeaderId is { } leaderId && services.CommitTimeOf(leaderId) is { } commit)
             json.Member("writeTime"u8, Math.Round(commit.TotalMilliseconds, 2));
         json.Member("index"u8, root.ClientIndex);
@@ -52,6 +54,8 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
                 json.Member("healthy"u8, isAlive);
             if (hasFigures && services.DiskTimeOf(each.Id) is { } disk)
                 json.Member("disk"u8, Math.Round(disk.TotalMilliseconds, 1));
+            if (hasFigures && status.LeaderAddress.Length == 0 && (each.Id == status.ServerId ? server.IsCandidate : services.IsCandidate(each.Id)))
+                json.Member("candidate"u8, true);
             json.EndObject();
         }
 
@@ -61,6 +65,8 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
             WritePeers(json, root);
         if (hasFigures)
         {
+            json.Member("term"u8, status.Term);
+            json.Member("commit"u8, status.CommitIndex);
             json.Member("services"u8, root.Catalog.ServiceNames().Count());
             json.Member("instances"u8, root.Catalog.ServiceCount);
             json.Member("nodes"u8, root.Catalog.NodeCount);

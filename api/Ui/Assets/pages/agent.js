@@ -4,7 +4,7 @@ import { line } from '../core/chart.js';
 import { attempt } from '../core/dialog.js';
 import { bytes, count, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
-import { failed, Reading } from '../core/parts.js';
+import { failed, pairs, Reading } from '../core/parts.js';
 
 const mostLines = 5000;
 let readings = {};
@@ -47,25 +47,34 @@ const titles = {
   'api.http': 'HTTP requests', 'dns.domain_query': 'DNS questions', 'rpc.queries_blocking': 'Waiting requests', 'raft.commitTime': 'Commits', 'raft.leader.lastContact': 'Contacts of the leader',
   'raft.leader.dispatchLog': 'Log syncs of the leader', 'raft.apply': 'Writes', 'memberlist.health.score': 'Troubled gossip (0 is well)', 'serf.member.flap': 'Flapping members',
   'rpc.rate_limit.exceeded': 'Requests over the limit', 'runtime.alloc_bytes': 'Memory', 'runtime.gc_pause_ns': 'Pauses for memory', 'session_ttl.active': 'Sessions with a TTL',
+  'raft.applied_index': 'Applied log entries', 'fsm.*': 'Changes of the state', 'acl.blocked.*': 'Registrations denied',
 };
 
 /** One chart: how often, and how long at worst. The pointer and the arrow keys move the cursor. */
-function chart({ name, kind, values, worst }, step, redraw) {
+function chart({ name, kind, values, worst, p99 }, step, redraw) {
   const title = titles[name] ?? name, last = values.length - 1, isLarge = name === large;
   const text = value => value === null ? '-' : name === 'runtime.alloc_bytes' ? bytes(value) : kind === 'gauge' ? number(Math.round(value)) : `${number(Math.round(value / step * 10) / 10)}/s`;
   const times = (worst ?? []).filter((value, i) => value !== null && (cursor ?? i) === i);
+  const ms = value => `${(value / (name.endsWith('_ns') ? 1e6 : 1)).toFixed(1)} ms`, slow = p99?.[cursor ?? last];
   const point = at => { cursor = at === null ? null : Math.min(last, Math.max(0, Math.round(at))); redraw(); };
   const move = ({ clientX, currentTarget }) => { const { left, width } = currentTarget.getBoundingClientRect(); point((clientX - left) / width * last); };
   const press = ({ key }) => { if (key === 'ArrowLeft' || key === 'ArrowRight') point((cursor ?? last) + (key === 'ArrowLeft' ? -1 : 1)); };
   return html`<div class=${isLarge && 'large'}><p><b>${title}</b> ${text((cursor === null ? values.findLast(value => value !== null) : values[cursor]) ?? null)}
-      <span class="dim">${times.length ? `at worst ${(Math.max(...times) / (name.endsWith('_ns') ? 1e6 : 1)).toFixed(1)} ms` : ''}</span></p>
+      <span class="dim">${slow ? `p99 ${ms(slow)}, ` : ''}${times.length ? `at worst ${ms(Math.max(...times))}` : ''}</span></p>
     <button type="button" class="plain" aria-label=${`Chart of ${title}`} aria-expanded=${String(isLarge)} @click=${() => { large = isLarge ? '' : name; redraw(); }}
       @pointermove=${move} @pointerleave=${() => point(null)} @keydown=${press}>${line(values, { label: `${title} in the last hour`, cursor })}</button>
-    ${isLarge ? html`<p class="dim"><code>${name}</code> over ${span(values.length * step)}, from 0 to ${text(Math.max(...values))}</p>` : ''}</div>`;
+    ${isLarge ? html`<p class="dim"><code>${name}</code> over ${span(values.length * step)}, from 0 to ${text(Math.max(...values))}</p>` : ''}
+    ${isLarge && p99?.some(Boolean) && html`${line(p99, { label: `p99 of ${title}`, cursor })}<p class="dim">p99, from 0 to ${ms(Math.max(...p99))}</p>`}</div>`;
 }
 
 const charts = ({ lines: all, step }, redraw) => !all.length ? html`<p class="dim">The first ten seconds are not over.</p>`
   : html`<p class="dim">${cursor === null ? 'Now' : `At the cursor: ${span((all[0].values.length - 1 - cursor) * step)} ago`}</p><div class="charts">${all.map(each => chart(each, step, redraw))}</div>`;
+
+/** A part that the agent could not read is null. */
+const machine = ({ Host: host, CPU: cpu, Memory: memory, Disk: disk, Errors: errors }) => pairs({
+  ...host && { System: `${host.hostname}, ${host.platform} ${host.platformVersion}, kernel ${host.kernelVersion}, up for ${span(host.uptime)}` }, ...cpu && { Processors: cpu.length },
+  ...memory && { Memory: `${bytes(memory.available)} of ${bytes(memory.total)} free` }, ...disk && { [`Disk ${disk.path}`]: `${bytes(disk.free)} of ${bytes(disk.total)} free` }, ...errors && { Errors: errors },
+});
 
 /** What the last reload could not apply. */
 const pending = keys => keys && html`<p class="banner">Changed, and waiting for a restart: <code>${keys}</code></p>`;
@@ -86,6 +95,7 @@ export const page = {
     const { signal, redraw } = place;
     [lines, held, cursor, large] = [[], null, null, ''];
     readings = { self: new Reading(() => get('agent/self', { signal }), redraw), metrics: new Reading(() => get('agent/metrics', { signal }), redraw).every(10_000, signal), charts: new Reading(() => get('internal/ui/metrics-history', { signal }), redraw).every(10_000, signal) };
+    readings.host = new Reading(() => get('agent/host', { signal }), redraw).every(10_000, signal);
     follow(place);
   },
   view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'} in ${facts.datacenter}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
@@ -95,6 +105,7 @@ export const page = {
       <button type="button" aria-pressed=${String(!!held)} @click=${() => { held = held ? null : lines; place.redraw(); }}>Pause</button></div>
       <pre class="output log" tabindex="0">${(held ?? lines).filter(each => each.toLowerCase().includes(wanted.log)).slice(-200).join('\n') || 'Waiting for the next line.'}</pre></section>
     <section class="card"><h2>The last hour</h2>${readings.charts.view('the last hour', found => charts(found, place.redraw))}</section>
+    <section class="card"><h2>Machine</h2>${readings.host.view('the machine', machine)}</section>
     <section class="card"><div class="title"><h2>Metrics</h2>${box(place, 'filter', 'Name')}</div>${readings.metrics.view('metrics', metrics)}</section>
     <section class="card"><div class="title"><h2>Configuration</h2>${box(place, 'settings', 'Name or value')}</div>${readings.self.view('the configuration', found => settings(found.DebugConfig ?? found.Config))}</section>`}`,
 };

@@ -61,6 +61,21 @@ async function save(place) {
   load(place);
 }
 
+/** Errors of the graph, and the kind of entry that each names. Without a kind, it is any entry of that service. */
+const mentions = [[/"(?<name>[^"]+)" (has (protocol )?"|uses (a )?protocol)/g, 'service-defaults'], [/"(?<name>[^"]+)" (does not have a subset|contains cross)/g, 'service-resolver'],
+  [/Provider Name: (?<name>\S+)/g, 'jwt-provider'], [/intention name: (?<name>\S+)/g, 'service-intentions'], [/name "(?<name>[^"]+)", a "(?<kind>[\w-]+)"/g],
+  [/chain "(?<name>[^"]+)"/g], [/(?<name>[\w-]+)\.default\.default\S* ->/g]];
+
+/** A refusal with links to the entries that it names. They open in a new tab, so the edited text stays. */
+const linked = text => html`<p><span class="warn">${text}</span> ${mentions.flatMap(([pattern, usual]) => [...text.matchAll(pattern)].map(({ groups: { name, kind = usual } }) =>
+  html`<a target="_blank" href=${kind ? link('config', kind, name) : link('routing-config', name)}>${kind ?? 'entries'} of ${name}</a> `))}</p>`;
+
+async function remove(place) {
+  const { kind, name } = place.values, refused = failure => { state.refusal = failure.message; place.redraw(); throw failure; };
+  if (await confirm({ title: `Delete ${kind} ${name}?`, text: 'Other entries may need it: then the agent refuses.', action: 'Delete', request: ['DELETE', path(place)] })
+    && await attempt(() => del(path(place)).catch(refused), 'The entry is deleted.')) go(link('config'));
+}
+
 /** What the servers say about a gateway or a route. */
 const conditions = ({ Status: status }) => (status?.Conditions ?? []).map(each => html`<p class=${(each.Status === 'True') === (each.Type === 'Conflicted') ? 'banner' : 'dim'}>${each.Type}: ${each.Message}</p>`);
 
@@ -71,9 +86,9 @@ export const page = {
   view: place => {
     const { kind, name } = place.values;
     return html`<div class="title"><h1><a href=${link('config')}>Config entries</a> / ${kind} / ${name}</h1><span class="gap"></span>${state.entry && !state.editor && !isReadOnly(kind) ? html`<button type="button" class="main" @click=${() => edit(place)}>Edit</button>
-        <button type="button" class="danger" @click=${async () => { if (await confirm({ title: `Delete ${kind} ${name}?`, text: 'Other entries may need it: then the agent refuses.', action: 'Delete', request: ['DELETE', path(place)] }) && await attempt(() => del(path(place)), 'The entry is deleted.')) go(link('config')); }}>Delete</button>` : ''}</div>
+        <button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${state.failure ? failed(state.failure, () => load(place)) : !state.isRead ? waiting('the entry')
-        : state.editor ? html`${state.editor}<div class="title">${state.problems.map(problem => html`<span class="warn">Line ${problem.line}: ${problem.text}</span>`)}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
-          : state.entry ? html`${conditions(state.entry)}${code(written(state.entry))}` : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
+        : state.editor ? html`${state.editor}<div class="title">${state.problems.map(problem => linked(`Line ${problem.line}: ${problem.text}`))}<span class="gap"></span><button type="button" @click=${() => load(place)}>Cancel</button><button type="button" class="main" @click=${() => save(place)}>Write</button></div>`
+          : state.entry ? html`${state.refusal && linked(state.refusal)}${conditions(state.entry)}${code(written(state.entry))}` : html`<div class="empty"><p>There is no such entry.</p><a class="button" href="?new=1" @click=${event => { event.preventDefault(); place.query.set('new', '1'); load(place); }}>Create it</a></div>`}`;
   },
 };

@@ -21,7 +21,7 @@ async function run(place) {
   place.redraw();
 }
 
-const endpoints = ({ paths }) => Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).filter(([method]) => /^(get|put|post|delete)$/.test(method)).map(([method, about]) => ({ method: method.toUpperCase(), path: path.replace('/v1/', ''), text: about.summary ?? '' }))).sort((a, b) => a.path.localeCompare(b.path));
+const endpoints = ({ paths }) => Object.entries(paths).flatMap(([path, methods]) => Object.entries(methods).filter(([method]) => /^(get|put|post|delete)$/.test(method)).map(([method, about]) => ({ method: method.toUpperCase(), path: path.replace('/v1/', ''), room: about.tags[0], text: about.summary ?? '' }))).sort((a, b) => a.path.localeCompare(b.path));
 
 const decoded = text => { try { return decodeURIComponent(text); } catch { return text; } };
 
@@ -54,7 +54,7 @@ export const page = {
         <p><code class="dim">${line}</code> ${copyButton(line)}</p>
         ${answer ? html`<p>Status <b class=${answer.status < 400 && answer.status ? 'ok' : 'bad'}>${answer.status}</b> after ${answer.time.toFixed(0)} ms${answer.index ? `, index ${answer.index}` : ''}${answer.isFiltered ? ', some entries are hidden from your token' : ''}</p><pre class="output" tabindex="0">${answer.text}</pre>` : ''}</section>
       <section class="card"><div class="title"><h2>Endpoints</h2><input type="search" aria-label="Find an endpoint" placeholder="Find an endpoint" @input=${event => { state.filter = event.target.value.toLowerCase(); place.redraw(); }}></div>
-        ${description.view('the description', found => html`<ul class="list">${endpoints(found).filter(each => `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)).slice(0, 300).map(each => html`<li><span class="tag method">${each.method}</span>
-          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace('{rest}', ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`)}</section>`;
+        ${description.view('the description', found => [...Map.groupBy(endpoints(found).filter(each => `${each.method} ${each.path} ${each.text}`.toLowerCase().includes(state.filter)), each => each.room)].map(([room, all]) => html`<h3>${room}</h3><ul class="list">${all.map(each => html`<li><span class="tag method">${each.method}</span>
+          <a href="#" @click=${event => { event.preventDefault(); Object.assign(state, { method: each.method, path: each.path.replace('{rest}', ''), answer: null }); place.redraw(); document.getElementById('main').scrollTop = 0; }}>${each.path}</a> <span class="why">${each.text}</span></li>`)}</ul>`))}</section>`;
   },
 };

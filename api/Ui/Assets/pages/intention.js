@@ -21,13 +21,15 @@ const isSame = (each, { source, peer }) => each.Name === source && (each.Peer ??
 async function load(place) {
   const { query, values, isNew } = place;
   state = { names: isNew ? { source: query.get('source') ?? '', destination: query.get('destination') ?? '', peer: '' } : partsOf(values.id), action: 'allow', description: '', permissions: '[]', isByRequest: false };
-  if (state.names.destination) {
+  if (!isNew || state.names.destination) {
     try {
+      // The address of an old intention is its ID.
+      if (!state.names.destination) state.names = await get(`connect/intentions/${encodeURIComponent(values.id)}`, { signal: place.signal }).then(old => ({ peer: '', source: old.SourceName, destination: old.DestinationName }));
       state.entry = await get(ofPrimary(path(state.names.destination)), { signal: place.signal });
       const known = (state.entry.Sources ?? []).find(each => isSame(each, state.names));
       if (known) Object.assign(state, { action: known.Action ?? '', description: known.Description ?? '', permissions: JSON.stringify(known.Permissions ?? [], null, 2), isByRequest: !!known.Permissions?.length, isKnown: true });
     } catch (failure) {
-      if (failure.status !== 404) state.failure = failure;
+      if (failure.status !== 404 || !state.names.destination) state.failure = failure;
     }
   }
   // The editor of the page before may still report.
@@ -80,6 +82,7 @@ export const page = {
     const { names } = state, name = (key, label, hint = 'name or *') => html`<label>${label}<input .value=${names[key]} ?disabled=${state.isKnown} placeholder=${hint} @change=${event => { names[key] = event.target.value.trim(); place.redraw(); }}></label>`;
     const choice = (value, text) => html`<label><input type="radio" name="action" .checked=${(state.isByRequest ? 'request' : state.action) === value} @change=${() => { state.isByRequest = value === 'request'; if (!state.isByRequest) state.action = value; place.redraw(); }}>${text}</label>`;
     return html`<h1>${names.source && names.destination ? `${names.source} -> ${names.destination}` : 'New intention'}</h1>
+      ${state.entry?.Sources?.some(each => each.LegacyID) && html`<p class="banner">The intentions of ${state.entry.Name} are old ones with an ID. A change here removes their IDs and meta, which other programs may use.</p>`}
       <section class="card"><div class="fields">${name('source', 'Source')}${name('peer', 'Peer of the source', 'empty: this cluster')}${name('destination', 'Destination')}</div>
         <p>${choice('allow', 'Allow all calls')}${choice('deny', 'Deny all calls')}${choice('request', 'Decide by path, method, header or token')}</p>
         ${state.isByRequest ? html`${permissions(state.permissions, state.editor.replace)}<details><summary>All permissions as JSON</summary>${state.editor}</details>` : ''}

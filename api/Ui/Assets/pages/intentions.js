@@ -43,7 +43,7 @@ const party = (name, peer) => html`${name === '*' ? 'every service' : toService(
 
 export const table = new Table({
   label: 'Intentions', key: 'id', open: row => row.id,
-  columns: [column('source', 'Source', 100, 1, row => party(row.source, row.SourcePeer)),
+  columns: [column('source', 'Source', 100, 1, row => html`${party(row.source, row.SourcePeer)}${row.ID && html`<span class="tag" title=${row.ID}>old, with ID</span>`}`),
     column('action', 'Action', 96, 0, row => html`<a class=${row.Action === 'deny' ? 'bad' : 'ok'} href=${row.id}>${row.Action || count(row.Permissions.length, 'permission')}</a>`),
     column('destination', 'Destination', 100, 1, row => party(row.destination)), column('Description', 'Description', 120, 2), numberColumn('Precedence', 'Precedence', 88)],
 });

@@ -5,7 +5,7 @@ import { distance } from '../core/coordinates.js';
 import { attempt, confirm } from '../core/dialog.js';
 import { html } from '../core/html.js';
 import { rank, status } from '../core/icons.js';
-import { ago, check, dashboards, empty, filtered, filterIfLong, firstOf, lostContact, origin, pairs, Reading, shown, tabs, toNode, topicOf, toService, worst } from '../core/parts.js';
+import { ago, check, dashboards, empty, filterBox, filtered, filterIfLong, firstOf, lostContact, origin, pairs, Reading, shown, tabs, toNode, topicOf, toService, worst } from '../core/parts.js';
 import { link, linkIn } from '../core/router.js';
 import { column, numberColumn, Table } from '../core/table.js';
 import { changeList } from './changes.js';
@@ -30,6 +30,15 @@ const services = (place, rows) => rows.some(row => row.service) ? instanceList(p
 
 const distances = new Table({ label: 'Round trips', key: 'node', columns: [column('node', 'To', 140, 1, row => toNode(row.node)), numberColumn('ms', 'Round trip', 90, row => `${row.ms.toFixed(2)} ms`)] });
 
+/** A stroke for each node, the nearest first. Outliers lie more than 1.5 interquartile ranges above the third quartile. */
+function strip(others) {
+  const [low, high, most] = [0.25, 0.75, 1].map(share => others[Math.floor((others.length - 1) * share)].ms), far = others.filter(each => each.ms > high + 1.5 * (high - low)).reverse();
+  const strokes = (nodes, top) => nodes.map(each => `M${Math.round(each.ms / (most || 1) * 1000)} ${top}V39`).join('');
+  return html`<section class="card"><svg class="chart" viewBox="-4 0 1008 40" preserveAspectRatio="none" role="img" aria-label="Round trips to all nodes">
+      <path d=${`M0 39H1000${strokes(others, 16)}`} stroke="currentColor" vector-effect="non-scaling-stroke"/><path class="warn" d=${strokes(far, 0)} stroke="currentColor" stroke-width="3" vector-effect="non-scaling-stroke"/></svg>
+    <p class="dim">From 0 to ${most.toFixed(2)} ms. ${far.length ? 'Outliers:' : 'No outliers.'} ${far.slice(0, 8).map((each, i) => html`${i ? ', ' : ''}${toNode(each.node)} ${each.ms.toFixed(2)} ms`)}${far.length > 8 ? ' ...' : ''}</p></section>`;
+}
+
 function roundTrip(place) {
   const { values } = place;
   return readings.coordinates.view('distances', found => {
@@ -38,7 +47,7 @@ function roundTrip(place) {
     if (!others.length) return html`<p class="empty">There is no distance to show: it takes two nodes with coordinates, and some minutes.</p>`;
     const part = share => others[Math.min(others.length - 1, Math.floor(others.length * share))].ms.toFixed(2);
     return html`<dl class="facts"><dt>Least</dt><dd>${part(0)} ms</dd><dt>Median</dt><dd>${part(0.5)} ms</dd><dt>95 of 100 below</dt><dd>${part(0.95)} ms</dd><dt>Most</dt><dd>${others.at(-1).ms.toFixed(2)} ms to ${toNode(others.at(-1).node)}</dd></dl>
-      ${filterIfLong(place, others.length, 'node')}${filtered(distances, others, ['node'], 'node')}`;
+      ${strip(others)}<div class="title">To ${filterBox(place, { hint: 'node' })}</div>${filtered(distances, others, ['node'], 'node')}`;
   });
 }
 

@@ -5,7 +5,7 @@ import { attempt, confirm, download as saveFile, show } from '../core/dialog.js'
 import { bytes, count, exact, number, span } from '../core/format.js';
 import { html } from '../core/html.js';
 import { status } from '../core/icons.js';
-import { Reading, toNode } from '../core/parts.js';
+import { ago, Reading, toNode } from '../core/parts.js';
 import { redraw as drawAgain } from '../core/store.js';
 
 let readings = {};
@@ -34,8 +34,11 @@ async function remove(server, servers) {
 const slowDisk = 25;
 const disk = ms => ms === undefined ? '' : ms < slowDisk ? `${ms} ms` : html`<b class="warn">${ms} ms, slow</b>`;
 
+/** Who leads or led, and how far the log is. */
+const leadership = ({ leader, leaderSince, formerLeader, term, commit }) => html`<p>${leader ? html`Leader ${leader}${leaderSince ? html` for ${ago(leaderSince)}` : ''}` : formerLeader ? `The last leader was ${formerLeader}` : 'The last leader is not known'}${term ? `, term ${number(term)}, commit ${number(commit)}` : ''}.</p>`;
+
 /** What every token may know. */
-const basics = cluster => cluster && readings.health.failure ? html`<p>${cluster.leader} leads. Voters: ${cluster.servers.filter(each => each.voter).map(each => each.name).join(', ')}.</p>` : '';
+const basics = cluster => cluster && readings.health.failure ? html`<p>Voters: ${cluster.servers.filter(each => each.voter).map(each => each.name).join(', ')}.</p>` : '';
 
 const servers = cluster => readings.health.view('servers', found => html`<p>${found.FailureTolerance > 0 ? `The cluster can lose ${count(found.FailureTolerance, 'more server')}.` : found.Servers.length === 1 ? 'This is the only server: while it is down, nothing can be written.' : html`<b class="warn">The cluster can lose no server.</b>`}</p>
   <div class="scroll"><table class="plain-table"><thead><tr><td></td><th>Server</th><th>Role</th><th>Last contact</th><th>Behind</th><th>Version</th><th>Stable for</th><th title="99 of 100 writes were on disk in this time, over the last minutes">Disk</th><td></td></tr></thead><tbody>${found.Servers.toSorted((a, b) => a.Name.localeCompare(b.Name)).map(server => html`<tr><td>${status(server.Healthy ? 'passing' : 'critical')}</td><td>${toNode(server.Name)}</td>
@@ -96,7 +99,7 @@ function leaderless({ signal, redraw }, cluster) {
     if (!voters.length) return unformed(alive);
     const isThere = ({ name }) => alive.some(each => [name, `${name}.${datacenter.name}`].includes(each.Name) || `${each.Addr}:${each.Tags.port}` === name);
     return html`<p><b class="bad">${count(voters.filter(isThere).length, 'server')} of ${voters.length} can be reached${cluster.seesAll ? '' : ', as far as your token sees'}; a leader needs ${Math.floor(voters.length / 2) + 1}.</b></p>
-      <ul class="list">${voters.map(each => html`<li>${status(isThere(each) ? 'passing' : cluster.seesAll ? 'failed' : 'unknown')} ${each.name}</li>`)}</ul>
+      <ul class="list">${voters.map(each => html`<li>${status(isThere(each) ? 'passing' : cluster.seesAll ? 'failed' : 'unknown')} ${each.name} ${each.candidate && html`<span class="tag">candidate</span>`}</li>`)}</ul>
       <p>Start the missing ones again: their data directories bring them back. Only if a majority is lost for good, stop the others, list them in <code>raft/peers.json</code> of each data directory, and start them. That can lose writes.</p>`;
   });
 }
@@ -151,7 +154,7 @@ export const page = {
   enter: ({ signal, redraw }) => {
     readings = { health: new Reading(() => health(signal), redraw).every(period, signal), keyring: new Reading(() => get('operator/keyring', { signal }).catch(failure => /Keyring is empty/.test(failure.message) ? [] : Promise.reject(failure)), redraw), autopilot: new Reading(() => get('operator/autopilot/configuration', { signal }), redraw) };
   },
-  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }, topic('cluster').value) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
+  view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value && leadership(topic('cluster').value)}${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }, topic('cluster').value) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
     <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>

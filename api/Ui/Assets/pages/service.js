@@ -103,9 +103,16 @@ function checks(_, rows) {
 /** Up to four numbers about traffic. */
 const numbers = stats => (stats ?? []).slice(0, 4).map(each => html`<span class="tag" title=${each.desc}>${each.label} ${each.value}</span> `);
 
-const edge = (name, each, direction, stats) => html`<li>${status(each.ChecksCritical ? 'critical' : each.ChecksWarning ? 'warning' : 'passing')} ${toService(each.Name)}
-  ${each.Intention?.HasPermissions ? html`<span>by request</span>` : each.Intention?.Allowed ? html`<span class="ok">allowed</span>` : html`<span class="bad">denied</span> <a class="button" href=${`${link('intentions', 'create')}?${new URLSearchParams(direction === 'up' ? { source: name, destination: each.Name } : { source: each.Name, destination: name })}`}>Allow</a>`}
-  <span class="dim">${each.Source ?? ''}</span> ${numbers(stats)}</li>`;
+const lock = html`<svg class="status" viewBox="0 0 14 14" aria-hidden="true"><path d="M2 6h10v7H2Z" fill="currentColor"/><path d="M4.5 6V4a2 2 0 0 1 5 0v2" fill="none" stroke="currentColor" stroke-width="1.5"/></svg>`;
+
+/** Another service, and the line to it. */
+function edge(name, each, direction, stats) {
+  const { Allowed, HasPermissions, HasExact } = each.Intention ?? {}, isDenied = !Allowed && !HasPermissions;
+  const [source, destination] = direction === 'up' ? [name, each.Name] : [each.Name, name];
+  return html`<li><div class="card">${status(each.ChecksCritical ? 'critical' : each.ChecksWarning ? 'warning' : 'passing')} ${toService(each.Name)}<p class="dim">${each.Source} ${numbers(stats)}</p></div>
+    <div class=${isDenied ? 'wire bad' : 'wire'}><span>${isDenied ? html`${lock} denied <a class="button" href=${linkWith({ source, destination }, 'intentions', 'create')}>Allow</a>` : HasPermissions ? 'by request' : 'allowed'}
+      <p class="dim">${HasExact ? 'intention' : '* or default'}</p></span></div></li>`;
+}
 
 /** The traffic of the last minutes; without a provider, that of the last seconds from the built-in proxies. */
 const traffic = (place, { Protocol: protocol, Downstreams: callers }) => facts.metricsProvider
@@ -119,13 +126,15 @@ const traffic = (place, { Protocol: protocol, Downstreams: callers }) => facts.m
 /** One side of the topology. */
 function side(place, title, edges, direction, stats) {
   const found = edges.filter(filter(place.query.get('filter') ?? '', ['Name']));
-  return html`<section class="card"><h2>${title}</h2>${firstOf(found, 12, some => html`<ul class="list edges">${some.map(each => edge(place.values.name, each, direction, stats?.[each.Name]))}</ul>`)}
-    ${edges.length ? '' : html`<p class="dim">No service that the mesh knows of.</p>`}</section>`;
+  return html`<h2>${title}</h2><div>${firstOf(found, 12, some => html`<ul class=${direction}>${some.map(each => edge(place.values.name, each, direction, stats?.[each.Name]))}</ul>`)}
+    ${found.length ? '' : html`<p class="card dim">No service ${edges.length ? 'fits this filter' : 'that the mesh knows of'}.</p>`}</div>`;
 }
 
-const topology = place => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found)}</section>
+const topology = (place, rows) => reading(place, 'topology', () => get(`internal/ui/service-topology/${encodeURIComponent(place.values.name)}?kind=`, { signal: place.signal })).view('callers', found => html`<section class="card"><h2>Traffic</h2>${traffic(place, found)}</section>
   ${filterIfLong(place, Math.max(found.Downstreams?.length ?? 0, found.Upstreams?.length ?? 0), 'name')}
-  <div class="pair">${side(place, 'Calls it', found.Downstreams ?? [], 'down', readings.get('traffic')?.value?.callers)}${side(place, 'Is called by it', found.Upstreams ?? [], 'up', readings.get('traffic')?.value?.called)}</div>`);
+  <div class="flow topology">${side(place, 'Calls it', found.Downstreams ?? [], 'down', readings.get('traffic')?.value?.callers)}
+    <div class="wire"><div class="card marked">${status(worst(rows.map(statusOf)))} <b>${place.values.name}</b><p class="dim">${found.Protocol}</p></div></div>
+    ${side(place, 'Is called by it', found.Upstreams ?? [], 'up', readings.get('traffic')?.value?.called)}</div>`);
 
 const intentions = place => reading(place, 'intentions', () => get(`connect/intentions/match?by=destination&name=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('intentions', found => html`
   <div class="title"><p class="dim">The first that fits decides. For all other callers, the default does.</p><span class="gap"></span>
