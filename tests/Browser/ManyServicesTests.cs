@@ -30,7 +30,7 @@ public sealed class ManyServicesTests(Chromium chromium, ManyServicesTests.Full 
     });
 
     [Fact]
-    public Task Scroll_focus_and_selection_stay_while_rows_change() => chromium.WalkAsync(agent.Ui, async person =>
+    public Task Order_scroll_focus_and_selection_stay_while_rows_change() => chromium.WalkAsync(agent.Ui, async person =>
     {
         const string Counts = "document.querySelector('.chips').innerText";
         const string Choose = "(() => { const table = document.querySelector('.table'); table.scrollTop = 6400; table.focus(); })()";
@@ -45,7 +45,10 @@ public sealed class ManyServicesTests(Chromium chromium, ManyServicesTests.Full 
         await agent.RegisterAsync("m90", "svc-9005", "warning", "slow", "eu");
         await person.WaitAsync(async () => await person.Page.EvaluateExpressionAsync<string>(Counts) != counts, "another count of services that fail");
 
-        await person.WaitAsync(async () => await person.Page.EvaluateExpressionAsync<string>($"document.querySelector('.table').scrollTop > 6400 ? {State} : ''") == before, "selected row in its place, below one more row");
+        await person.SeeAsync("Sort again");
+        Assert.Equal($"6400 {before}", await person.Page.EvaluateExpressionAsync<string>($"document.querySelector('.table').scrollTop + ' ' + {State}"));
+        await person.ClickAsync("Sort again");
+        Assert.Equal("svc-9005", await person.ReadAsync("[data-at='0'] a"));
     });
 
     /// <summary>An agent with 10,000 services, 100 of which fail.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 
 namespace Praetor.Tests.Browser;
@@ -36,6 +37,70 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         await person.SeeAsync("Denied");
         await person.SeeAsync("key \"other/x\" { policy = \"read\" }");
     });
+
+    [Fact]
+    public Task A_key_that_may_not_be_listed_is_opened_by_its_name_and_is_not_among_the_changes() => chromium.WalkAsync(agent.Ui, async person =>
+    {
+        await agent.PutAsync("kv/known/name", "its value");
+        await agent.PutAsync("kv/team1/listed");
+        await person.OpenAsync("dc1/kv");
+        await person.SignInAsync(TeamOne);
+        await person.SeeAsync("team one");
+        await person.ShowAsync("dc1/kv/known/");
+        await person.FillAsync("Name of a key", "known/name");
+        await person.PressAsync("Enter");
+        await person.SeeAsync("its value");
+        foreach (string page in new[] { "dc1", "dc1/changes" })
+        {
+            await person.ShowAsync(page);
+            await person.SeeAsync("team1/listed");
+            Assert.DoesNotContain("known/name", await person.TextAsync(), StringComparison.Ordinal);
+        }
+    });
+
+    [Fact]
+    public async Task Local_checks_tell_no_hidden_name_and_no_credentials()
+    {
+        string secret = Guid.NewGuid().ToString();
+        await agent.PutAsync("acl/policy", """{"Name": "front", "Rules": "service \"front\" { policy = \"read\" } node \"n1\" { policy = \"read\" }"}""");
+        await agent.PutAsync("acl/token", $$"""{"SecretID": "{{secret}}", "Policies": [{"Name": "front"}]}""");
+        await agent.PutAsync("agent/service/register", """{"Name": "vault", "Check": {"TCP": "127.0.0.1:2", "Interval": "1h"}}""");
+        await agent.PutAsync("agent/service/register", """{"Name": "front", "Checks": [{"AliasService": "vault"}, {"AliasNode": "m9"}, {"TCP": "u:secret@127.0.0.1:1", "Interval": "1h"}]}""");
+
+        Assert.Equal(["127.0.0.1:1", "127.0.0.1:2", "m9", "vault"], await TargetsAsync(Reader));
+        Assert.Equal(["", "", "127.0.0.1:1"], await TargetsAsync(secret));
+        Assert.Empty(await TargetsAsync(TeamOne));
+        await agent.PutAsync("agent/service/deregister/front");
+        await agent.PutAsync("agent/service/deregister/vault");
+
+        async Task<List<string>> TargetsAsync(string token)
+        {
+            using var checks = JsonDocument.Parse(await agent.GetAsync($"internal/ui/local-checks?token={token}"));
+            return [.. checks.RootElement.EnumerateObject().Select(static check => check.Value.GetProperty("target").GetString()!).Order(StringComparer.Ordinal)];
+        }
+    }
+
+    [Fact]
+    public async Task The_first_token_has_a_page_and_stays_until_it_is_saved()
+    {
+        await using DevAgent fresh = await DevAgent.StartAsync("""acl { enabled = true default_policy = "deny" }""");
+        await chromium.WalkAsync(fresh.Ui, static async person =>
+        {
+            await person.OpenAsync("");
+            await person.ClickAsync("Set it up");
+            await person.SeeAsync("never bootstrapped");
+            Assert.Empty(await person.FindingsAsync());
+            await person.ClickAsync("Create the first token");
+            string secret = await person.ReadAsync("dialog:has(.main:disabled) pre");
+            await person.PressAsync("Escape");
+            await person.PressAsync("Escape");
+            Assert.Equal(secret, Encoding.UTF8.GetString(await person.DownloadAsync("Save to a file")));
+            await person.ClickAsync("Sign in");
+            await person.SeeAsync("Bootstrap Token");
+            await person.ShowAsync("dc1/acls/bootstrap");
+            await person.SeeAsync("None can be created here");
+        });
+    }
 
     [Fact]
     public Task Signing_in_and_out_reaches_all_tabs_and_leaves_no_secret_behind() => chromium.WalkAsync(agent.Ui, async person =>
@@ -106,11 +171,11 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     {
         protected override string Token => "11111111-1111-1111-1111-111111111111";
 
-        protected override string Configuration => $$"""acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Token}}" } }""";
+        protected override string Configuration => $$"""acl { enabled = true default_policy = "deny" enable_key_list_policy = true tokens { initial_management = "{{Token}}" } }""";
 
         protected override async Task FillAsync()
         {
-            await PutAsync("acl/policy", $$"""{"Name": "team1", "Rules": {{TextOf("key_prefix \"team1/\" { policy = \"write\" }")}}}""");
+            await PutAsync("acl/policy", $$"""{"Name": "team1", "Rules": {{TextOf("key_prefix \"team1/\" { policy = \"write\" } key_prefix \"known/\" { policy = \"read\" }")}}}""");
             await PutAsync("acl/policy", $$"""{"Name": "readers", "Rules": {{TextOf("service_prefix \"\" { policy = \"read\" } node_prefix \"\" { policy = \"read\" }")}}}""");
             await PutAsync("acl/token", $$"""{"SecretID": "{{TeamOne}}", "Description": "team one", "Policies": [{"Name": "team1"}]}""");
             await PutAsync("acl/token", $$"""{"SecretID": "{{Reader}}", "Description": "anna", "Policies": [{"Name": "readers"}]}""");

@@ -59,6 +59,89 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     });
 
     [Fact]
+    public Task Selected_keys_and_folders_are_saved_and_deleted_from_the_palette() => WalkAsync("kv/pick/", async person =>
+    {
+        foreach (string key in new[] { "a/1", "a/2", "ab", "last" })
+            await agent.PutAsync($"kv/pick/{key}");
+        await person.SeeAsync("last");
+        await person.Page.Keyboard.TypeAsync("xjxxjx");
+        await person.SeeAsync("2 selected");
+        Assert.Empty(await person.FindingsAsync());
+        await person.PressAsync("Control", "k");
+        await person.ClickAsync("2 selectedDelete keys");
+        await person.FillAsync("Type", "3 keys");
+        using var copy = JsonDocument.Parse(await person.DownloadAsync("Delete 3 keys"));
+        await person.SeeAsync("3 keys deleted");
+        Assert.Equal(["pick/a/1", "pick/a/2", "pick/last"], copy.RootElement.EnumerateArray().Select(static each => each.GetProperty("key").GetString()));
+        Assert.Equal("pick/ab", (await agent.GetAsync("kv/pick/?keys")).Trim('[', ']', '"', ' ', '\n'));
+    });
+
+    [Fact]
+    public Task An_idle_session_is_marked_shows_its_checks_and_is_ended_from_the_palette() => WalkAsync("locks?filter=idler", async person =>
+    {
+        await agent.RegisterAsync("m7", "queue", "passing", "");
+        await agent.PutAsync("session/create", """{"Name": "idler", "Node": "m7", "TTL": "1h", "NodeChecks": [], "ServiceChecks": [{"ID": "queue"}]}""");
+        await person.SeeRowAsync("none m7 idler 1h queue");
+        await person.Page.EvaluateExpressionAsync("{ const now = Date.now; Date.now = () => now() + 3_700_000; }");
+        await agent.RegisterAsync("m7", "queue", "warning", "");
+        await person.ReadAsync(".row .status.warning");
+        await person.SeeAsync("older than its TTL");
+        await person.PressAsync("x");
+        await person.ClickAsync("1 selected");
+        await person.ClickAsync("1 selectedEnd sessions");
+        await person.FillAsync("Type", "1 session");
+        await person.ClickAsync("End 1 session");
+        await person.SeeNoLongerAsync("idler");
+    });
+
+    [Fact]
+    public Task Lists_of_keys_events_and_sessions_say_that_entries_are_hidden() => WalkAsync("kv", async person =>
+    {
+        foreach (string path in new[] { "kv/part/seen", "kv/part/other", "event/fire/seen", "event/fire/other", "session/create" })
+            await agent.PutAsync(path, """{"Name": "seen"}""");
+        await LookAsync(isHidden: false);
+        await SignInWithAsync(person, "part", """session "n1" { policy = "read" } key "part/seen" { policy = "read" } event "seen" { policy = "read" }""");
+        await LookAsync(isHidden: true);
+
+        async Task LookAsync(bool isHidden)
+        {
+            foreach (string page in new[] { "kv/part/", "events", "locks" })
+            {
+                await person.ShowAsync($"dc1/{page}");
+                await person.SeeAsync("seen");
+                await (isHidden ? person.SeeAsync("are not shown") : person.SeeNoLongerAsync("are not shown"));
+            }
+        }
+    });
+
+    [Fact]
+    public Task Old_rows_are_dimmed_during_a_slow_read() => WalkAsync("kv/slow/", async person =>
+    {
+        const string IsDim = "getComputedStyle(main.querySelector('.row')).color !== getComputedStyle(main).color";
+        await agent.PutAsync("kv/slow/first");
+        await person.SeeAsync("first");
+        await person.Page.EvaluateExpressionAsync("{ const ask = fetch, gate = new Promise(done => window.answer = done); window.fetch = (...all) => gate.then(() => ask(...all)); }");
+        await agent.PutAsync("kv/slow/second");
+        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>(IsDim), "dimmed row");
+        await person.Page.EvaluateExpressionAsync("answer()");
+        await person.WaitAsync(async () => !await person.Page.EvaluateExpressionAsync<bool>(IsDim), "bright row");
+    });
+
+    [Fact]
+    public Task Values_are_coloured_only_while_the_setting_is_on() => WalkAsync("kv", async person =>
+    {
+        await agent.PutAsync("kv/colours.json", """{"pool": 20}""");
+        foreach (bool isOn in new[] { false, true })
+        {
+            await person.ShowAsync("settings");
+            await (await person.FindAsync("field", "Colour values")).ClickAsync();
+            await person.OpenAsync("dc1/key?k=colours.json");
+            await person.SeeAsync("pool");
+            Assert.Equal(isOn, await person.Page.EvaluateExpressionAsync<bool>("new Promise(requestAnimationFrame).then(() => CSS.highlights.size > 0)"));
+        }
+    });
+
+    [Fact]
     public Task Changes_show_no_value_and_no_key_that_the_token_may_not_read_16() => WalkAsync("changes", async person =>
     {
         await SignInWithAsync(person, "changes", """key "open/door" { policy = "read" }""");

@@ -19,10 +19,10 @@ internal static class ChangesEndpoint
         long since = long.TryParse(request.Query.Get("since"), NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : 0;
         string about = request.Query.Get("about");
         string kind = request.Query.Get("kind");
-        RecentChange[] found = [.. request.Services.Changes.After(since)
+        RecentChange[] found = [.. (since > 0 ? request.Services.Changes.After(since) : request.Services.Changes.All())
             .Where(change => kind.Length == 0 || ChangesTopic.NameOf(change.Change.Thing) == kind)
             .Where(change => about.Length == 0 || change.Change.Name == about || change.Change.Place.StartsWith(about, StringComparison.Ordinal))
-            .Where(change => change.Change.IsVisibleTo(request.Caller.Authorizer))
+            .Where(change => ChangesTopic.IsListed(change.Change, request.Caller.Authorizer, request.Options))
             .Take(MaxRows)];
         return request.RespondJsonAsync(json =>
         {

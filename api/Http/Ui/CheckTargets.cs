@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 
@@ -21,7 +22,7 @@ internal static class CheckTargets
             {
                 json.Name(check.Record.CheckId);
                 json.BeginObject();
-                json.Member("target"u8, check.Spec is { } spec ? Of(spec.Method, spec.Http, [spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping, spec.OsService, spec.AliasService, spec.AliasNode]) : "");
+                json.Member("target"u8, check.Spec is { } spec ? Of(spec.Method, spec.Http, [spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping, spec.OsService, AliasOf(spec.AliasService, spec.AliasNode, request.Caller.Authorizer)]) : "");
                 json.Member("status"u8, check.Record.Status);
                 json.Member("output"u8, check.Record.Output);
                 json.EndObject();
@@ -31,7 +32,11 @@ internal static class CheckTargets
         });
     }
 
+    /// <summary>An alias names another instance or node. Rules cannot judge the id of an instance, so that needs the right to read all services.</summary>
+    private static string AliasOf(string serviceId, string node, Authorizer rights) =>
+        node.Length > 0 && !rights.NodeRead(node) ? "" : serviceId.Length == 0 ? node : rights.ServiceReadAll ? serviceId : "";
+
     private static string Of(string method, string http, string[] others) => Uri.TryCreate(http, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"
         ? $"{(method.Length > 0 ? method : "GET")} {url.Scheme}://{url.Authority}{url.AbsolutePath}{(url.Query.Length > 0 ? "?..." : "")}"
-        : Array.Find(others, static target => target.Length > 0) ?? "";
+        : Array.Find(others, static target => target.Length > 0) is { } other ? other[(other.LastIndexOf('@') + 1)..].Split('?')[0] : "";
 }

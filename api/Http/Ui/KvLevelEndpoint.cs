@@ -25,6 +25,7 @@ internal static class KvLevelEndpoint
         StateRoot root = await request.Services.Runtime.ReadAsync(request.ReadOptions.Consistency, request.Aborted).ConfigureAwait(false);
         List<Row> rows = RowsOf(root.Kv, prefix, after, limit + 1, visible);
         request.SetMetadata(root.Kv.PrefixIndex(prefix), request.ReadOptions, effectiveConsistency: true);
+        visible.SetHeader(request, root.Kv, prefix);
         await request.RespondJsonAsync(json =>
         {
             json.BeginObject();

@@ -49,6 +49,7 @@ route('peers', 'peers');
 route('peers/:name', 'peer');
 route('peers/:name/:tab', 'peer');
 route('acls', 'access');
+route('acls/bootstrap', 'bootstrap');
 route('acls/explain', 'explain');
 route('acls/:list', 'access');
 route('acls/:list/create', 'grant', { isNew: true });
@@ -143,7 +144,7 @@ function draw() {
   drawHeader();
   drawTitle();
   try {
-    render(html`<div class=${page.isFull ? 'page full' : 'page'}>${banners()}${page.view(view())}</div>`, main);
+    render(html`<div class=${page.isFull ? 'page full' : 'page'}>${banners(place.file)}${page.view(view())}</div>`, main);
   } catch (failure) {
     console.error(failure);
     render(html`<div class="page"><h1>This page failed</h1><pre class="output">${failure.stack ?? failure}</pre></div>`, main);
@@ -212,10 +213,10 @@ async function identify() {
 }
 
 /** Rows are read by the keyboard from anywhere on the page. */
-function toRows(event) {
+function toRows(key) {
   const rows = main.querySelector('.table');
   rows?.focus();
-  rows?.dispatchEvent(new KeyboardEvent('keydown', { key: event.key }));
+  rows?.dispatchEvent(new KeyboardEvent('keydown', { key }));
 }
 
 token.onUnknown = () => signIn(null, 'This token does not exist any longer.');
@@ -226,8 +227,9 @@ bind('everywhere', {
   '/': ['filter the list', () => main.querySelector('input[type=search]')?.focus()],
   '[': ['fold the menu', fold],
   '.': ['pause or go on', () => { pause(); draw(); }],
-  'j': ['next row', toRows],
-  'k': ['row before', toRows],
+  'j': ['next row', () => toRows('j')],
+  'k': ['row before', () => toRows('k')],
+  'x': ['select the row for actions in Ctrl K', () => toRows('x')],
   'c': ['copy the name of what is shown', async () => { const name = page?.title(place, view()).name; if (name) { await copy(name); say(`Copied: ${name}`); } }],
   'u': ['one level up', () => go(`${location.pathname.replace(/[^/]+\/?$/, '')}`)],
   '?': ['show all keys', () => show('Keys', close => html`<div class="scroll"><table class="plain-table">${listed().map(({ keys, text }) => html`<tr><td><kbd>${keys}</kbd></td><td>${text}</td></tr>`)}</table></div>

@@ -5,6 +5,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Sessions;
 
@@ -47,14 +48,27 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     /// <summary>Accessor of the token that wrote it; empty if that is not known.</summary>
     public string By { get; init; } = "";
 
+    /// <summary>When it was written, if the state remembers that (<see cref="PastChanges"/>).</summary>
+    public DateTime? Time { get; init; }
+
     /// <summary>Returns what changed from one state to a later one. It costs as much as the writes between them.</summary>
     public static IEnumerable<StateChange> Between(StateRoot before, StateRoot after) =>
         Nodes(before.Catalog, after.Catalog).Concat(Instances(before.Catalog, after.Catalog)).Concat(Statuses(before.Catalog, after)).Concat(Keys(before.Kv, after))
-            .Concat(Sessions(before.Sessions, after.Sessions)).Concat(Entries(before.ConfigEntries, after.ConfigEntries)).Concat(Grants(before.Acl, after.Acl));
+            .Concat(Sessions(before, after)).Concat(Entries(before.ConfigEntries, after.ConfigEntries)).Concat(Grants(before.Acl, after.Acl));
 
     /// <summary>Returns the checks that differ. One without a new record was removed.</summary>
     public static IEnumerable<(CheckRecord? Before, CheckRecord? After)> ChecksBetween(StateRoot before, StateRoot after) =>
         OrderedIndexDifference.Between(before.Catalog.ChecksByNode, after.Catalog.ChecksByNode).Select(static check => (check.Before, check.After));
+
+    /// <summary>Returns the sessions that began or ended.</summary>
+    public static IEnumerable<SessionRecord> SessionsBetween(StateRoot before, StateRoot after)
+    {
+        foreach (IndexDifference<SessionRecord> session in OrderedIndexDifference.Between(before.Sessions.ById, after.Sessions.ById))
+        {
+            if (session.Before is null || session.After is null)
+                yield return (session.After ?? session.Before)!;
+        }
+    }
 
     /// <summary>True if a caller may read the changed object.</summary>
     public bool IsVisibleTo(Authorizer rights) => Thing switch
@@ -66,6 +80,13 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
         ChangedThing.Config => Name.Split('/', 2) is [var kind, var name] && EntryAccess.MissingRead(rights, kind, name) is null,
         _ => rights.AclRead,
     };
+
+    internal static StateChange OfStatus(CheckRecord check, string from, string to, long index) => check.ServiceId.Length == 0
+        ? new StateChange(ChangedThing.Node, check.Node, check.Name, from, to, index)
+        : new StateChange(ChangedThing.Service, check.ServiceName, $"{check.Node}: {check.Name}", from, to, index) { Node = check.Node };
+
+    /// <summary>The writer of the newest version, unless that version belongs to an earlier change.</summary>
+    private static Writer WriterAfter(long index, IEnumerable<PastVersion> versions) => versions.LastOrDefault() is { } last && last.Index > index ? last.Writer : default;
 
     private static IEnumerable<StateChange> Nodes(CatalogTables before, CatalogTables after)
     {
@@ -97,11 +118,8 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
             string from = check.Before?.Status ?? CheckStatus.Passing;
             if (check.After is not { } now || now.Status == from)
                 continue;
-            bool isOfNode = now.ServiceId.Length == 0;
-            string by = after.History.OfCheck(now.Node, now.CheckId).LastOrDefault()?.Writer.AccessorId ?? "";
-            yield return isOfNode
-                ? new StateChange(ChangedThing.Node, now.Node, now.Name, from, now.Status, now.ModifyIndex) { By = by }
-                : new StateChange(ChangedThing.Service, now.ServiceName, $"{now.Node}: {now.Name}", from, now.Status, now.ModifyIndex) { Node = now.Node, By = by };
+            Writer writer = WriterAfter(check.Before?.ModifyIndex ?? 0, after.History.OfCheck(now.Node, now.CheckId));
+            yield return OfStatus(now, from, now.Status, now.ModifyIndex) with { By = writer.AccessorId ?? "", Time = writer.IsKnown ? writer.Time : null };
         }
     }
 
@@ -112,20 +130,18 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
             // The renewal of a lease is no change.
             if (key.After is { Lease.TtlMs: > 0 } && key.Before?.ModifyIndex == key.After.ModifyIndex)
                 continue;
-            Writer writer = key.After?.Writer ?? after.History.OfKey(key.Key.Span).LastOrDefault()?.Writer ?? default;
+            Writer writer = key.After?.Writer ?? WriterAfter(key.Before!.ModifyIndex, after.History.OfKey(key.Key.Span));
             string what = key.After is null ? "deleted" : key.Before is null ? "created" : key.Before.Session != key.After.Session ? key.After.Session is null ? "released" : "locked" : "written";
-            yield return new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(key.Key.Span), "", "", what, key.After?.ModifyIndex ?? after.Kv.TableIndex) { By = writer.AccessorId ?? "" };
+            yield return new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(key.Key.Span), "", "", what, key.After?.ModifyIndex ?? after.Kv.TableIndex)
+            {
+                By = writer.AccessorId ?? "",
+                Time = writer.IsKnown && writer != key.Before?.Writer ? writer.Time : null,
+            };
         }
     }
 
-    private static IEnumerable<StateChange> Sessions(SessionTable before, SessionTable after)
-    {
-        foreach (IndexDifference<SessionRecord> session in OrderedIndexDifference.Between(before.ById, after.ById))
-        {
-            if (session.Before is null || session.After is null)
-                yield return new StateChange(ChangedThing.Session, (session.After ?? session.Before)!.Node, "", "", session.After is null ? "session ended" : "session created", after.Index);
-        }
-    }
+    private static IEnumerable<StateChange> Sessions(StateRoot before, StateRoot after) => SessionsBetween(before, after)
+        .Select(session => new StateChange(ChangedThing.Session, session.Node, "", "", after.Sessions.Find(session.Id) is null ? "session ended" : "session created", after.Sessions.Index));
 
     private static IEnumerable<StateChange> Entries(EntryTable before, EntryTable after)
     {

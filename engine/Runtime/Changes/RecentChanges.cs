@@ -1,12 +1,14 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.History;
+using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Changes;
 
 /// <summary>A change with its time.</summary>
-/// <param name="Id">Grows with each change; a repeated one gets a new id.</param>
+/// <param name="Id">Grows with each change; a repeated one gets a new id. Negative for a change from before the start of this server.</param>
 /// <param name="Time">When this server saw it.</param>
 /// <param name="Change">The change.</param>
 /// <param name="Times">How often it repeated: a flapping check is one entry.</param>
@@ -22,6 +24,9 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
 {
     /// <summary>Maximum number of changes.</summary>
     public const int MaxCount = 10_000;
+
+    /// <summary>Maximum number of changes from before the start.</summary>
+    private const int MaxPast = 1000;
 
     /// <summary>Maximum memory for all changes.</summary>
     private const int MaxBytes = 4 * 1024 * 1024;
@@ -46,8 +51,10 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private readonly LinkedList<RecentChange> _changes = new();
     private readonly Dictionary<(ChangedThing, string, string), LinkedListNode<RecentChange>> _last = [];
     private readonly Dictionary<(string Node, string CheckId), DateTimeOffset> _since = [];
+    private readonly Dictionary<string, long> _sessions = [];
     private readonly DateTimeOffset _started = time.GetUtcNow();
     private StateRoot? _seen;
+    private RecentChange[]? _past;
     private long _lastId;
     private long _bytes;
     private (string? Id, long Since) _leader;
@@ -84,6 +91,13 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         return server.Root.History.OfCheck(check.Node, check.CheckId).LastOrDefault() is { Writer.IsKnown: true } last && last.Status == check.Status
             ? new DateTimeOffset(last.Writer.Time).ToUnixTimeMilliseconds()
             : -_started.ToUnixTimeMilliseconds();
+    }
+
+    /// <summary>Returns since when this server knows a session, in the form of <see cref="SinceOf"/>. The state has no time for it.</summary>
+    public long SessionSince(string id)
+    {
+        lock (_gate)
+            return _sessions.TryGetValue(id, out long since) ? since : -_started.ToUnixTimeMilliseconds();
     }
 
     /// <summary>Returns since when a server leads, in the form of <see cref="SinceOf"/>; 0 if it is not known to lead.</summary>
@@ -123,6 +137,18 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
     }
 
+    /// <summary>Returns all changes, the newest first. Those from before the start are collected from the state when a reader first gets that far.</summary>
+    public IEnumerable<RecentChange> All()
+    {
+        foreach (RecentChange change in After(0))
+            yield return change;
+        RecentChange[] past;
+        lock (_comparing)
+            past = _past ??= Past();
+        foreach (RecentChange change in past)
+            yield return change;
+    }
+
     /// <summary>Compares states until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -158,10 +184,51 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             if (now.LastRestore == seen.LastRestore)
             {
                 Take(StateChange.ChecksBetween(seen, now));
-                Take(StateChange.Between(seen, now));
+                Take(SinceStart(StateChange.Between(seen, now)));
+            }
+            else
+            {
+                _past = null;
             }
 
+            Take(StateChange.SessionsBetween(seen, now), now.Sessions);
             _seen = now;
+        }
+    }
+
+    /// <summary>A server that replays its log or catches up sees old writes. They belong to the past, with their own time.</summary>
+    private IEnumerable<StateChange> SinceStart(IEnumerable<StateChange> changes)
+    {
+        foreach (StateChange change in changes)
+        {
+            if (change.Time < _started.UtcDateTime)
+                _past = null;
+            else
+                yield return change;
+        }
+    }
+
+    private RecentChange[] Past()
+    {
+        // A list of its own folds and bounds them like the others.
+        var past = new RecentChanges(server, time);
+        foreach (StateChange change in PastChanges.Before(server.Root, _started.UtcDateTime, MaxCount))
+            past.Add(change, new DateTimeOffset(change.Time!.Value));
+        return [.. past.After(0).Take(MaxPast).Select(static (change, i) => change with { Id = -1 - i })];
+    }
+
+    private void Take(IEnumerable<SessionRecord> changed, SessionTable sessions)
+    {
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        lock (_gate)
+        {
+            foreach (SessionRecord session in changed)
+            {
+                if (sessions.Find(session.Id) is null)
+                    _sessions.Remove(session.Id);
+                else
+                    _sessions[session.Id] = now;
+            }
         }
     }
 

@@ -93,6 +93,16 @@ public class HttpProbeTests
         Assert.Contains($"\r\nAuthorization: Basic {Convert.ToBase64String("u:p@ss"u8)}\r\n", Assert.Single(server.Requests));
     }
 
+    [Theory]
+    [InlineData("/a@b")]
+    [InlineData("no-port/")]
+    public async Task The_password_of_the_URL_is_not_in_the_output(string rest)
+    {
+        await using var server = new CannedServer(CannedServer.Answer("200 OK"));
+        var result = await Probe.RunAsync(new CheckSpec { Http = $"http://u:secret@127.0.0.1:{server.Port}{rest}" });
+        Assert.Contains($"http://u:***@127.0.0.1:{server.Port}{rest}", result.Output);
+    }
+
     [Fact]
     public async Task Method_headers_and_body_are_sent_as_defined()
     {

@@ -1,5 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
@@ -8,7 +11,7 @@ using Praetor.Runtime.Changes;
 namespace Praetor.Api.Http.Ui.Live;
 
 /// <summary>The newest changes that the caller may read about.</summary>
-internal sealed class ChangesTopic : LiveTopic
+internal sealed class ChangesTopic(HttpOptions options) : LiveTopic
 {
     private const int MaxRows = 200;
 
@@ -22,9 +25,13 @@ internal sealed class ChangesTopic : LiveTopic
     public override OrderedIndex<LiveRow> Render(StateRoot root, LiveRows? before, RecentChanges changes)
     {
         OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        Replace(rows, [], changes.After(0).Where(change => root.Viewer is not { } viewer || change.Change.IsVisibleTo(viewer.Rights)).Take(MaxRows).Select(RowOf));
+        Replace(rows, [], changes.All().Where(change => root.Viewer is not { } viewer || IsListed(change.Change, viewer.Rights, options)).Take(MaxRows).Select(RowOf));
         return rows.Commit();
     }
+
+    /// <summary>True if a caller may learn of a change. It tells the name of a key, which can need the right to list (acl 1).</summary>
+    public static bool IsListed(StateChange change, Authorizer rights, HttpOptions options) => change.IsVisibleTo(rights)
+        && (change.Thing != ChangedThing.Key || !options.EnableKeyListPolicy || rights.MissingKey(AclLevel.List, Encoding.UTF8.GetBytes(change.Name)) is null);
 
     private static (byte[] Key, LiveRow Row) RowOf(RecentChange change)
     {

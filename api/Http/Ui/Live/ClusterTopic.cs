@@ -61,6 +61,11 @@ internal sealed class ClusterTopic(ServerRuntime server, ApiServices services) :
 
         json.EndArray();
         json.Member("seesAll"u8, root.Viewer?.Rights is null or { NodeReadAll: true, ServiceReadAll: true });
+        json.Member("seesSessions"u8, root.Viewer?.Rights.Allows(new AclRight(AclResource.Session, AclLevel.Read, Scope: AclScope.All)) != false);
+        json.Member("seesKeys"u8, root.Viewer?.Rights.KeyReadTree([]) != false);
+        // No secret: acl/bootstrap answers every caller. Before the built-in policies are there, this server has not caught up.
+        if (services.Callers is not null && services.Options.IsPrimary && root.Acl is { BootstrapIndex: 0, Policies.Index: > 0 })
+            json.Member("needsBootstrap"u8, true);
         if (root.Viewer?.Rights.Allows(new AclRight(AclResource.Peering, AclLevel.Read)) != false)
             WritePeers(json, root);
         if (hasFigures)

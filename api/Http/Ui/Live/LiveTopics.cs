@@ -12,6 +12,8 @@ internal static class LiveTopics
 {
     private const char Separator = ':';
 
+    private static readonly string[] s_sessionColumns = ["id", "name", "node", "ttl", "ttlMs", "since", "behavior", "checks", "statuses", "keys"];
+
     /// <summary>Returns the topic, or null if there is none of this name.</summary>
     public static LiveTopic? Find(string name, ApiServices services)
     {
@@ -24,9 +26,9 @@ internal static class LiveTopics
             ["service-details"] => new ServiceDetailsTopic { Name = name },
             ["nodes"] => new NodesTopic(server) { Name = name },
             ["failing"] => new FailingTopic { Name = name },
-            ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.KvPrefix([])], ["id", "name", "node", "ttl", "behavior", "checks", "keys"], static root => root.Sessions.Index, Sessions) { Name = name },
+            ["sessions"] => new ListTopic([WatchTopic.Table(WatchTable.Sessions), WatchTopic.Table(WatchTable.Checks), WatchTopic.KvPrefix([])], s_sessionColumns, static root => root.Index, Sessions) { Name = name },
             ["locks"] => LocksTopic.Named(name),
-            ["changes"] => new ChangesTopic { Name = name },
+            ["changes"] => new ChangesTopic(services.Options) { Name = name },
             ["intentions" or "config"] => IndexOnly(name, WatchTable.ConfigEntries, static root => root.ConfigEntries.Index),
             ["acl"] => IndexOnly(name, WatchTable.AclTokens, static root => Math.Max(root.Acl.Tokens.Index, Math.Max(root.Acl.Policies.Index, root.Acl.Roles.Index))),
             ["queries"] => IndexOnly(name, WatchTable.PreparedQueries, static root => root.Queries.Index),
@@ -50,8 +52,12 @@ internal static class LiveTopics
         json.String(session.Name);
         json.String(session.Node);
         json.String(session.Ttl);
+        json.Number(session.TtlNs / 1_000_000);
+        json.Number(changes.SessionSince(session.Id));
         json.String(session.Behavior == SessionBehavior.Delete ? "delete" : "release");
-        json.StringListOrEmpty(session.NodeChecks);
+        string[] checks = [.. session.BoundChecks.Distinct()];
+        json.StringListOrEmpty(checks);
+        json.StringListOrEmpty([.. checks.Select(id => root.Catalog.FindCheck(session.Node, id)?.Status ?? "")]);
         json.StringListOrEmpty([.. root.Kv.HeldBy(session.Id).Where(key => root.Viewer?.Rights.KeyRead(key) != false).Select(Encoding.UTF8.GetString)]);
     })));
 

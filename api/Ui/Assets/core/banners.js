@@ -30,9 +30,10 @@ function banner(dc) {
 }
 
 /** One banner for each shown datacenter that has trouble. Without a leader, reads become stale. */
-export function banners() {
+export function banners(page) {
   const found = shownDatacenters().map(banner);
   reads.areStale = leaderless.has(datacenter.name);
+  if (page !== 'bootstrap' && topicIn(datacenter.name, 'cluster').value?.needsBootstrap) found.push(html`<p class="banner">Access control is on, and has no token yet. <a href=${linkIn({}, 'acls', 'bootstrap')}>Set it up</a></p>`);
   return found;
 }
 

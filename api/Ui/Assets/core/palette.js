@@ -1,5 +1,6 @@
 // Finds everything by a few letters: pages, services, nodes, keys. '>' lists commands, ':' pages, '@' datacenters.
 import { get } from './api.js';
+import { copy, say } from './dialog.js';
 import { html, render } from './html.js';
 import { listed } from './keys.js';
 import { go, link, linkWith } from './router.js';
@@ -21,15 +22,23 @@ let recent = [];
 
 const hits = (text, words) => words.every(word => text.toLowerCase().includes(word));
 
+/** What can be done with the selected rows, or else with the current one. */
+const actions = () => [...document.querySelectorAll('main .table')].flatMap(({ table }) => {
+  const rows = table.marks.length ? table.marks : [table.currentRow];
+  const all = { 'Copy names': () => copy(rows.map(row => table.nameOf(row)).join('\n')).then(() => say('Copied.')), ...table.actions };
+  return rows[0] ? Object.entries(all).map(([text, run]) => ({ text, kind: `${rows.length} selected`, run: () => run(rows) })) : [];
+});
+
 async function find(text, signal) {
   const words = text.replace(/^[>:@]/, '').toLowerCase().split(/\s+/).filter(Boolean);
   const pages = places.filter(([title]) => hits(title, words)).map(([title, path]) => ({ text: title, kind: 'page', to: path === '../settings' ? 'settings' : link(...path.split('/')) }));
   if (text[0] === ':') return pages;
-  if (text[0] === '>') return listed().filter(key => hits(key.text, words)).map(key => ({ text: key.text, kind: key.keys, run: key.run }));
+  const offered = actions().filter(action => hits(action.text, words));
+  if (text[0] === '>') return [...offered, ...listed().filter(key => hits(key.text, words)).map(key => ({ text: key.text, kind: key.keys, run: key.run }))];
   if (text[0] === '@') return (await get('catalog/datacenters', { signal })).filter(name => hits(name, words)).map(name => ({ text: name, kind: 'datacenter', to: encodeURIComponent(name) }));
-  if (!words.length) return [...recent, ...pages].slice(0, 20);
+  if (!words.length) return [...offered, ...recent, ...pages].slice(0, 20);
   const found = await get(`internal/ui/search?limit=30&in=services,nodes,keys&q=${encodeURIComponent(words.join(' '))}`, { signal });
-  return [...found.matches.map(match => ({ text: match.name, kind: match.kind.replace(/s$/, ''), to: kinds[match.kind]?.(match) })), ...pages].slice(0, 40);
+  return [...found.matches.map(match => ({ text: match.name, kind: match.kind.replace(/s$/, ''), to: kinds[match.kind]?.(match) })), ...offered, ...pages].slice(0, 40);
 }
 
 /** Opens the palette. */

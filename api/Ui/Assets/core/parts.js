@@ -79,13 +79,16 @@ export function shown(known, what, view) {
   return /^(live|connecting)$/.test(connection().state) ? waiting(what, []) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page fills itself as soon as ${datacenter.name} answers.</p></div>`;
 }
 
-/** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer. */
+/** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer, dimmed if that takes long. */
 export class Reading {
   constructor(read, redraw) { Object.assign(this, { read, redraw, started: 0, turn: 0 }); this.start(); }
 
   async start() {
     const turn = ++this.started;
+    if (this.pause) await this.pause;
+    const timer = this.isDone && setTimeout(() => { this.slowTurn = turn; this.redraw(); }, 300);
     const outcome = await this.read().then(value => ({ value, failure: null }), failure => ({ failure }));
+    clearTimeout(timer);
     // An older answer must not replace a newer one.
     if (outcome.failure?.name === 'AbortError' || turn < this.turn) return;
     Object.assign(this, outcome, { turn });
@@ -111,7 +114,7 @@ export class Reading {
 
   view(what, show) {
     if (this.failure) return failed(this.failure, () => { this.failure = null; this.isDone = false; this.start(); this.redraw(); });
-    return this.isDone ? show(this.value) : waiting(what);
+    return this.isDone ? html`${this.slowTurn > this.turn ? html`<i class="old" hidden></i>` : ''}${show(this.value)}` : waiting(what);
   }
 }
 
@@ -217,8 +220,8 @@ export function nameOfToken(accessor) {
 /** Who wrote something, if that is known. */
 export const writer = accessor => accessor ? html`by <a href=${linkIn({}, 'acls', 'tokens', accessor)}>${nameOfToken(accessor)}</a>` : '';
 
-/** Says below a list of the catalog that the token may not read all of it. */
-export const hiddenRows = resource => topic('cluster').value?.seesAll === false ? hiddenNotice(resource) : '';
+/** Says below a list from the stream that the token may not read all of it. */
+export const hiddenRows = resource => topic('cluster').value?.[{ session: 'seesSessions', key: 'seesKeys' }[resource] ?? 'seesAll'] === false ? hiddenNotice(resource) : '';
 
 /** Where a thing of the catalog is found. `where` is a row, for its datacenter and peer. */
 export const toService = (name, where = {}) => html`<a href=${linkIn(where, 'services', name)}>${name}</a>`;

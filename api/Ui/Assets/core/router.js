@@ -90,6 +90,9 @@ export function keep(values) {
 /** A value of the query of this page; empty if it has none. */
 export const kept = name => query.get(name) ?? '';
 
+/** The whole query of this page. */
+export const allKept = () => String(query);
+
 let timer = 0;
 
 /** Brings the address up to date before the page is left. */

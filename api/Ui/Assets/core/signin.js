@@ -1,21 +1,11 @@
 // Sign in and out. The page stays as it is behind the dialog.
-import { facts, get, local, post, put, token } from './api.js';
-import { attempt, copyButton, show } from './dialog.js';
+import { facts, get, local, post, token } from './api.js';
+import { attempt, show } from './dialog.js';
 import { exact, span } from './format.js';
 import { html } from './html.js';
 import { settings } from './settings.js';
 
 let isOpen = false;
-
-async function bootstrap(close) {
-  const made = await attempt(() => put('acl/bootstrap'));
-  if (!made) return;
-  close();
-  await show('The first token', done => html`<p>This secret may do everything. It is shown only now. Keep it in a safe place.</p>
-    <pre class="output" tabindex="0">${made.SecretID}</pre>${copyButton(made.SecretID)}
-    <footer><button type="button" class="main" @click=${() => done()}>I have saved it: sign in</button></footer>`);
-  token.use(made.SecretID, settings.keepsToken);
-}
 
 /** Shows who is signed in, and takes another token or a login. */
 export async function signIn(identity, why = '') {
@@ -52,7 +42,6 @@ export async function signIn(identity, why = '') {
       <details @toggle=${event => event.target.open && readMethods()}><summary>Log in with an auth method</summary>
         <label>Method${methods.length ? html`<select name="method">${methods.map(each => html`<option value=${each.Name}>${each.DisplayName || each.Name} (${each.Type})</option>`)}</select>` : html`<input name="method">`}</label>
         <label>JWT or Kubernetes token<textarea name="bearer" rows="3"></textarea></label></details>
-      ${!identity && !token.secret ? html`<details><summary>No token exists yet</summary><p>A new cluster gives its first token once, to the first who asks.</p><button type="button" @click=${() => bootstrap(close)}>Create the first token</button></details>` : ''}
       <footer>${identity && token.secret ? html`<button type="button" @click=${signOut}>Sign out</button>` : ''}<button type="button" @click=${() => close()}>Close</button>
       <button type="submit" class="main" @click=${submit}>Sign in to ${facts.datacenter}</button></footer>`;
   });

@@ -2,7 +2,8 @@
 import { html, keyed, render } from './html.js';
 import { rank, status } from './icons.js';
 import { isInPair, options as keyOptions } from './keys.js';
-import { keep, kept } from './router.js';
+import { palette } from './palette.js';
+import { allKept, keep, kept } from './router.js';
 
 const spare = 5;
 /** Made when texts are first compared, because that takes longer than to draw the rows. */
@@ -34,13 +35,21 @@ function reveal({ target }) {
   if (cell) cell.title = cell.scrollWidth > cell.clientWidth ? cell.textContent.slice(0, 1000) : '';
 }
 
+/** Gives rows that were shown before their old order; new ones keep their places. */
+function inOrderOf(before, rows, key) {
+  if (rows.every((row, i) => row[key] === before[i]?.[key])) return rows;
+  const places = new Map(before.map((row, i) => [row[key], i]));
+  const known = rows.filter(row => places.has(row[key])).sort((a, b) => places.get(b[key]) - places.get(a[key]));
+  return rows.map(row => places.has(row[key]) ? known.pop() : row);
+}
+
 export class Table {
-  /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void}} options */
+  /** @param {{label: string, columns: Column[], key: string, rowHeight?: number, open?: (row: any) => string | undefined, peek?: (row: any) => void, nameOf?: (row: any) => string, actions?: Record<string, (rows: any[]) => any>}} options */
   constructor(options) {
-    Object.assign(this, { rows: [], held: [], shownAt: 0, allColumns: options.columns, sort: '', current: undefined, top: 0, size: 32, frame: 0 }, options);
+    Object.assign(this, { rows: [], held: [], marked: new Set(), shownAt: 0, allColumns: options.columns, sort: '', current: undefined, top: 0, size: 32, frame: 0 }, options);
     this.host = document.createElement('div');
     this.host.className = 'table';
-    this.host.tabIndex = 0;
+    Object.assign(this.host, { tabIndex: 0, ariaMultiSelectable: 'true', table: this });
     this.host.setAttribute('role', 'grid');
     this.host.setAttribute('aria-label', this.label);
     this.host.addEventListener('scroll', () => this.later(), { passive: true });
@@ -62,15 +71,21 @@ export class Table {
 
   get rowSize() { return this.rowHeight ?? (Number.parseFloat(getComputedStyle(document.documentElement).getPropertyValue('--row')) || 32); }
 
-  /** Shows other rows. Scroll, focus and selection stay with their keys. New rows wait unless the list is at its top. Rows of one `group` stand together. */
+  /** Shows other rows. Scroll, focus and selection stay with their keys, and the order until the person sorts, filters or returns. New rows wait unless the list is at its top. Rows of one `group` stand together. */
   set(rows, sort = kept('sort')) {
     const first = Math.floor(this.top / this.size), anchors = first && this.host.isConnected && sort === this.sort ? this.rows.slice(first, first + 3) : [];
     if (!anchors.length) this.shownAt = performance.now();
     const isHeld = row => row.addedAt > this.shownAt;
-    this.sort = sort;
+    const path = location.pathname, asked = `${sort} ${allKept()}`, isOpen = this.host.isConnected && path === this.path;
+    const before = isOpen && asked === this.asked && !document.hidden && this.rows;
+    if (!isOpen) this.marked.clear();
+    if (path !== this.path) this.current = undefined;
+    Object.assign(this, { sort, path, asked, given: rows });
     this.held = rows.filter(isHeld);
-    this.rows = this.sorted(this.held.length ? rows.filter(row => !isHeld(row)) : rows);
-    if (this.rows[0]?.group) this.rows = this.rows.toSorted((a, b) => compare(a.group, b.group));
+    let sorted = this.sorted(this.held.length ? rows.filter(row => !isHeld(row)) : rows);
+    if (sorted[0]?.group) sorted = sorted.toSorted((a, b) => compare(a.group, b.group));
+    this.rows = before ? inOrderOf(before, sorted, this.key) : sorted;
+    this.isUnsorted = this.rows.some((row, i) => row !== sorted[i]);
     // The rows on the screen stay there when others come or go above them. One of the three may itself have moved.
     const [, shift] = anchors.map((anchor, i) => this.rows.findIndex(row => row[this.key] === anchor[this.key]) - first - i).sort((a, b) => a - b);
     if (shift) this.top = this.host.scrollTop += shift * this.size;
@@ -82,7 +97,14 @@ export class Table {
   /** Lets the rows in that wait. */
   release() {
     this.shownAt = performance.now();
-    this.set([...this.rows, ...this.held], this.sort);
+    this.set(this.given, this.sort);
+  }
+
+  sortAgain() {
+    this.asked = '';
+    this.top = this.host.scrollTop = 0;
+    this.release();
+    this.host.focus();
   }
 
   goToNews() {
@@ -110,7 +132,10 @@ export class Table {
     const { scrollTop, clientHeight } = this.host;
     Object.assign(this, { top: scrollTop, size });
     if (this.held.length && scrollTop < size) this.release();
-    render(this.held.length ? html`<button type="button" class="small main" @click=${() => this.goToNews()}>${this.held.length} new</button>` : '', this.news);
+    const marks = this.marks.length;
+    render(html`${this.held.length ? html`<button type="button" class="small main" @click=${() => this.goToNews()}>${this.held.length} new</button>` : ''}
+      ${this.isUnsorted ? html`<button type="button" class="small main" @click=${() => this.sortAgain()}>Sort again</button>` : ''}
+      ${marks ? html`<button type="button" class="small" title="Actions  Ctrl K" @click=${() => palette()}>${marks} selected</button>` : ''}`, this.news);
     const first = Math.max(0, Math.floor(scrollTop / size) - spare);
     const last = Math.min(this.rows.length, Math.ceil((scrollTop + (clientHeight || 600)) / size) + spare);
     const now = performance.now();
@@ -134,14 +159,14 @@ export class Table {
 
   row(row, at, now) {
     const key = row[this.key];
-    const classes = ['row', key === this.current && 'current', now - (row.changedAt || -tintTime) < tintTime && 'changed', row.tone].filter(Boolean).join(' ');
-    return html`<div class=${classes} role="row" id=${`${this.label}-${at}`.replaceAll(' ', '-')} data-at=${at} aria-rowindex=${at + 2} aria-selected=${key === this.current} @click=${event => this.choose(row, event)}>
+    const classes = ['row', key === this.current && 'current', this.marked.has(key) && 'marked', now - (row.changedAt || -tintTime) < tintTime && 'changed', row.tone].filter(Boolean).join(' ');
+    return html`<div class=${classes} role="row" id=${`${this.label}-${at}`.replaceAll(' ', '-')} data-at=${at} aria-rowindex=${at + 2} aria-selected=${this.marked.size ? this.marked.has(key) : key === this.current} @click=${event => this.choose(row, event)}>
       ${this.columns.map(column => html`<span role="gridcell" class=${column.isNumber ? 'number' : ''}>${column.view ? column.view(row) : row[column.name]}</span>`)}</div>`;
   }
 
   order(name) {
-    this.set([...this.rows, ...this.held], this.sort === name ? `-${name}` : name);
-    keep({ sort: this.sort });
+    keep({ sort: this.sort === name ? `-${name}` : name });
+    this.set(this.given);
   }
 
   choose(row, event) {
@@ -152,6 +177,16 @@ export class Table {
   }
 
   get currentRow() { return this.rows.find(row => row[this.key] === this.current); }
+
+  /** The rows that `x` has selected. Those that a filter hides do not count. */
+  get marks() { return this.marked.size ? this.rows.filter(row => this.marked.has(row[this.key])) : []; }
+
+  mark() {
+    if (!this.currentRow) this.move(0);
+    if (!this.marked.delete(this.current)) this.marked.add(this.current);
+  }
+
+  nameOf(row) { return row.name || row.Name || row.id || row[this.key]; }
 
   enter(isNew = false) {
     const row = this.currentRow, to = row && this.open?.(row);
@@ -171,7 +206,10 @@ export class Table {
     else if (event.key === 'Enter') this.enter();
     else if (event.key === 'o') this.enter(true);
     else if (event.key === ' ' && this.peek && this.currentRow) this.peek(this.currentRow, true);
+    else if (event.key === 'x') this.mark();
+    else if (event.key === 'Escape' && this.marked.size) this.marked.clear();
     else return;
+    this.later();
     event.preventDefault();
     event.stopPropagation();
   }

@@ -10,12 +10,8 @@ let older = {};
 
 /** A busy cluster changes all the time, so reads are a second apart. */
 function readChanges(kind, { signal, redraw }) {
-  let pause;
-  return new Reading(async () => {
-    await pause;
-    pause = new Promise(done => setTimeout(done, 1000));
-    return get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal });
-  }, redraw);
+  const list = new Reading(() => get(`internal/ui/changes?kind=${encodeURIComponent(kind)}`, { signal }).finally(() => { list.pause = new Promise(done => setTimeout(done, 1000)); }), redraw);
+  return list;
 }
 
 /** Changes, the newest first. */
@@ -32,6 +28,6 @@ export const page = {
       ${older.list.follow({ index: Math.max(0, ...place.topic('changes').rows.map(row => row.id)) }).view('changes', ({ changes }) => {
         const found = changes.filter(filter(query.get('filter') ?? '', ['kind', 'name', 'place', 'from', 'to', 'by']));
         return found.length ? changeList(found) : changes.length || kind ? noMatch('change') : empty('No change is known.');
-      })}<p class="dim">At most the newest 1,000 that the server has seen since it started. Keys and checks have a longer history on their own pages.</p>`;
+      })}<p class="dim">At most the newest 1,000. From before the start of the server, only those of keys and checks are known.</p>`;
   },
 };

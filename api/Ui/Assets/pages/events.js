@@ -3,7 +3,7 @@ import { facts, get, put, read } from '../core/api.js';
 import { attempt, copyButton, show } from '../core/dialog.js';
 import { count, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, Reading } from '../core/parts.js';
+import { empty, hiddenNotice, Reading } from '../core/parts.js';
 import { actionColumn, column, numberColumn, Table } from '../core/table.js';
 
 const mostPayload = 400;
@@ -16,7 +16,7 @@ async function follow({ signal, redraw }) {
   events = new Reading(async () => {
     const first = await read('event/list', { signal });
     wait(first.index);
-    return first.value;
+    return first;
   }, redraw);
   async function wait(index) {
     while (!signal.aborted) {
@@ -24,7 +24,7 @@ async function follow({ signal, redraw }) {
       // The agent is away, or restarts with other indexes.
       if (!next) { index = 0; await new Promise(done => setTimeout(done, 3000)); continue; }
       ({ index } = next);
-      events.value = next.value;
+      events.value = next;
       redraw();
     }
   }
@@ -74,5 +74,6 @@ export const page = {
   title: () => ({ name: 'Events' }),
   enter: follow,
   view: () => html`<div class="title"><h1>Events</h1><span class="dim">The last 256 that ${facts.node} saw.</span><span class="gap"></span><button type="button" class="main" @click=${fire}>Fire an event</button></div>
-    ${events.view('events', found => found.length ? table.set(found.map(rowOf).reverse()) : empty('No event since this agent started.', 'praetor event -name deploy v42', 'event'))}`,
+    ${events.view('events', ({ value, isFiltered }) => value.length ? html`${table.set(value.map(rowOf).reverse())}${isFiltered ? hiddenNotice('event') : ''}`
+      : empty('No event since this agent started.', 'praetor event -name deploy v42', 'event'))}`,
 };

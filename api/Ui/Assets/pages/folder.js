@@ -18,12 +18,33 @@ async function* entriesBelow(folder, dc = datacenter.name) {
   }
 }
 
-/** Everything below a folder in the format of "kv export". */
-export async function download(folder) {
-  const entries = [];
-  for await (const each of entriesBelow(folder)) entries.push({ key: each.Key, flags: each.Flags, value: each.Value ?? '' });
-  saveFile(`${folder.replaceAll('/', '-') || 'all-'}keys.json`, JSON.stringify(entries, null, '\t'), 'application/json');
-  return entries.length;
+/** Saves entries in the format of "kv export". */
+export async function download(folder, entries = entriesBelow(folder)) {
+  const saved = await Array.fromAsync(entries, each => ({ key: each.Key, flags: each.Flags, value: each.Value ?? '' }));
+  saveFile(`${folder.replaceAll('/', '-') || 'all-'}keys.json`, JSON.stringify(saved, null, '\t'), 'application/json');
+  return saved.length;
+}
+
+/** The entries of some rows of a folder. */
+export async function* entriesOf(rows, dc = datacenter.name) {
+  for (const { folder, id, name, isFolder } of rows) {
+    // Browsers resolve these in an address, which would then name other keys.
+    if (/^\.\.?$/.test(name)) throw new Error(`A browser cannot read "${id}". Use the command line.`);
+    yield* isFolder ? entriesBelow(folder + id, dc) : await get(`kv/${inPath(folder + id)}?dc=${dc}`);
+  }
+}
+
+/** Deletes some rows of a folder: exactly the versions that are in the saved copy. */
+export async function removeRows(rows) {
+  const dc = datacenter.name, entries = await attempt(() => Array.fromAsync(entriesOf(rows)));
+  if (!entries || dc !== datacenter.name) return;
+  const what = count(entries.length, 'key');
+  const text = html`<p>${someOf(rows.map(row => row.folder + row.id))}. A copy is saved to a file first.</p>
+    ${entries.some(each => each.Session) ? html`<p class="banner bad">Sessions hold some of them. Deleting breaks those locks.</p>` : ''}
+    ${commandLine(rows.map(row => asCurl('DELETE', `kv/${inPath(row.folder + row.id)}${row.isFolder ? '?recurse' : ''}`)).join(' && '))}`;
+  if (!await confirm({ title: `Delete ${what}?`, action: `Delete ${what}`, typed: what, text }) || dc !== datacenter.name) return;
+  await download('selected/', entries);
+  await attempt(() => inTransactions(entries.map(({ Key, ModifyIndex }) => [{ KV: { Verb: 'delete-cas', Key, Index: ModifyIndex } }])), `${what} deleted.`, { request: null });
 }
 
 /** Deletes a folder with its final slash: without it, "app" would take "apple" along. Returns true if it is gone. */
@@ -67,7 +88,7 @@ export async function upload(file) {
   const written = [...fresh, ...changed], leased = changed.map(each => each.key).filter(key => known.get(key).Lease);
   if (!await confirm({ title: 'Import keys?', action: `Write ${count(written.length, 'key')}`, text: html`<p>${count(fresh.length, 'new key')}, ${changed.length} changed, ${entries.length - written.length} the same.</p>
     ${leased.length ? html`<p class="banner">The import ends the lease of ${count(leased.length, 'key')}, which will then stay for good: ${someOf(leased)}</p>` : ''}
-    ${changed.some(each => known.get(each.key).Session) ? html`<p class="banner bad">Sessions hold some of them. Writing breaks those locks.</p>` : ''}<p class="command"><code>praetor kv import -datacenter=${datacenter.name} @${file.name}</code></p>` })) return;
+    ${changed.some(each => known.get(each.key).Session) ? html`<p class="banner bad">Sessions hold some of them. Writing breaks those locks.</p>` : ''}<p class="command"><code>praetor kv import -datacenter=${datacenter.name} ${quote(`@${file.name}`)}</code></p>` })) return;
   await attempt(() => inTransactions(written.map(({ key, value, flags }) => [{ KV: { Verb: 'cas', Index: known.get(key)?.ModifyIndex ?? 0, Key: key, Value: value, Flags: flags } }])), `${count(written.length, 'key')} written.`, { request: null });
 }
 

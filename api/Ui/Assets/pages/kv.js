@@ -1,14 +1,14 @@
 // What is the value, who changed it, can I put it back?
-import { get, inPath } from '../core/api.js';
+import { get, inPath, quote, read } from '../core/api.js';
 import { code, hex } from '../core/code.js';
 import { attempt, show } from '../core/dialog.js';
 import { bytes, bytesOf, number, textOf } from '../core/format.js';
 import { html } from '../core/html.js';
-import { empty, failed, Reading, toKey } from '../core/parts.js';
+import { empty, hiddenNotice, Reading, toKey } from '../core/parts.js';
 import { go, link, linkWith } from '../core/router.js';
 import { redraw } from '../core/store.js';
 import { column, Table } from '../core/table.js';
-import { download, move, remove, upload } from './folder.js';
+import { download, entriesOf, move, remove, removeRows, upload } from './folder.js';
 
 const step = 500;
 /** The rows of the open folder, and how many pages of them are wanted. */
@@ -19,7 +19,8 @@ let chosen = null;
 let abort = new AbortController();
 
 const table = new Table({
-  label: 'Keys', key: 'id', open: row => toFolderOrKey(row), peek: row => choose(row),
+  label: 'Keys', key: 'id', open: row => toFolderOrKey(row), peek: row => choose(row), nameOf: row => row.folder + row.id,
+  actions: { 'Save keys to a file': rows => attempt(() => download('selected/', entriesOf(rows))), 'Delete keys': removeRows },
   columns: [
     { name: 'name', title: 'Name', width: 'minmax(160px, 1fr)', view: row => html`<a href=${toFolderOrKey(row)}>${row.isFolder ? `${row.name}/` : row.name || '(this folder)'}</a>` },
     { name: 'keys', title: 'Keys', width: '72px', isNumber: true, view: row => row.isFolder ? number(row.keys) : '' },
@@ -36,11 +37,12 @@ const folderOf = ({ values }) => values.folder ? `${values.folder.replace(/\/$/,
 async function readLevel(place, before) {
   const folder = folderOf(place), wanted = pages, rows = [];
   const known = new Map(before?.rows.map(row => [row.id, row]));
-  let more = true;
+  let more = true, hasHidden = false;
   for (let page = 0; more && page < wanted; page++) {
-    const answer = await get(`internal/ui/kv/${inPath(folder)}?limit=${step}&after=${encodeURIComponent(rows.at(-1)?.id ?? '')}`, { signal: place.signal });
+    const { value: answer, isFiltered } = await read(`internal/ui/kv/${inPath(folder)}?limit=${step}&after=${encodeURIComponent(rows.at(-1)?.id ?? '')}`, { signal: place.signal });
     rows.push(...answer.rows.map(([name, isFolder, keys, size, , session, index]) => ({ id: isFolder ? `${name}/` : name, name, isFolder, keys, bytes: size, session, index, folder })));
     ({ more } = answer);
+    hasHidden ||= isFiltered;
   }
   const now = performance.now(), end = !before ? -1 : before.more ? rows.findLastIndex(row => known.has(row.id)) : rows.length;
   rows.forEach((row, i) => {
@@ -48,18 +50,19 @@ async function readLevel(place, before) {
     row.changedAt = old?.index === row.index ? old.changedAt : i <= end ? now : 0;
     row.addedAt = old?.addedAt ?? row.changedAt;
   });
-  return { rows, more };
+  return { rows, more, hasHidden };
 }
 
-async function search(place, words, inValues) {
+function search(place, words, inValues) {
   abort.abort();
   abort = new AbortController();
   const { signal } = abort;
   if (!words.trim()) { found = null; return place.redraw(); }
-  const answer = await get(`internal/ui/search?in=${inValues ? 'keys,values' : 'keys'}&prefix=${encodeURIComponent(folderOf(place))}&q=${encodeURIComponent(words)}&limit=200`, { signal }).catch(failure => ({ failure }));
-  if (signal.aborted) return;
-  found = { ...answer, words };
-  place.redraw();
+  const path = `internal/ui/search?in=${inValues ? 'keys,values' : 'keys'}&prefix=${encodeURIComponent(folderOf(place))}&q=${encodeURIComponent(words)}&limit=200`;
+  const ask = async () => ({ ...await get(path, { signal }), words });
+  matches.marked.clear();
+  if (found) Object.assign(found, { read: ask }).start();
+  else found = new Reading(ask, redraw);
 }
 
 /** A text with the words of the search marked. */
@@ -75,9 +78,9 @@ const matches = new Table({
   columns: [column('name', 'Key', 240, 1, match => html`<a href=${toMatch(match)}>${marked(match.name, match.words)}</a>`), column('line', 'Line', 160, 1, match => marked(match.line ?? '', match.words))],
 });
 
-const results = folder => found.failure ? failed(found.failure) : !found.matches.length ? empty(`No key below ${folder || 'the root'} has these words.`)
-  : html`${matches.hide(found.matches.some(match => match.line) ? [] : ['line']).set(found.matches.map((match, id) => ({ ...match, id, words: found.words })))}
-    ${found.more ? html`<p class="dim">There are more: add a word.</p>` : ''}`;
+const results = (folder, answer) => !answer.matches.length ? empty(`No key below ${folder || 'the root'} has these words.`)
+  : html`${matches.hide(answer.matches.some(match => match.line) ? [] : ['line']).set(answer.matches.map((match, id) => ({ ...match, id, words: answer.words })))}
+    ${answer.more ? html`<p class="dim">There are more: add a word.</p>` : ''}`;
 
 /** A token can be allowed to read keys that it may not list. */
 const byName = folder => html`<form class="title" @submit=${event => { event.preventDefault(); go(toMatch({ name: event.target.key.value })); }}>
@@ -121,8 +124,8 @@ export const page = {
         <input type="search" aria-label="Find keys" placeholder="Find keys below: words in any order" size="36" @input=${event => search(place, event.target.value, event.target.closest('.title').querySelector('[type=checkbox]').checked)}>
         <label><input type="checkbox" @change=${event => search(place, event.target.closest('.title').querySelector('[type=search]').value, event.target.checked)}>in values</label>
         <span class="gap"></span><a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
-      ${found ? results(folder) : level.view('keys', ({ rows, more: hasMore }) => !rows.length ? empty('There are no keys here.', `praetor kv put ${folder}name value`, 'key')
-        : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>
+      ${found?.isDone ? found.view('keys', answer => results(folder, answer)) : level.view('keys', ({ rows, more: hasMore, hasHidden }) => !rows.length ? empty('There are no keys here.', `praetor kv put ${quote(`${folder}name`)} value`, 'key')
+        : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>${hasHidden ? hiddenNotice('key') : ''}
           ${hasMore ? html`<p><button type="button" @click=${() => { pages++; level.start(); }}>More than ${number(rows.length)}: go on</button></p>` : ''}`)}
       ${level.failure?.status === 403 ? byName(folder) : ''}`;
   },

@@ -52,7 +52,8 @@ function groupSizes(rows) {
 export const page = {
   isFull: true,
   topics: () => ['nodes'],
-  enter: ({ signal, redraw }) => { distances = datacenter.isLocal ? new Reading(() => readDistances(signal), redraw) : null; },
+  // Round trips can come after the rows that are sorted by them.
+  enter: ({ signal, redraw }) => { distances = datacenter.isLocal ? new Reading(() => readDistances(signal), () => { table.asked = ''; redraw(); }) : null; },
   title: (_, { topic }) => {
     const bad = (topic('nodes').rows ?? []).filter(row => rank(row.status) <= rank('critical')).length;
     return { name: 'Nodes', bad, status: bad ? 'critical' : 'passing' };

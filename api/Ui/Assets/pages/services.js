@@ -23,6 +23,7 @@ let peeked = null;
 
 const table = new Table({
   label: 'Services', key: 'unique', open: row => linkIn(row, 'services', row.name), peek,
+  actions: { 'Save as CSV': save, 'Save as JSON': rows => saveJson(rows) },
   columns: [
     statusColumn,
     { name: 'name', isFixed: true, title: 'Service', width: 'minmax(150px, 1.4fr)', view: row => html`${toService(row.name, row)}${origin(row)}` },

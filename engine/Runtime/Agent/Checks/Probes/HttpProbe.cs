@@ -131,7 +131,7 @@ internal sealed class HttpProbe : ICheckProbe
             _ => CheckStatus.Critical,
         };
         var statusLine = string.Create(CultureInfo.InvariantCulture, $"{code} {response.ReasonPhrase}").TrimEnd();
-        return new CheckResult(status, $"HTTP {_method} {_url}: {statusLine} Output: {body}");
+        return new CheckResult(status, $"HTTP {_method} {HttpTarget.WithoutPassword(_url)}: {statusLine} Output: {body}");
     }
 
     private CheckResult Failed(string url, string reason) => CheckResult.Critical(HttpTarget.Failure(_method, url, reason));

@@ -22,7 +22,17 @@ internal static class HttpTarget
             refusal = Failure(method, url.ToString(), reason);
         }
 
+        refusal = refusal.Replace(GoQuote.Quote(text), GoQuote.Quote(WithoutPassword(text)), StringComparison.Ordinal);
         return null;
+    }
+
+    /// <summary>The URL as it was written, for an output: every reader of the service sees that.</summary>
+    public static string WithoutPassword(string url)
+    {
+        var start = url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0;
+        var authority = url[start..].Split('/', '?', '#')[0];
+        int colon = authority.IndexOf(':'), at = authority.LastIndexOf('@');
+        return colon >= 0 && colon < at ? $"{url[..(start + colon)]}:***{url[(start + at)..]}" : url;
     }
 
     /// <summary>Why the URL cannot be asked over HTTP; null if it can.</summary>
