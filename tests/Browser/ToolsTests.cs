@@ -100,7 +100,7 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
         foreach (string path in new[] { "kv/part/seen", "kv/part/other", "event/fire/seen", "event/fire/other", "session/create" })
             await agent.PutAsync(path, """{"Name": "seen"}""");
         await LookAsync(isHidden: false);
-        await SignInWithAsync(person, "part", """session "n1" { policy = "read" } key "part/seen" { policy = "read" } event "seen" { policy = "read" }""");
+        await SignInWithAsync(person, "seen", """session "n1" { policy = "read" } key "part/seen" { policy = "read" } event "seen" { policy = "read" }""");
         await LookAsync(isHidden: true);
 
         async Task LookAsync(bool isHidden)

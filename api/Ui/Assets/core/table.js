@@ -145,6 +145,8 @@ export class Table {
       <div class="head" role="row" aria-rowindex="1">${this.columns.map(column => this.heading(column))}</div>
       <div class="space" role="presentation"></div>
       ${this.rows.slice(first, last).map((row, i) => keyed(row[this.key], this.row(row, first + i, now)))}`, this.host);
+    // The current row can be deleted, or scrolled out of the document.
+    this.host.setAttribute('aria-activedescendant', this.host.querySelector('.current')?.id ?? '');
     this.host.querySelector('.space').style.height = `${this.rows.length * size}px`;
     this.host.querySelectorAll('[data-at]').forEach(element => { element.style.transform = `translateY(${Number(element.dataset.at) * size}px)`; });
   }
@@ -222,7 +224,6 @@ export class Table {
     const size = this.rowSize, { scrollTop, clientHeight } = this.host, y = next * size;
     if (y < scrollTop) this.host.scrollTop = y;
     else if (y + 2 * size > scrollTop + clientHeight) this.host.scrollTop = y + 2 * size - clientHeight;
-    this.host.setAttribute('aria-activedescendant', `${this.label}-${next}`.replaceAll(' ', '-'));
     this.later();
     this.peek?.(this.rows[next]);
   }
