@@ -3,7 +3,7 @@ import { address, asCurl, put } from '../core/api.js';
 import { attempt, commandLine, confirm, copyButton } from '../core/dialog.js';
 import { count, someOf, span } from '../core/format.js';
 import { html } from '../core/html.js';
-import { status } from '../core/icons.js';
+import { rank, status } from '../core/icons.js';
 import { ago, empty, filterBox, filtered, hiddenRows, shown, toKey, toNode } from '../core/parts.js';
 import { keep, linkWith } from '../core/router.js';
 import { settings } from '../core/settings.js';
@@ -41,9 +41,11 @@ const locks = new Table({
 const heldKeys = ({ id, keys }) => keys.length > 1 ? html`<a href=${linkWith({ by: 'key', filter: id }, 'locks')}>${count(keys.length, 'key')}: ${keys.slice(0, 5).join(', ')}</a>` : keys.length ? toKey(keys[0]) : none;
 
 /** A session that is renewed but holds nothing waits for a lock, or was forgotten. A token that misses keys cannot tell. */
-const idleMark = ({ keys, ttlMs, since }) => !keys.length && ttlMs && Date.now() - Math.abs(since) > ttlMs && !hiddenRows('key') ? html`<b class="warn">none, older than its TTL</b>` : '';
+const idleMark = ({ keys, ttlMs, since }) => !keys.length && ttlMs && Date.now() - Math.abs(since) > ttlMs && !hiddenRows('key') ? html`<span class="warn">none, older than its TTL</span>` : '';
 
-const checksOf = ({ checks, statuses }) => checks.length ? checks.map((id, i) => html`${status(statuses[i], statuses[i] || 'not known')} ${id} `) : none;
+/** The worst first, because the cell can be too narrow for all. */
+const checksOf = ({ checks, statuses }) => checks.length
+  ? checks.map((id, i) => [statuses[i], id]).sort(([a], [b]) => rank(a) - rank(b)).map(([known, id]) => html`${status(known, known || 'not known')} ${id} `) : none;
 
 const sessions = new Table({
   label: 'Sessions', key: 'id', nameOf: row => row.id, actions: { 'End sessions': endAll },
