@@ -8,13 +8,13 @@ namespace Praetor.Tests.Browser;
 /// <summary>Somebody in front of one tab: finds things by what they are called, sees text, presses keys.</summary>
 public sealed class Person
 {
-    /// <summary>Finds what is visible, in the topmost dialog if there is one. The exact name wins over its beginning.</summary>
+    /// <summary>Finds what is visible, in the topmost dialog if there is one, and nothing on a page that is being left. The exact name wins over its beginning.</summary>
     private const string Finder = """
         (kind, name) => {
           const kinds = { button: 'button, a, summary, label.button, [role=option]', field: 'input, textarea, select' };
           const nameOf = e => (e.getAttribute('aria-label') ?? ((kind === 'field' ? e.labels?.[0]?.textContent || e.placeholder : e.textContent) || e.title)).replace(/\s+/g, ' ').trim();
           const top = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document;
-          const all = [...top.querySelectorAll(kinds[kind])].filter(e => !e.disabled && e.checkVisibility({ visibilityProperty: true }));
+          const all = [...top.querySelectorAll(kinds[kind])].filter(e => !e.disabled && !e.closest('main[aria-busy=true]') && e.checkVisibility({ visibilityProperty: true }));
           return all.find(e => nameOf(e) === name) ?? all.find(e => nameOf(e).startsWith(name)) ?? null;
         }
         """;
