@@ -174,6 +174,22 @@ public class WatchHubTests
     }
 
     [Fact]
+    public void The_timer_sleeps_between_timeouts_and_wakes_for_an_earlier_one()
+    {
+        using WatchTicket slow = _hub.Register(WatchTopic.Service("a")), quick = _hub.Register(WatchTopic.Service("b"));
+        _ = slow.WaitAsync(s_minute, CancellationToken.None).AsTask();
+        _ = quick.WaitAsync(TimeSpan.FromSeconds(1), CancellationToken.None).AsTask();
+
+        foreach ((int stepMs, int waiting) in new[] { (990, 2), (30, 1), (58_970, 1), (30, 0) })
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(stepMs));
+            Assert.Equal(waiting, _hub.Timeouts.Armed);
+        }
+
+        Assert.InRange(_time.Firings, 2, 20);
+    }
+
+    [Fact]
     public async Task Ten_thousand_watches_share_one_timer()
     {
         WatchTicket[] tickets = [.. Enumerable.Range(0, 10_000).Select(i => _hub.Register(WatchTopic.KvKey(Bytes($"k{i}"))))];

@@ -21,6 +21,9 @@ public sealed class ManualTime : TimeProvider
             return new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) + _now;
     }
 
+    /// <summary>How often a timer has fired.</summary>
+    public int Firings { get; private set; }
+
     /// <summary>Timers that are set to fire.</summary>
     public int ActiveTimers
     {
@@ -61,6 +64,7 @@ public sealed class ManualTime : TimeProvider
                 if (next.Due!.Value > _now)
                     _now = next.Due.Value;
                 next.Due = next.Period is { } period ? _now + period : null;
+                Firings++;
             }
 
             next.Fire();

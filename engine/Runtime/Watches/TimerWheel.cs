@@ -17,7 +17,7 @@ public abstract class WheelEntry
 
 /// <summary>
 /// One timer for any number of timeouts, as in Kestrel's heartbeat. Arming and disarming are O(1), and a tick checks one slot. The timer
-/// only runs while a timeout is armed. Timeouts expire up to one tick late, but never early. Thread-safe.
+/// sleeps through empty slots, because even an idle server has waits. Timeouts expire up to one tick late, but never early. Thread-safe.
 /// </summary>
 public sealed class TimerWheel : IDisposable
 {
@@ -30,8 +30,8 @@ public sealed class TimerWheel : IDisposable
     private readonly TimeSpan _tick;
     private readonly long _start;
     private long _lastTick;
+    private long _wakeTick = long.MaxValue;
     private int _armed;
-    private bool _running;
 
     /// <summary>Creates a wheel with this tick length.</summary>
     public TimerWheel(TimeProvider time, TimeSpan tick)
@@ -51,16 +51,10 @@ public sealed class TimerWheel : IDisposable
         lock (_gate)
         {
             long now = NowTick();
-            if (!_running)
-            {
-                _running = true;
-                _lastTick = now;
-                _timer.Change(_tick, _tick);
-            }
-
             // +1, because part of the current tick has passed, and a timeout must never expire early.
             entry.DueTick = now + Math.Max(1, (delay.Ticks + _tick.Ticks - 1) / _tick.Ticks) + 1;
             Link(entry);
+            WakeBy(Math.Min(entry.DueTick, now + Slots), now);
             _armed++;
         }
     }
@@ -77,6 +71,14 @@ public sealed class TimerWheel : IDisposable
 
     private long NowTick() => _time.GetElapsedTime(_start).Ticks / _tick.Ticks;
 
+    private void WakeBy(long tick, long now)
+    {
+        if (tick >= _wakeTick)
+            return;
+        _wakeTick = tick;
+        _timer.Change(_tick * (tick - now), Timeout.InfiniteTimeSpan);
+    }
+
     private void OnTick()
     {
         List<WheelEntry>? due = null;
@@ -88,10 +90,11 @@ public sealed class TimerWheel : IDisposable
             for (long tick = first; tick <= now; tick++)
                 CollectDue((int)(tick % Slots), now, ref due);
             _lastTick = now;
-            if (_armed == 0)
+            _wakeTick = long.MaxValue;
+            for (long tick = now + 1; tick <= now + Slots && tick < _wakeTick; tick++)
             {
-                _running = false;
-                _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                if (_heads[tick % Slots] is not null)
+                    WakeBy(tick, now);
             }
         }
 
