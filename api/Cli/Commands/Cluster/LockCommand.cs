@@ -102,6 +102,9 @@ internal sealed class LockCommand : ClientCommand
         await using (session.ConfigureAwait(false))
         {
             (held, refusal) = await HeldLock.AcquireAsync(form, session, call.Io.Time, patience, interrupts.Token).ConfigureAwait(false);
+            // An interrupted request may have acquired it. Ending only the session would make the next holder wait for the lock-delay.
+            if (held is null && interrupts.Token.IsCancellationRequested && await form.ReleaseAsync(session.Id, CancellationToken.None).ConfigureAwait(false) is null)
+                await form.CleanUpAsync(CancellationToken.None).ConfigureAwait(false);
             if (held is null)
                 return call.Io.Fail(refusal is null ? "Shutdown triggered or timeout during lock acquisition" : $"Lock acquisition failed: {refusal}");
             await using (held.ConfigureAwait(false))
