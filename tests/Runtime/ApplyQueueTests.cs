@@ -3,7 +3,7 @@ using Praetor.Runtime.Consensus;
 
 namespace Praetor.Tests.Runtime;
 
-/// <summary>What a writer is told after a leader of term 2 has replaced its entry of term 1 in this server's log (Raft figure 8).</summary>
+/// <summary>The result of a write whose log entry was replaced by a later leader (Raft figure 8).</summary>
 public sealed class ApplyQueueTests
 {
     private const string Writer = "writer";
