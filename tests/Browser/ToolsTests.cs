@@ -77,6 +77,21 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     });
 
     [Fact]
+    public Task A_folder_without_a_name_is_not_taken_for_its_parent() => WalkAsync("kv", async person =>
+    {
+        await agent.PutAsync("txn", """[{"KV": {"Verb": "set", "Key": "odd//x"}}, {"KV": {"Verb": "set", "Key": "odd/kept"}}]""");
+        await person.GoAsync("dc1/kv/odd/");
+        await person.SeeAsync("kept");
+        await person.Page.FocusAsync(".table");
+        await person.PressAsync("Home");
+        await person.PressAsync("x");
+        await person.ClickAsync("1 selected");
+        await person.ClickAsync("1 selectedDelete keys");
+
+        await person.SeeAsync("A name with an empty part has no address");
+    });
+
+    [Fact]
     public Task An_idle_session_is_marked_shows_its_checks_and_is_ended_from_the_palette() => WalkAsync("locks?filter=idler", async person =>
     {
         await agent.RegisterAsync("m7", "queue", "passing", "");

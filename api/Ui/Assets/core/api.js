@@ -74,6 +74,8 @@ export const unanswered = new Set();
 
 /** Asks the agent and returns the answer. Throws an ApiError for anything but a success. */
 export async function ask(method, path, { body, signal, headers = {} } = {}) {
+  // The agent redirects a path with an empty part, and the browser would follow it to other keys.
+  if (/^kv\/([^?]*\/)?\//.test(path)) throw new ApiError(400, 'A name with an empty part has no address. Use a transaction.', path);
   const url = address(path);
   if (method === 'GET' && reads.areStale) url.searchParams.set('stale', '');
   const given = secret ? { 'X-Consul-Token': secret, ...headers } : headers;
