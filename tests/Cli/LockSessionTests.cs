@@ -75,6 +75,20 @@ public sealed class LockSessionTests : IAsyncDisposable
         Assert.True(session.Lost.IsCancellationRequested);
     }
 
+    [Fact]
+    public async Task Its_end_waits_for_a_frozen_agent_no_longer_than_its_time_to_live()
+    {
+        _agent.Unanswered = Renewal.Replace("renew", "destroy", StringComparison.Ordinal);
+        using ConsulClient client = Client();
+        Task ending = (await CreateAsync(client)).DisposeAsync().AsTask();
+        await AgentHarness.UntilAsync(() => _agent.Requests.Count == 2, "no request to destroy it");
+        Assert.False(ending.IsCompleted);
+
+        _time.Advance(TimeSpan.FromSeconds(15));
+
+        await AgentHarness.UntilAsync(() => ending.IsCompletedSuccessfully, "it still waits");
+    }
+
     private int Renewals => _agent.Requests.Count(static request => request == Renewal);
 
     private ConsulClient Client()

@@ -63,7 +63,7 @@ internal sealed class HeldLock : IAsyncDisposable
     public async Task<string?> ReleaseAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
-        return await _form.ReleaseAsync(_session.Id, CancellationToken.None).ConfigureAwait(false);
+        return await _session.FinishAsync(limit => _form.ReleaseAsync(_session.Id, limit)).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>

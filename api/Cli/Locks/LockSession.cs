@@ -15,6 +15,7 @@ internal sealed class LockSession : IAsyncDisposable
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _renewing;
+    private CancellationTokenSource? _finishing;
 
     private LockSession(ConsulClient client, TimeProvider time, string id)
     {
@@ -47,12 +48,29 @@ internal sealed class LockSession : IAsyncDisposable
         return json is null ? (null, $"failed to create session: {answer.Error ?? "the agent's answer is not JSON"}") : (new LockSession(client, time, json.RootElement.Text("ID")), null);
     }
 
+    /// <summary>
+    /// Runs one of the last steps of a command, and returns its error. Interrupts do not end these steps, so together they get one time to live: a frozen agent never answers.
+    /// </summary>
+    public async Task<string?> FinishAsync(Func<CancellationToken, Task<string?>> step)
+    {
+        _finishing ??= new CancellationTokenSource(s_timeToLive, _time);
+        try
+        {
+            return await step(_finishing.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_finishing.IsCancellationRequested)
+        {
+            return "the agent does not answer";
+        }
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _client.PutAsync(new ApiQuery($"/v1/session/destroy/{Id}"), Encoding.UTF8.GetBytes(""), CancellationToken.None).ConfigureAwait(false);
+        await FinishAsync(async limit => (await _client.PutAsync(new ApiQuery($"/v1/session/destroy/{Id}"), Encoding.UTF8.GetBytes(""), limit).ConfigureAwait(false)).Error).ConfigureAwait(false);
+        _finishing?.Dispose();
         _stopping.Dispose();
         _lost.Dispose();
     }

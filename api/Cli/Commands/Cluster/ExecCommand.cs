@@ -109,7 +109,7 @@ internal sealed class ExecCommand : ClientCommand
             }
             finally
             {
-                await client.DeleteAsync(new ApiQuery(KvCommands.PathOf(path)).WithFlag("recurse"), CancellationToken.None).ConfigureAwait(false);
+                await session.FinishAsync(async limit => (await client.DeleteAsync(new ApiQuery(KvCommands.PathOf(path)).WithFlag("recurse"), limit).ConfigureAwait(false)).Error).ConfigureAwait(false);
             }
         }
     }

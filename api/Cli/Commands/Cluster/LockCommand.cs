@@ -103,28 +103,28 @@ internal sealed class LockCommand : ClientCommand
         {
             (held, refusal) = await HeldLock.AcquireAsync(form, session, call.Io.Time, patience, interrupts.Token).ConfigureAwait(false);
             // An interrupted request may have acquired it. Ending only the session would make the next holder wait for the lock-delay.
-            if (held is null && interrupts.Token.IsCancellationRequested && await form.ReleaseAsync(session.Id, CancellationToken.None).ConfigureAwait(false) is null)
-                await form.CleanUpAsync(CancellationToken.None).ConfigureAwait(false);
+            if (held is null && interrupts.Token.IsCancellationRequested && await session.FinishAsync(limit => form.ReleaseAsync(session.Id, limit)).ConfigureAwait(false) is null)
+                await session.FinishAsync(limit => CleanUpAsync(call, form, limit)).ConfigureAwait(false);
             if (held is null)
                 return call.Io.Fail(refusal is null ? "Shutdown triggered or timeout during lock acquisition" : $"Lock acquisition failed: {refusal}");
             await using (held.ConfigureAwait(false))
             {
                 var childFailed = !interrupts.Token.IsCancellationRequested && await RunChildAsync(call, held, interrupts).ConfigureAwait(false);
-                return await ReleaseAsync(call, held, form).ConfigureAwait(false) is { } failure ? call.Io.Fail(failure)
-                    : childFailed && _childCode.Get(call.Flags) ? ExitCode.Special : ExitCode.Success;
+                if (await held.ReleaseAsync().ConfigureAwait(false) is { } unreleased)
+                    return call.Io.Fail($"Lock release failed: {unreleased}");
+                if (await session.FinishAsync(limit => CleanUpAsync(call, form, limit)).ConfigureAwait(false) is { } uncleaned)
+                    return call.Io.Fail($"Lock cleanup failed: {uncleaned}");
+                return childFailed && _childCode.Get(call.Flags) ? ExitCode.Special : ExitCode.Success;
             }
         }
     }
 
-    private async Task<string?> ReleaseAsync(CliCall call, HeldLock held, ILockForm form)
+    private async Task<string?> CleanUpAsync(CliCall call, ILockForm form, CancellationToken cancellation)
     {
-        if (await held.ReleaseAsync().ConfigureAwait(false) is { } unreleased)
-            return $"Lock release failed: {unreleased}";
-        var cleanup = await form.CleanUpAsync(CancellationToken.None).ConfigureAwait(false);
-        if (cleanup.Error is { } uncleaned)
-            return $"Lock cleanup failed: {uncleaned}";
-        Tell(call, cleanup.IsDone ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
-        return null;
+        var cleanup = await form.CleanUpAsync(cancellation).ConfigureAwait(false);
+        if (cleanup.Error is null)
+            Tell(call, cleanup.IsDone ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
+        return cleanup.Error;
     }
 
     /// <summary>True if the child failed by itself.</summary>
