@@ -27,9 +27,13 @@ public sealed class TestAuthority : IDisposable
         var providers = new Dictionary<string, IAuthorityProvider> { ["consul"] = _builtIn };
         foreach ((string name, IAuthorityProvider provider) in others)
             providers.Add(name, provider);
+        Providers = providers;
         Control = new AuthorityControl(server, providers, time, NullLogger.Instance);
         Issuer = new CertificateIssuer(() => server.Root, "dc1", providers, time);
     }
+
+    /// <summary>The providers by name.</summary>
+    public IReadOnlyDictionary<string, IAuthorityProvider> Providers { get; }
 
     /// <summary>Changes it.</summary>
     public AuthorityControl Control { get; }

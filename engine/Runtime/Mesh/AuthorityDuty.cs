@@ -39,9 +39,11 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     public async Task RunAsync(CancellationToken cancellation)
     {
         TimeSpan pause = TimeSpan.FromSeconds(1);
+        var replaced = new ChangeSignal();
+        server.StateReplaced += replaced.Raise;
         while (true)
         {
-            Task leadershipChange = server.NextLeadershipChange;
+            Task leadershipChange = server.NextLeadershipChange, restore = replaced.Next;
             TimeSpan wait = s_period;
             if (server.IsReadyLeader && server.Root.FeatureLevel < FeatureLevel.Mesh)
                 wait = s_untilSupported;
@@ -52,15 +54,16 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             }
             else
                 pause = TimeSpan.FromSeconds(1);
-            await WaitAsync(leadershipChange, wait, cancellation).ConfigureAwait(false);
+            await WaitAsync(leadershipChange, restore, wait, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task WaitAsync(Task leadershipChange, TimeSpan wait, CancellationToken cancellation)
+    private async Task WaitAsync(Task leadershipChange, Task restore, TimeSpan wait, CancellationToken cancellation)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task change = NextRoot is not null && server.IsReadyLeader ? Task.WhenAny(leadershipChange, NextRoot(waiting.Token)) : leadershipChange;
+        // A restore in a secondary datacenter may bring a root that the primary has replaced since.
+        Task change = NextRoot is not null && server.IsReadyLeader ? Task.WhenAny(leadershipChange, restore, NextRoot(waiting.Token)) : leadershipChange;
         await change.WaitAsync(wait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await waiting.CancelAsync().ConfigureAwait(false);
     }

@@ -15,9 +15,13 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="Token">The replication token, for a signature. Secret.</param>
 /// <param name="After">Index of the root that the datacenter knows; 0 for none.</param>
 /// <param name="Csr">The request for its intermediate certificate, in DER; empty for the root.</param>
-internal sealed record AuthorityRequest(string Token, long After, byte[] Csr)
+/// <param name="KnownRoot">The root that the datacenter knows, in PEM. A rebuilt primary often makes its new root at the index of the old one.</param>
+internal sealed record AuthorityRequest(string Token, long After, byte[] Csr, string? KnownRoot = null)
 {
     private const byte Version = 1;
+
+    /// <summary>True if an authority has nothing new for the datacenter.</summary>
+    public bool Knows(CertificateAuthority authority) => authority.RootsIndex == After && (KnownRoot is null || KnownRoot == authority.ActiveRoot?.Certificate);
 
     /// <summary>Encodes the request.</summary>
     public byte[] Encode(TimeSpan wait) => FieldWriter.ToBytes(writer =>
@@ -27,6 +31,7 @@ internal sealed record AuthorityRequest(string Token, long After, byte[] Csr)
         writer.Int(After);
         writer.Int(wait.Ticks);
         writer.Bytes(Csr);
+        writer.OptionalText(KnownRoot);
     });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
@@ -38,7 +43,7 @@ internal sealed record AuthorityRequest(string Token, long After, byte[] Csr)
         string token = reader.Text();
         long after = reader.Int();
         var wait = new TimeSpan(reader.Int());
-        return (new AuthorityRequest(token, after, reader.Bytes().ToArray()), wait);
+        return (new AuthorityRequest(token, after, reader.Bytes().ToArray(), reader.AtEnd ? null : reader.OptionalText()), wait);
     }
 }
 
@@ -85,7 +90,7 @@ public sealed class PrimaryAuthority(ServerRuntime server, IReadOnlyDictionary<s
         if (asked.After > 0 && wait > TimeSpan.Zero)
         {
             using WatchTicket ticket = server.Watches.Register(WatchTopic.Table(WatchTable.CertificateAuthority));
-            if (server.Root.CertificateAuthority.RootsIndex == asked.After)
+            if (asked.Knows(server.Root.CertificateAuthority))
                 await ticket.WaitAsync(wait < s_longestWait ? wait : s_longestWait, cancellation).ConfigureAwait(false);
         }
 

@@ -33,7 +33,7 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
     /// <inheritdoc/>
     public async Task<AuthorityKeys> SetUpAsync(AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation)
     {
-        PrimaryRoot root = await AskAsync(0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        PrimaryRoot root = await AskAsync(null, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         _known = root;
         if (current.ActiveRoot is not null && current.ClusterId != root.ClusterId && !MayChangeTrustDomain())
             throw new AuthorityRefusedException("the primary datacenter is a new cluster, and its root is not taken before its tables are");
@@ -61,8 +61,8 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         {
             try
             {
-                long before = _known?.Index ?? 0;
-                if ((await AskAsync(before, s_wait, cancellation).ConfigureAwait(false)).Index != before)
+                PrimaryRoot? before = _known;
+                if (await AskAsync(before, s_wait, cancellation).ConfigureAwait(false) != before)
                     return;
             }
             catch (Exception lost) when (lost is AuthorityRefusedException or OperationCanceledException)
@@ -99,11 +99,11 @@ public sealed class SecondaryAuthority(IAuthorityProvider leaves, PrimaryAuthori
         return time.GetUtcNow().UtcDateTime < begin + ((end - begin) / 2);
     }
 
-    private async Task<PrimaryRoot> AskAsync(long after, TimeSpan wait, CancellationToken cancellation)
+    private async Task<PrimaryRoot> AskAsync(PrimaryRoot? known, TimeSpan wait, CancellationToken cancellation)
     {
         try
         {
-            return PrimaryRoot.Decode((await SendAsync(new AuthorityRequest("", after, []), wait, cancellation).ConfigureAwait(false)).Span);
+            return PrimaryRoot.Decode((await SendAsync(new AuthorityRequest("", known?.Index ?? 0, [], known?.Certificate), wait, cancellation).ConfigureAwait(false)).Span);
         }
         catch (InvalidDataException malformed)
         {

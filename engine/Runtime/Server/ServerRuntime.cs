@@ -323,7 +323,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _archives.RestoreAsync(archive, fromDatacenter, condition, cancellation);
 
     /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
-    public Action? StateReplaced { get; set; }
+    public event Action? StateReplaced;
 
     /// <summary>For duties whose writes must not be passed to another leader.</summary>
     internal ServerWrites Writes => _writes;

@@ -91,6 +91,22 @@ public sealed class ReplicationRunTests
     }
 
     [Fact]
+    public async Task A_new_primary_is_noticed_although_its_table_has_the_index_of_the_old_one()
+    {
+        await using Datacenter primary = await Datacenter.StartAsync();
+        await using Datacenter replaced = await Datacenter.StartAsync();
+        await using Datacenter second = await Datacenter.StartAsync();
+        using var wire = new Wire(primary) { Wait = TimeSpan.FromMinutes(5), TakesWaits = replaced };
+        await primary.PutAsync("kept-0", "");
+        await replaced.PutAsync("other", "");
+        Assert.Equal(primary.Host.Root.Acl.Policies.Index, replaced.Host.Root.Acl.Policies.Index);
+
+        ReplicationStatus status = second.Copy(wire);
+
+        await UntilAsync(() => status.LastErrorMessage.Contains("is a new cluster", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_refusal_does_not_name_the_entry_that_the_caller_may_not_read()
     {
         await using Datacenter primary = await Datacenter.StartAsync();
@@ -188,6 +204,9 @@ public sealed class ReplicationRunTests
 
         public Datacenter Primary { get; set; }
 
+        /// <summary>Another cluster that gets the requests which wait, as when they are repeated after the loss of the primary. Optional.</summary>
+        public Datacenter? TakesWaits { get; init; }
+
         /// <summary>A table whose answers are late. Optional.</summary>
         public string? SlowTable { get; init; }
 
@@ -205,8 +224,9 @@ public sealed class ReplicationRunTests
             ReplicaRequest asked = ReplicaRequest.Decode(request.Span);
             if (asked.Table == SlowTable)
                 await Task.Delay(150, cancellation);
+            Datacenter answering = asked.Wait > TimeSpan.Zero ? TakesWaits ?? Primary : Primary;
             return Forge is not null && asked.Keys is not null ? ReplicaContents.Encode(asked.Keys.Select(Forge))
-                : await new ReplicaServer(Primary.Host, null).AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
+                : await new ReplicaServer(answering.Host, null).AnswerAsync((asked with { Wait = asked.Wait < Wait ? asked.Wait : Wait }).Encode(), cancellation);
         }
 
         public void Dispose() => _stop.Cancel();

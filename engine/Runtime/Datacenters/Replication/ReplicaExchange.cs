@@ -9,7 +9,8 @@ namespace Praetor.Runtime.Datacenters.Replication;
 /// <param name="After">Index of the last list; the next one is sent when the table has changed.</param>
 /// <param name="Wait">How long to wait for that.</param>
 /// <param name="Keys">The records to send; null for the list.</param>
-internal sealed record ReplicaRequest(string Table, string Token, long After, TimeSpan Wait, IReadOnlyList<string>? Keys)
+/// <param name="ClusterId">The cluster that sent the last list. The same index in a rebuilt primary stands for other records.</param>
+internal sealed record ReplicaRequest(string Table, string Token, long After, TimeSpan Wait, IReadOnlyList<string>? Keys, string? ClusterId = null)
 {
     private const byte Version = 1;
 
@@ -22,6 +23,7 @@ internal sealed record ReplicaRequest(string Table, string Token, long After, Ti
         writer.Int(After);
         writer.Int(Wait.Ticks);
         writer.TextList(Keys);
+        writer.OptionalText(ClusterId);
     });
 
     /// <summary>Decodes what <see cref="Encode"/> wrote.</summary>
@@ -30,7 +32,7 @@ internal sealed record ReplicaRequest(string Table, string Token, long After, Ti
     {
         var reader = new FieldReader(request);
         reader.Version(Version);
-        return new ReplicaRequest(reader.Text(), reader.Text(), reader.Int(), new TimeSpan(reader.Int()), reader.TextList());
+        return new ReplicaRequest(reader.Text(), reader.Text(), reader.Int(), new TimeSpan(reader.Int()), reader.TextList(), reader.AtEnd ? null : reader.OptionalText());
     }
 }
 

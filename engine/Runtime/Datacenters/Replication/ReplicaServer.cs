@@ -22,7 +22,7 @@ public sealed class ReplicaServer(IReplicaHost server, ICallerResolver? callers)
         StateRoot root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);
         if (asked.Keys is not null)
             return ReplicaContents.Encode(asked.Keys.Select(key => table.Find(root, key)).OfType<ReplicaRecord>());
-        if (asked.Wait > TimeSpan.Zero && table.IndexOf(root) == asked.After)
+        if (asked.Wait > TimeSpan.Zero && table.IndexOf(root) == asked.After && (asked.ClusterId is null || asked.ClusterId == server.ClusterId))
         {
             await server.WaitAsync(table, asked.After, asked.Wait < s_longestWait ? asked.Wait : s_longestWait, cancellation).ConfigureAwait(false);
             root = await ReadAsync(table, asked.Token, cancellation).ConfigureAwait(false);

@@ -97,8 +97,11 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
         }
     }
 
-    private ValueTask<ReadOnlyMemory<byte>> AskAsync(TimeSpan wait, IReadOnlyList<string>? keys, CancellationToken cancellation) =>
-        federation.AskAsync(primary, ServerMethod.Replicate, new ReplicaRequest(table.Name, token(), Status.Index, wait, keys).Encode(), isRead: true, wait, s_timeout, cancellation);
+    private ValueTask<ReadOnlyMemory<byte>> AskAsync(TimeSpan wait, IReadOnlyList<string>? keys, CancellationToken cancellation)
+    {
+        var request = new ReplicaRequest(table.Name, token(), Status.Index, wait, keys, server.Root.ReplicaSources.GetValueOrDefault(table.Name));
+        return federation.AskAsync(primary, ServerMethod.Replicate, request.Encode(), isRead: true, wait, s_timeout, cancellation);
+    }
 }
 
 /// <summary>Log events of the replication between datacenters.</summary>

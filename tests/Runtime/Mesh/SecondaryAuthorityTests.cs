@@ -1,0 +1,74 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core.State;
+using Praetor.Runtime.Mesh;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Runtime.Mesh;
+
+/// <summary>How the leader of another datacenter follows the root of the primary (mesh 1.6). Its clock stands still, so the hourly work never comes.</summary>
+public sealed class SecondaryAuthorityTests : IAsyncLifetime
+{
+    private readonly RecordedLog _log = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _rebuilding = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private MeshServer _primary = null!;
+    private MeshServer _rebuilt = null!;
+    private MeshServer _second = null!;
+    private Task _following = Task.CompletedTask;
+
+    public async ValueTask InitializeAsync()
+    {
+        (_primary, _rebuilt, _second) = (await MeshServer.StartAsync(), await MeshServer.StartAsync(), await MeshServer.StartAsync(isSetUp: false));
+        await _second.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), CancellationToken.None);
+        _following = FollowAsync();
+        await _log.UntilAsync(_primary.Authority.Now.ActiveRoot!.Id);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _following);
+        foreach (MeshServer mesh in new[] { _primary, _rebuilt, _second })
+            await mesh.DisposeAsync();
+        _stop.Dispose();
+    }
+
+    [Fact]
+    public async Task The_root_of_a_rebuilt_primary_is_noticed_although_it_has_the_index_of_the_old_one()
+    {
+        Assert.Equal(_primary.Authority.Now.RootsIndex, _rebuilt.Authority.Now.RootsIndex);
+
+        _rebuilding.SetResult();
+
+        await _log.UntilAsync(_rebuilt.Authority.Now.ActiveRoot!.Id);
+    }
+
+    [Fact]
+    public async Task A_root_that_a_restore_brings_is_replaced_by_that_of_the_primary()
+    {
+        using var archive = new MemoryStream();
+        await _rebuilt.Server.WriteArchiveAsync(_rebuilt.Server.Root, archive, CancellationToken.None);
+        archive.Position = 0;
+
+        await _second.Server.RestoreArchiveAsync(archive, "", CancellationToken.None);
+
+        // The line about a new root names the one before it.
+        await _log.UntilAsync(_rebuilt.Authority.Now.ActiveRoot!.Id);
+        Assert.Equal(_primary.Authority.Now.ActiveRoot!.Id, _second.Authority.Now.ActiveRoot!.Id);
+    }
+
+    private async Task FollowAsync()
+    {
+        var secondary = new SecondaryAuthority(_second.Authority.Providers[BuiltInAuthority.Name], AskAsync, static () => "", _second.Time);
+        using var control = new AuthorityControl(_second.Server, new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = secondary }, _second.Time, _log);
+        await new AuthorityDuty(_second.Server, control, _primary.Authority.Now.Configuration!, _second.Time, NullLogger.Instance) { NextRoot = secondary.NextRootAsync }.RunAsync(_stop.Token);
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> AskAsync(ReadOnlyMemory<byte> request, TimeSpan wait, CancellationToken cancellation)
+    {
+        if (wait > TimeSpan.Zero)
+            await _rebuilding.Task.WaitAsync(cancellation);
+        MeshServer asked = _rebuilding.Task.IsCompleted ? _rebuilt : _primary;
+        return await new PrimaryAuthority(asked.Server, asked.Authority.Providers, callers: null).AnswerAsync(request, cancellation);
+    }
+}
