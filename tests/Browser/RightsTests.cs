@@ -64,14 +64,14 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         string secret = Guid.NewGuid().ToString();
         await agent.PutAsync("acl/policy", """{"Name": "front", "Rules": "service \"front\" { policy = \"read\" } node \"n1\" { policy = \"read\" }"}""");
         await agent.PutAsync("acl/token", $$"""{"SecretID": "{{secret}}", "Policies": [{"Name": "front"}]}""");
-        await agent.PutAsync("agent/service/register", """{"Name": "vault", "Check": {"TCP": "127.0.0.1:2", "Interval": "1h"}}""");
-        await agent.PutAsync("agent/service/register", """{"Name": "front", "Checks": [{"AliasService": "vault"}, {"AliasNode": "m9"}, {"TCP": "u:secret@127.0.0.1:1", "Interval": "1h"}]}""");
+        await agent.PutAsync("agent/service/register", """{"ID": "vault@1", "Name": "vault", "Check": {"TCP": "127.0.0.1:2", "Interval": "1h"}}""");
+        await agent.PutAsync("agent/service/register", """{"Name": "front", "Checks": [{"AliasService": "vault@1"}, {"AliasNode": "m9"}, {"TCP": "u:secret@127.0.0.1:1", "Interval": "1h"}]}""");
 
-        Assert.Equal(["127.0.0.1:1", "127.0.0.1:2", "m9", "vault"], await TargetsAsync(Reader));
+        Assert.Equal(["127.0.0.1:1", "127.0.0.1:2", "m9", "vault@1"], await TargetsAsync(Reader));
         Assert.Equal(["", "", "127.0.0.1:1"], await TargetsAsync(secret));
         Assert.Empty(await TargetsAsync(TeamOne));
         await agent.PutAsync("agent/service/deregister/front");
-        await agent.PutAsync("agent/service/deregister/vault");
+        await agent.PutAsync("agent/service/deregister/vault@1");
 
         async Task<List<string>> TargetsAsync(string token)
         {

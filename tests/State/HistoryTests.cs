@@ -173,6 +173,22 @@ public class HistoryTests
         Assert.Equal(StateMachine.MeasureSnapshot(_state.Root), snapshot.Length);
     }
 
+    [Fact]
+    public void The_search_for_the_newest_changes_allocates_nothing_for_older_keys()
+    {
+        const int Keys = 5000;
+        for (int i = 0; i < Keys; i++)
+            Write($"k{i:D4}", "", "anna");
+        string[] Newest() => [.. PastChanges.Before(_state.Root, long.MaxValue, DateTime.MaxValue, 2).Select(static change => change.Name)];
+        Assert.Equal(["k4998", "k4999"], Newest());
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Newest();
+
+        // The smallest object has 24 bytes.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys * 20);
+    }
+
     private void Write(string key, string value, string accessorId) => Sign(new SetKey(StateHarness.Bytes(key), 0, casIndex: null, StateHarness.Bytes(value)).EncodeFor(accessorId));
 
     /// <summary>The time is that of the command's index.</summary>

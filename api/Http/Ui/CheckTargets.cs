@@ -9,7 +9,7 @@ namespace Praetor.Api.Http.Ui;
 internal static class CheckTargets
 {
     /// <summary>The target of a check whose definition is in the catalog; empty if it has none.</summary>
-    public static string Of(CheckDefinitionRecord check) => Of(check.Method, check.Http, [check.Tcp, check.Udp, check.Grpc, check.H2Ping, check.OsService]);
+    public static string Of(CheckDefinitionRecord check) => Of(check.Method, check.Http, [check.Tcp, check.Udp, check.Grpc, check.H2Ping], check.OsService);
 
     /// <summary>Answers with the checks that this agent runs (ui 2.2). The catalog has neither their targets nor their newest outputs.</summary>
     public static ValueTask AnswerAsync(ApiRequest request, LocalAgent agent)
@@ -22,7 +22,7 @@ internal static class CheckTargets
             {
                 json.Name(check.Record.CheckId);
                 json.BeginObject();
-                json.Member("target"u8, check.Spec is { } spec ? Of(spec.Method, spec.Http, [spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping, spec.OsService, AliasOf(spec.AliasService, spec.AliasNode, request.Caller.Authorizer)]) : "");
+                json.Member("target"u8, check.Spec is { } spec ? Of(spec.Method, spec.Http, [spec.Tcp, spec.Udp, spec.Grpc, spec.H2Ping], spec.OsService.Length > 0 ? spec.OsService : AliasOf(spec.AliasService, spec.AliasNode, request.Caller.Authorizer)) : "");
                 json.Member("status"u8, check.Record.Status);
                 json.Member("output"u8, check.Record.Output);
                 json.EndObject();
@@ -36,7 +36,15 @@ internal static class CheckTargets
     private static string AliasOf(string serviceId, string node, Authorizer rights) =>
         node.Length > 0 && !rights.NodeRead(node) ? "" : serviceId.Length == 0 ? node : rights.ServiceReadAll ? serviceId : "";
 
-    private static string Of(string method, string http, string[] others) => Uri.TryCreate(http, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"
+    private static string Of(string method, string http, string[] addresses, string name) => Uri.TryCreate(http, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"
         ? $"{(method.Length > 0 ? method : "GET")} {url.Scheme}://{url.Authority}{url.AbsolutePath}{(url.Query.Length > 0 ? "?..." : "")}"
-        : Array.Find(others, static target => target.Length > 0) is { } other ? other[(other.LastIndexOf('@') + 1)..].Split('?')[0] : "";
+        : Array.Find(addresses, static target => target.Length > 0) is { } address ? WithoutSecrets(address) : name;
+
+    /// <summary>With an @ behind a ?, either side can be a secret: the start of a password or the end of a query. Then nothing is shown.</summary>
+    private static string WithoutSecrets(string address)
+    {
+        string beforeQuery = address.Split('?')[0];
+        int start = address.LastIndexOf('@') + 1;
+        return start > beforeQuery.Length ? "" : beforeQuery[start..];
+    }
 }

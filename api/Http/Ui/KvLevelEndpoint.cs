@@ -25,7 +25,9 @@ internal static class KvLevelEndpoint
         StateRoot root = await request.Services.Runtime.ReadAsync(request.ReadOptions.Consistency, request.Aborted).ConfigureAwait(false);
         List<Row> rows = RowsOf(root.Kv, prefix, after, limit + 1, visible);
         request.SetMetadata(root.Kv.PrefixIndex(prefix), request.ReadOptions, effectiveConsistency: true);
-        visible.SetHeader(request, root.Kv, prefix);
+        // This scans the whole prefix, so the first page tells it for all.
+        if (after.Length == 0)
+            visible.SetHeader(request, root.Kv, prefix);
         await request.RespondJsonAsync(json =>
         {
             json.BeginObject();

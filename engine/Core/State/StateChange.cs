@@ -48,7 +48,7 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
     /// <summary>Accessor of the token that wrote it; empty if that is not known.</summary>
     public string By { get; init; } = "";
 
-    /// <summary>When it was written, if the state remembers that (<see cref="PastChanges"/>).</summary>
+    /// <summary>When it was written. Only <see cref="PastChanges"/> sets it.</summary>
     public DateTime? Time { get; init; }
 
     /// <summary>Returns what changed from one state to a later one. It costs as much as the writes between them.</summary>
@@ -119,7 +119,7 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
             if (check.After is not { } now || now.Status == from)
                 continue;
             Writer writer = WriterAfter(check.Before?.ModifyIndex ?? 0, after.History.OfCheck(now.Node, now.CheckId));
-            yield return OfStatus(now, from, now.Status, now.ModifyIndex) with { By = writer.AccessorId ?? "", Time = writer.IsKnown ? writer.Time : null };
+            yield return OfStatus(now, from, now.Status, now.ModifyIndex) with { By = writer.AccessorId ?? "" };
         }
     }
 
@@ -135,7 +135,6 @@ public sealed record StateChange(ChangedThing Thing, string Name, string Place, 
             yield return new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(key.Key.Span), "", "", what, key.After?.ModifyIndex ?? after.Kv.TableIndex)
             {
                 By = writer.AccessorId ?? "",
-                Time = writer.IsKnown && writer != key.Before?.Writer ? writer.Time : null,
             };
         }
     }

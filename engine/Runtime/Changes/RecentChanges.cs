@@ -52,9 +52,9 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     private readonly Dictionary<(ChangedThing, string, string), LinkedListNode<RecentChange>> _last = [];
     private readonly Dictionary<(string Node, string CheckId), DateTimeOffset> _since = [];
     private readonly Dictionary<string, long> _sessions = [];
-    private readonly DateTimeOffset _started = time.GetUtcNow();
+    private long _startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
     private StateRoot? _seen;
-    private RecentChange[]? _past;
+    private volatile Lazy<RecentChange[]> _past = PastOf(server, time, long.MaxValue, DateTime.MaxValue);
     private long _lastId;
     private long _bytes;
     private (string? Id, long Since) _leader;
@@ -90,14 +90,14 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         // The replicated history goes back further than this server.
         return server.Root.History.OfCheck(check.Node, check.CheckId).LastOrDefault() is { Writer.IsKnown: true } last && last.Status == check.Status
             ? new DateTimeOffset(last.Writer.Time).ToUnixTimeMilliseconds()
-            : -_started.ToUnixTimeMilliseconds();
+            : -Volatile.Read(ref _startedMs);
     }
 
     /// <summary>Returns since when this server knows a session, in the form of <see cref="SinceOf"/>. The state has no time for it.</summary>
     public long SessionSince(string id)
     {
         lock (_gate)
-            return _sessions.TryGetValue(id, out long since) ? since : -_started.ToUnixTimeMilliseconds();
+            return _sessions.TryGetValue(id, out long since) ? since : -Volatile.Read(ref _startedMs);
     }
 
     /// <summary>Returns since when a server leads, in the form of <see cref="SinceOf"/>; 0 if it is not known to lead.</summary>
@@ -142,10 +142,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     {
         foreach (RecentChange change in After(0))
             yield return change;
-        RecentChange[] past;
-        lock (_comparing)
-            past = _past ??= Past();
-        foreach (RecentChange change in past)
+        foreach (RecentChange change in _past.Value)
             yield return change;
     }
 
@@ -156,8 +153,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         WatchTicket[] others = [.. s_topics.Skip(1).Select(topic => server.Watches.Register(topic, first))];
         try
         {
-            lock (_comparing)
-                _seen = server.Root;
+            await CatchUpAsync(cancellation).ConfigureAwait(false);
             while (true)
             {
                 await first.WaitAsync(Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
@@ -184,11 +180,12 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             if (now.LastRestore == seen.LastRestore)
             {
                 Take(StateChange.ChecksBetween(seen, now));
-                Take(SinceStart(StateChange.Between(seen, now)));
+                Take(StateChange.Between(seen, now));
             }
             else
             {
-                _past = null;
+                // The indexes of an archive do not tell what was before the start.
+                _past = PastOf(server, time, now.ClientIndex, DateTimeOffset.FromUnixTimeMilliseconds(_startedMs).UtcDateTime);
             }
 
             Take(StateChange.SessionsBetween(seen, now), now.Sessions);
@@ -196,26 +193,37 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         }
     }
 
-    /// <summary>A server that replays its log or catches up sees old writes. They belong to the past, with their own time.</summary>
-    private IEnumerable<StateChange> SinceStart(IEnumerable<StateChange> changes)
+    /// <summary>
+    /// Begins with the first current state. Until then the server replays old writes, which belong to the past. The index divides old from new, because clocks differ.
+    /// </summary>
+    internal async Task CatchUpAsync(CancellationToken cancellation)
     {
-        foreach (StateChange change in changes)
+        while (_seen is null)
         {
-            if (change.Time < _started.UtcDateTime)
-                _past = null;
-            else
-                yield return change;
+            try
+            {
+                StateRoot current = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+                Volatile.Write(ref _startedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+                _past = PastOf(server, time, current.ClientIndex, DateTime.MaxValue);
+                lock (_comparing)
+                    _seen = current;
+            }
+            catch (NoLeaderException)
+            {
+                await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+            }
         }
     }
 
-    private RecentChange[] Past()
+    /// <summary>The scan of all keys runs once for all readers, and comparisons do not wait for it.</summary>
+    private static Lazy<RecentChange[]> PastOf(ServerRuntime server, TimeProvider time, long lastIndex, DateTime end) => new(() =>
     {
         // A list of its own folds and bounds them like the others.
         var past = new RecentChanges(server, time);
-        foreach (StateChange change in PastChanges.Before(server.Root, _started.UtcDateTime, MaxCount))
+        foreach (StateChange change in PastChanges.Before(server.Root, lastIndex, end, MaxCount))
             past.Add(change, new DateTimeOffset(change.Time!.Value));
         return [.. past.After(0).Take(MaxPast).Select(static (change, i) => change with { Id = -1 - i })];
-    }
+    });
 
     private void Take(IEnumerable<SessionRecord> changed, SessionTable sessions)
     {

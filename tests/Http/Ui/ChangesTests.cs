@@ -13,7 +13,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Ui;
 
-/// <summary>Who may see which of the recent changes (ui 2.3).</summary>
+/// <summary>Who may see which of the recent changes (ui 2.3), and of the keys and checks behind them.</summary>
 public sealed class ChangesTests : IAsyncLifetime
 {
     private const string Manager = "11111111-1111-1111-1111-111111111111";
@@ -117,6 +117,33 @@ public sealed class ChangesTests : IAsyncLifetime
         Assert.Contains("policy reader", reply.Body, StringComparison.Ordinal);
         Assert.DoesNotContain(Hidden, reply.Body, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", reply.Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""node "n1" { policy = "read" }""", "")]
+    [InlineData("""service "web" { policy = "read" }""", "")]
+    [InlineData("""node "n1" { policy = "read" } service "web" { policy = "read" }""", "warning")]
+    public async Task A_session_tells_the_status_only_of_checks_that_the_caller_may_read(string rules, string expected)
+    {
+        await _server.AssertAllAsync($$"""
+            PUT /v1/catalog/register?token={{Manager}}|{"Node": "n1", "Address": "a", "Check": {"Name": "c", "Status": "warning", "ServiceID": "web"} }|200|true
+            PUT /v1/session/create?token={{Manager}}|{"Node": "n1", "NodeChecks": ["c"]}|200|ID
+            """);
+        await AllowAsync($$"""session "n1" { policy = "read" } {{rules}}""");
+
+        await _server.AssertAsync($"""GET /v1/internal/ui/live?topic=sessions&once&token=secret||200|["c"],["{expected}"]""");
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("app/", false)]
+    public async Task Only_the_first_page_of_a_folder_looks_for_hidden_keys(string after, bool hasHeader)
+    {
+        await AllowAsync("""key_prefix "app/" { policy = "read" }""");
+
+        using HttpResponseMessage answer = await _server.Client.GetAsync(new Uri($"/v1/internal/ui/kv/?token=secret&after={after}", UriKind.Relative));
+
+        Assert.Equal(hasHeader, answer.EnsureSuccessStatusCode().Headers.Contains("X-Consul-Results-Filtered-By-ACLs"));
     }
 
     /// <summary>Makes a token with these rules.</summary>

@@ -1,6 +1,10 @@
+using Praetor.Core.Consensus;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Changes;
+using Praetor.Runtime.Server;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Runtime.Changes;
@@ -11,7 +15,11 @@ public sealed class RecentChangesTests : IAsyncLifetime
     private readonly ManualTime _time = new();
     private TestServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(new TestServerOptions());
+    public async ValueTask InitializeAsync()
+    {
+        _server = await TestServer.StartAsync(new TestServerOptions { FeatureLevel = FeatureLevel.Supported });
+        await _server.Runtime.ProposeAsync(new LimitHistory(1 << 20).Encode(), CancellationToken.None);
+    }
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -68,5 +76,83 @@ public sealed class RecentChangesTests : IAsyncLifetime
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
         Assert.Equal(0, _server.Runtime.Watches.Count);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public async Task Old_and_new_writes_are_told_apart_when_clocks_differ(int days)
+    {
+        var changes = new RecentChanges(_server.Runtime, new Clock { Ahead = TimeSpan.FromDays(days) });
+        await WriteAsync("old"u8);
+        await changes.CatchUpAsync(TestContext.Current.CancellationToken);
+
+        await WriteAsync("new"u8);
+        changes.Follow(_server.Runtime.Root);
+
+        Assert.Equal(["1 new", "-1 old"], changes.All().Select(static each => $"{each.Id} {each.Change.Name}"));
+    }
+
+    [Fact]
+    public async Task The_past_is_collected_once_and_comparisons_go_on_meanwhile()
+    {
+        var clock = new Clock();
+        var changes = new RecentChanges(_server.Runtime, clock);
+        await WriteAsync("old"u8);
+        await changes.CatchUpAsync(TestContext.Current.CancellationToken);
+        await WriteAsync("new"u8);
+        // The collection reads the clock, which lets this run in the middle of it.
+        clock.OnRead = () =>
+        {
+            clock.OnRead = null;
+            var comparison = new Thread(() => changes.Follow(_server.Runtime.Root));
+            comparison.Start();
+            Assert.True(comparison.Join(TimeSpan.FromSeconds(60)));
+        };
+
+        RecentChange old = Assert.Single(changes.All());
+
+        Assert.Equal(1, changes.LastId);
+        Assert.Same(old, changes.All().Last());
+    }
+
+    [Fact]
+    public async Task A_status_from_before_the_server_caught_up_keeps_the_time_of_the_history()
+    {
+        await using TestServer late = await TestServer.StartAsync(new TestServerOptions { HasLeader = false });
+        ServerRuntime server = late.Runtime;
+        var changes = new RecentChanges(server, _time);
+        using var stop = new CancellationTokenSource();
+        // It finds no leader, and tries again only when the clock moves.
+        Task running = changes.RunAsync(stop.Token);
+        Assert.Null(await server.BootstrapAsync(new ClusterConfiguration(_server.Runtime.Status.Servers)));
+        Assert.True(await server.WaitForLeaderAsync(TimeSpan.FromSeconds(60), stop.Token));
+        await server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), stop.Token);
+        await server.ProposeAsync(new LimitHistory(1 << 20).Encode(), stop.Token);
+        var check = new CheckRecord { Node = "n", CheckId = "c", Status = CheckStatus.Critical };
+        await server.ProposeAsync(new RegisterRequest { Node = new NodeRecord { Name = "n", Address = "a" }, Checks = [check] }.EncodeFor(""), stop.Token);
+
+        await changes.CatchUpAsync(stop.Token);
+        changes.Follow(server.Root);
+
+        Assert.Equal(new DateTimeOffset(server.Root.History.OfCheck("n", "c").Single().Writer.Time).ToUnixTimeMilliseconds(), changes.SinceOf(check));
+        Assert.Equal(-1, Assert.Single(changes.All()).Id);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    private ValueTask<CommandResult> WriteAsync(ReadOnlySpan<byte> key) => _server.Runtime.ProposeAsync(new SetKey(key, 0, null, "v"u8).EncodeFor(""), CancellationToken.None);
+
+    private sealed class Clock : TimeProvider
+    {
+        public TimeSpan Ahead { get; init; }
+
+        public Action? OnRead { get; set; }
+
+        public override DateTimeOffset GetUtcNow()
+        {
+            OnRead?.Invoke();
+            return base.GetUtcNow() + Ahead;
+        }
     }
 }

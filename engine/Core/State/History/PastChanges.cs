@@ -7,33 +7,33 @@ namespace Praetor.Core.State.History;
 /// <summary>The changes that the state itself remembers with their time: versions of keys and statuses of checks (ui 2.3).</summary>
 public static class PastChanges
 {
-    /// <summary>Returns the newest changes before a time, the oldest first. It looks at every key and version.</summary>
-    public static IEnumerable<StateChange> Before(StateRoot root, DateTime end, int maxCount)
+    /// <summary>Returns the newest changes up to an index and before a time, the oldest first. It looks at every key and version.</summary>
+    public static IEnumerable<StateChange> Before(StateRoot root, long lastIndex, DateTime end, int maxCount)
     {
-        var newest = new PriorityQueue<StateChange, (long Ticks, long Index)>();
+        var newest = new PriorityQueue<Candidate, (long Ticks, long Index)>();
         foreach ((ReadOnlyMemory<byte> key, KeptVersions versions) in root.History.Versions.Scan([]))
         {
-            ReadOnlySpan<byte> name = HistoryKey.NameOf(key.Span);
+            ReadOnlyMemory<byte> name = key[^HistoryKey.NameOf(key.Span).Length..];
             // Only a check that still exists tells its service, and thus who may read about it.
             if (versions.All[0] is PastValue)
                 AddValues(name, versions.All);
-            else if (root.Catalog.ChecksByNode.TryGet(name, out CheckRecord? check))
+            else if (root.Catalog.ChecksByNode.TryGet(name.Span, out CheckRecord? check))
                 AddStatuses(check, versions.All);
         }
 
         foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in root.Kv.Scan([]))
-            AddWrite(key.Span, entry);
+            AddWrite(key, entry);
         while (newest.Count > 0)
-            yield return newest.Dequeue();
+            yield return newest.Dequeue().ToChange();
 
-        void AddValues(ReadOnlySpan<byte> key, PastVersion[] versions)
+        void AddValues(ReadOnlyMemory<byte> key, PastVersion[] versions)
         {
-            root.Kv.TryGet(key, out KvEntry? next);
+            root.Kv.TryGet(key.Span, out KvEntry? next);
             for (int i = versions.Length - 1; i >= 0; i--)
             {
                 var past = (PastValue)versions[i];
                 if (past.IsDeletion(next))
-                    AddKey(key, "deleted", past.Index, past.Writer);
+                    Add(new Candidate(key, null, "", "deleted", past.Index, past.Writer));
                 AddWrite(key, past.Entry);
                 next = past.Entry;
             }
@@ -44,27 +44,32 @@ public static class PastChanges
             string from = "";
             foreach (PastStatus past in versions.Cast<PastStatus>())
             {
-                if (IsWanted(past.Writer) && (from.Length > 0 || past.Status != CheckStatus.Passing))
-                    Add(StateChange.OfStatus(check, from, past.Status, past.Index), past.Writer);
+                if (from.Length > 0 || past.Status != CheckStatus.Passing)
+                    Add(new Candidate(default, check, from, past.Status, past.Index, past.Writer));
                 from = past.Status;
             }
         }
 
-        void AddWrite(ReadOnlySpan<byte> key, KvEntry entry) => AddKey(key, entry.CreateIndex == entry.ModifyIndex ? "created" : "written", entry.ModifyIndex, entry.Writer);
+        void AddWrite(ReadOnlyMemory<byte> key, KvEntry entry) =>
+            Add(new Candidate(key, null, "", entry.CreateIndex == entry.ModifyIndex ? "created" : "written", entry.ModifyIndex, entry.Writer));
 
-        void AddKey(ReadOnlySpan<byte> key, string what, long index, Writer writer)
+        void Add(Candidate change)
         {
-            if (IsWanted(writer))
-                Add(new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(key), "", "", what, index), writer);
-        }
-
-        bool IsWanted(Writer writer) => writer.IsKnown && writer.Time < end;
-
-        void Add(StateChange change, Writer writer)
-        {
-            newest.Enqueue(change with { By = writer.AccessorId ?? "", Time = writer.Time }, (writer.Time.Ticks, change.Index));
+            if (!change.Writer.IsKnown || change.Index > lastIndex || change.Writer.Time >= end)
+                return;
+            newest.Enqueue(change, (change.Writer.Time.Ticks, change.Index));
             if (newest.Count > maxCount)
                 newest.Dequeue();
+        }
+    }
+
+    /// <summary>A change of a key or a check. It allocates nothing, because most are displaced by newer ones.</summary>
+    private readonly record struct Candidate(ReadOnlyMemory<byte> Key, CheckRecord? Check, string From, string To, long Index, Writer Writer)
+    {
+        public StateChange ToChange()
+        {
+            StateChange change = Check is null ? new StateChange(ChangedThing.Key, Encoding.UTF8.GetString(Key.Span), "", From, To, Index) : StateChange.OfStatus(Check, From, To, Index);
+            return change with { By = Writer.AccessorId ?? "", Time = Writer.Time };
         }
     }
 }
