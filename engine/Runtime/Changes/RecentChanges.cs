@@ -184,6 +184,8 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             }
             else
             {
+                lock (_gate)
+                    _since.Clear();
                 // The indexes of an archive do not tell what was before the start.
                 _past = PastOf(server, time, now.ClientIndex, DateTimeOffset.FromUnixTimeMilliseconds(_startedMs).UtcDateTime);
             }

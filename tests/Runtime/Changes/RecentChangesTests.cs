@@ -141,6 +141,28 @@ public sealed class RecentChangesTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     }
 
+    [Fact]
+    public async Task A_restored_status_has_the_time_of_the_archive()
+    {
+        ServerRuntime server = _server.Runtime;
+        var changes = new RecentChanges(server, _time);
+        var check = new CheckRecord { Node = "n", CheckId = "c", Status = CheckStatus.Critical };
+        var request = new RegisterRequest { Node = new NodeRecord { Name = "n", Address = "a" }, Checks = [check] };
+        await server.ProposeAsync(request.EncodeFor(""), CancellationToken.None);
+        await changes.CatchUpAsync(CancellationToken.None);
+        long since = changes.SinceOf(check);
+        using var archive = new MemoryStream();
+        await server.WriteArchiveAsync(server.Root, archive, CancellationToken.None);
+        await server.ProposeAsync((request with { Checks = [check with { Status = CheckStatus.Passing }] }).EncodeFor(""), CancellationToken.None);
+        changes.Follow(server.Root);
+        Assert.NotEqual(since, changes.SinceOf(check));
+
+        await server.RestoreArchiveAsync(new MemoryStream(archive.ToArray()), "", CancellationToken.None);
+        changes.Follow(server.Root);
+
+        Assert.Equal(since, changes.SinceOf(check));
+    }
+
     private ValueTask<CommandResult> WriteAsync(ReadOnlySpan<byte> key) => _server.Runtime.ProposeAsync(new SetKey(key, 0, null, "v"u8).EncodeFor(""), CancellationToken.None);
 
     private sealed class Clock : TimeProvider
