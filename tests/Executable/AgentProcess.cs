@@ -29,6 +29,11 @@ public sealed partial class AgentProcess : IDisposable
         Http = new HttpClient { BaseAddress = new Uri($"http://{address}:8500"), Timeout = TimeSpan.FromSeconds(60) };
     }
 
+    /// <summary>The executable under test: the one that PRAETOR_BINARY names, such as the native binary, or that of this build.</summary>
+    public static string Program { get; } = Environment.GetEnvironmentVariable("PRAETOR_BINARY") is { Length: > 0 } named
+        ? named
+        : Path.Combine(AppContext.BaseDirectory, "praetor");
+
     /// <summary>127.x.y.z, where HTTP is on 8500 and DNS on 8600.</summary>
     public string Address { get; }
 
@@ -64,10 +69,11 @@ public sealed partial class AgentProcess : IDisposable
 
     /// <summary>The same through another command, which must become the agent (prlimit and the like).</summary>
     public static AgentProcess LaunchThrough(IReadOnlyList<string> command, string address, IEnumerable<string> flags, params (string Name, string Value)[] environment) =>
-        Launch([.. command, "dotnet", Path.Combine(AppContext.BaseDirectory, "praetor.dll"), "agent", .. flags], address, environment);
+        Launch([.. command, Program, "agent", .. flags], address, environment);
 
-    /// <summary>The same with the program of another release.</summary>
-    public static AgentProcess LaunchRelease(string program, string address, IEnumerable<string> flags) => Launch(["dotnet", program, "agent", .. flags], address, []);
+    /// <summary>The same with the executable of another release: its native binary, or the launcher beside its praetor.dll.</summary>
+    public static AgentProcess LaunchRelease(string program, string address, IEnumerable<string> flags) =>
+        Launch([program, "agent", .. flags], address, []);
 
     private static AgentProcess Launch(string[] words, string address, (string Name, string Value)[] environment)
     {

@@ -16,8 +16,8 @@ public sealed partial class SignalTests
         using var data = new TemporaryDirectory();
         using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
         // As shells do it for jobs that end in '&'.
-        string program = Path.Combine(AppContext.BaseDirectory, "praetor.dll");
-        using Process command = Process.Start("sh", ["-c", $"trap '' INT; exec dotnet '{program}' lock -http-addr={agent.Address}:8500 job 'sleep 600'"]);
+        string script = $"trap '' INT; exec '{AgentProcess.Program}' lock -http-addr={agent.Address}:8500 job 'sleep 600'";
+        using Process command = Process.Start("sh", ["-c", script]);
         await agent.WaitAsync(async () => (await agent.Http.GetAsync("/v1/kv/job/.lock")).StatusCode == HttpStatusCode.OK, "lock");
 
         Assert.Equal(0, Kill(command.Id, SigInt));

@@ -9,8 +9,6 @@ internal sealed class NetworkNamespace : IDisposable
 
     private NetworkNamespace(Process holder) => _processes = [holder];
 
-    public static string Praetor { get; } = $"{(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(static folder => $"{folder}/dotnet").FirstOrDefault(File.Exists)} {AppContext.BaseDirectory}praetor.dll";
-
     public int HolderId => _processes[0].Id;
 
     public string Path => $"/proc/{HolderId}/ns/net";
