@@ -7,13 +7,15 @@ namespace Praetor.Tests.Mesh.Entries;
 public class GatewayRefusalTests
 {
     private const string On80 = " (listener on port 80)";
+    private const string OnlyForRequests = "headers only valid for http, http2 and grpc protocols (service \"web\" on listener on port 80)";
 
     [Theory]
     [InlineData("'Port':80,'Services':[{'Name':'a'}]},{'Port':80,'Services':[{'Name':'a'}]", "port 80 declared on two listeners")]
     [InlineData("'Protocol':'x','Services':[{'Name':'a'}]", "protocol must be 'tcp', 'http', 'http2', or 'grpc'. 'x' is an unsupported protocol")]
     [InlineData("'Port':80", "No service declared for listener with port 80")]
     [InlineData("'Port':80,'Services':[{'Name':'a'},{'Name':'b'}]", $"Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2'{On80}")]
-    [InlineData("'Port':80,'Services':[{'Name':'web','RequestHeaders':{}}]", "request headers only valid for http, http2 and grpc protocols (service \"web\" on listener on port 80)")]
+    [InlineData("'Port':80,'Services':[{'Name':'web','RequestHeaders':{'Remove':['a']}}]", $"request {OnlyForRequests}")]
+    [InlineData("'Port':80,'Services':[{'Name':'web','ResponseHeaders':{'Set':{'a':'b'}}}]", $"response {OnlyForRequests}")]
     [InlineData("'Port':80,'Services':[{'Name':'*'}]", $"Wildcard service name is only valid for protocol = 'http'{On80}")]
     [InlineData("'Port':80,'Services':[{'Name':'a','Hosts':['b']}]", $"Associating hosts to a service is not supported for the tcp protocol{On80}")]
     [InlineData("'Port':80,'Services':[{}]", $"Service name cannot be blank{On80}")]
@@ -24,6 +26,13 @@ public class GatewayRefusalTests
     [InlineData("'Protocol':'http','Services':[{'Name':'a','Hosts':['a..b']}]", "Host \"a..b\" must be a valid DNS hostname")]
     [InlineData("'Protocol':'http','Services':[{'Name':'a','Hosts':['a.*.b']}]", "Host \"a.*.b\" is not valid, a wildcard specifier is only allowed as the leftmost label")]
     public void Ingress_gateway(string listener, string problem) => Assert.Equal(problem, EntryTexts.Refusal("ingress-gateway", $"'Name':'in','Listeners':[{{{listener}}}]"));
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("{'Add':{},'Set':null,'Remove':[]}")]
+    public void Header_changes_without_content_are_accepted_on_a_tcp_listener(string changes) => Assert.Null(EntryTexts.Refusal(
+        "ingress-gateway",
+        $"'Name':'in','Listeners':[{{'Port':80,'Services':[{{'Name':'web','RequestHeaders':{changes},'ResponseHeaders':{changes}}}]}}]"));
 
     [Fact]
     public void Certificates_of_an_ingress_gateway_need_a_cluster_that_gives_them() =>

@@ -153,8 +153,9 @@ public sealed class IngressService
     internal void Validate(bool isTcp, string where, EntryProblems problems)
     {
         string whose = $"(service {GoQuote.Quote(Name)} on{where.Replace(" (", " ", StringComparison.Ordinal)}";
-        problems.AddIf(isTcp && RequestHeaders is not null, $"request headers only valid for http, http2 and grpc protocols {whose}");
-        problems.AddIf(isTcp && ResponseHeaders is not null, $"response headers only valid for http, http2 and grpc protocols {whose}");
+        // Nomad always sends both objects, also without changes.
+        problems.AddIf(isTcp && RequestHeaders?.Count > 0, $"request headers only valid for http, http2 and grpc protocols {whose}");
+        problems.AddIf(isTcp && ResponseHeaders?.Count > 0, $"response headers only valid for http, http2 and grpc protocols {whose}");
         problems.AddIf(isTcp && Name == HostNames.Wildcard, $"Wildcard service name is only valid for protocol = 'http'{where}");
         problems.AddIf(isTcp && Hosts is not null, $"Associating hosts to a service is not supported for the tcp protocol{where}");
         problems.AddIf(Name.Length == 0, $"Service name cannot be blank{where}");
