@@ -6,22 +6,30 @@ namespace Praetor.Api.AuthMethods;
 /// <summary>Maps the claims of a token to the fields of a login (acl 5.5). Pure.</summary>
 internal static class ClaimMapping
 {
-    /// <summary>Returns single values by field name. The value is empty if the claim is missing.</summary>
+    /// <summary>Returns single values by field name. A claim that is missing or null has none.</summary>
     public static Dictionary<string, string> Values(JsonElement? claims, SortedList<string, string> names)
     {
         var values = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach ((string claim, string name) in names)
-            values[name] = Find(claims, claim) is { } found ? Scalar(found) ?? throw new LoginRefusedException($"claim '{claim}' is neither a string nor a number nor a boolean") : "";
+        {
+            if (Find(claims, claim) is not { } found)
+                continue;
+            values[name] = Scalar(found)
+                ?? throw new LoginRefusedException($"claim '{claim}' is neither a string nor a number nor a boolean");
+        }
+
         return values;
     }
 
-    /// <summary>Returns lists by field name. A single value gives a list with one item.</summary>
+    /// <summary>Returns lists by field name. A single value gives a list with one item, and a missing claim gives no list.</summary>
     public static Dictionary<string, IReadOnlyList<string>> Lists(JsonElement? claims, SortedList<string, string> names)
     {
         var lists = new Dictionary<string, IReadOnlyList<string>>(StringComparer.Ordinal);
         foreach ((string claim, string name) in names)
         {
-            IEnumerable<JsonElement> items = Find(claims, claim) is not { } found ? [] : found.ValueKind == JsonValueKind.Array ? found.EnumerateArray() : [found];
+            if (Find(claims, claim) is not { } found)
+                continue;
+            IEnumerable<JsonElement> items = found.ValueKind == JsonValueKind.Array ? found.EnumerateArray() : [found];
             lists[name] = [.. items.Select(item => Scalar(item) ?? throw new LoginRefusedException($"list claim '{claim}' holds more than strings, numbers and booleans")).Where(static item => item.Length > 0)];
         }
 
@@ -42,7 +50,7 @@ internal static class ClaimMapping
                 : at.Member(name);
         }
 
-        return at;
+        return at is { ValueKind: JsonValueKind.Null } ? null : at;
     }
 
     private static string? Scalar(JsonElement value) => value.ValueKind switch

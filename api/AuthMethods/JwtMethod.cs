@@ -59,7 +59,8 @@ internal sealed class JwtMethod : ILoginMethod
             throw new LoginRefusedException($"error validating claims: {refusal}");
     }
 
-    private static LoginFields Fields(Dictionary<string, string> values, Dictionary<string, IReadOnlyList<string>> lists) => new("jwt") { Values = values, Lists = lists };
+    private LoginFields Fields(Dictionary<string, string> values, Dictionary<string, IReadOnlyList<string>> lists) =>
+        new("jwt") { Values = values, Lists = lists, Mapped = [.. _settings.Values.Values] };
 
     /// <summary>Returns why the claims are refused, or null.</summary>
     private string? ClaimsRefusal(JsonElement? claims)

@@ -24,8 +24,8 @@ public class EstimateTests
 
     [Theory]
     [InlineData("jwt", """{"iat":1,"exp":9999999999,"team":"Web","groups":["a","b"]}""", "value.team=Web list.groups=a+b")]
-    [InlineData("jwt", """{"exp":1,"team":"Web"}""", "value.team=Web list.groups= error validating claims: validation failed, token is expired (exp)")]
-    [InlineData("jwt", "{}", "value.team= list.groups= no issue time, notbefore, or expiration time encoded in token")]
+    [InlineData("jwt", """{"exp":1,"team":"Web"}""", "value.team=Web error validating claims: validation failed, token is expired (exp)")]
+    [InlineData("jwt", "{}", "no issue time, notbefore, or expiration time encoded in token")]
     [InlineData("jwt", """{"team":{}}""", "claim 'team' is neither a string nor a number nor a boolean")]
     [InlineData("jwt", "[]", "error parsing token: the claims are not a JSON object")]
     [InlineData("kubernetes", """{"sub":"system:serviceaccount:prod:web","kubernetes.io":{"serviceaccount":{"uid":"u"}}}""", "serviceaccount.namespace=prod serviceaccount.name=web serviceaccount.uid=u")]

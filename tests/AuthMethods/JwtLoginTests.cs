@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.AuthMethods;
+using Praetor.Core.State.Acl;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.AuthMethods;
@@ -53,8 +53,37 @@ public class JwtLoginTests
 
         LoginAnswer answer = await LoginAsync(TestTokens.Sign(claims), Config);
 
-        Assert.Equal("""{"big":"9007199254740993","deep":"d","flag":"true","none":"","nothing":"","number":"12","text":"Web"}""", JsonSerializer.Serialize(new SortedDictionary<string, string>(answer.Fields!.Values.ToDictionary(), StringComparer.Ordinal)));
-        Assert.Equal("""{"gone":[],"groups":["g","1","false"],"one":["single"]}""", JsonSerializer.Serialize(new SortedDictionary<string, IReadOnlyList<string>>(answer.Fields.Lists.ToDictionary(), StringComparer.Ordinal)));
+        Assert.Equal(
+            "list.groups=g+1+false list.one=single value.big=9007199254740993 value.deep=d value.flag=true value.number=12 value.text=Web",
+            string.Join(' ', answer.Fields!.Named().Select(static field => $"{field.Name}={string.Join('+', field.Texts)}").Order()));
+    }
+
+    [Theory]
+    [InlineData("svc in value", false)]
+    [InlineData("svc not in value", true)]
+    [InlineData("first in value", false)]
+    [InlineData("blank in value", true)]
+    [InlineData("groups in list", false)]
+    [InlineData("list.groups is empty", true)]
+    [InlineData("value.svc == ``", true)]
+    [InlineData("value.svc != ``", false)]
+    [InlineData("value.svc matches `^admin`", false)]
+    public async Task An_absent_claim_is_not_among_the_fields_and_passes_no_test_for_content(string selector, bool matches) =>
+        Assert.Equal(matches, LoginGrants.Matches(selector, await WithAbsentClaimsAsync()));
+
+    [Fact]
+    public async Task An_absent_claim_is_empty_in_a_bind_name()
+    {
+        var rule = new BindingRule { BindType = "service", BindName = "a${value.svc}b" };
+
+        Assert.True(LoginBinding.TryBind(rule, await WithAbsentClaimsAsync(), out LoginBinding? binding, out _));
+        Assert.Equal("ab", binding.Name);
+    }
+
+    private static async Task<LoginFields> WithAbsentClaimsAsync()
+    {
+        const string Config = """{"ClaimMappings":{"svc":"svc","blank":"blank","/l/0":"first"},"ListClaimMappings":{"groups":"groups"}}""";
+        return (await LoginAsync(TestTokens.Sign(TestTokens.Claims("\"blank\":\"\",\"l\":[null]")), Config)).Fields!;
     }
 
     /// <summary>Times are seconds from now.</summary>

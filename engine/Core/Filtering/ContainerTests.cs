@@ -100,6 +100,7 @@ internal static class MapTests<TItem>
         FilterNode.Match match,
         int depth,
         ISelectable<TItem> kind,
+        string? missing,
         out Predicate<IReadOnlyDictionary<string, TItem>?>? test,
         out string? error)
     {
@@ -123,7 +124,7 @@ internal static class MapTests<TItem>
         if (!kind.TryBind(match, depth + 1, out var inner, out error))
             return false;
         var key = match.Selector[depth];
-        var ofMissing = match.Operator.OfMissingKey();
+        var ofMissing = missing is TItem instead ? inner!(instead) : match.Operator.OfMissingKey();
         test = map => map is not null && map.TryGetValue(key, out var item) ? inner!(item) : ofMissing;
         return true;
     }

@@ -31,7 +31,11 @@ public sealed class SelectorSchema<T> : ISelectable<T>
     public SelectorSchema<T> StringList(string name, Func<T, IReadOnlyList<string>?> get) => AddList(name, get, ScalarKinds.String, StringItems.TryBind);
 
     /// <summary>A map of strings; null counts as empty.</summary>
-    public SelectorSchema<T> StringMap(string name, Func<T, IReadOnlyDictionary<string, string>?> get) => AddMap(name, get, ScalarKinds.String);
+    /// <param name="name">Name of the field.</param>
+    /// <param name="get">Reads the field.</param>
+    /// <param name="missing">The text that is compared in place of the value of a missing key. Optional.</param>
+    public SelectorSchema<T> StringMap(string name, Func<T, IReadOnlyDictionary<string, string>?> get, string? missing = null) =>
+        AddMap(name, get, ScalarKinds.String, missing);
 
     /// <summary>A map of lists of strings; null counts as empty.</summary>
     public SelectorSchema<T> StringListMap(string name, Func<T, IReadOnlyDictionary<string, IReadOnlyList<string>>?> get) => AddMap(name, get, new StringListKind());
@@ -90,12 +94,13 @@ public sealed class SelectorSchema<T> : ISelectable<T>
         return this;
     }
 
-    private SelectorSchema<T> AddMap<TItem>(string name, Func<T, IReadOnlyDictionary<string, TItem>?> get, ISelectable<TItem> kind)
+    private SelectorSchema<T> AddMap<TItem>(
+        string name, Func<T, IReadOnlyDictionary<string, TItem>?> get, ISelectable<TItem> kind, string? missing = null)
     {
         _fields.Add(name, (match, depth, out test, out error) =>
         {
             test = null;
-            if (!MapTests<TItem>.TryBind(match, depth, kind, out var inner, out error))
+            if (!MapTests<TItem>.TryBind(match, depth, kind, missing, out var inner, out error))
                 return false;
             test = item => inner!(get(item));
             return true;

@@ -10,13 +10,19 @@ public sealed record LoginFields(string Type) : IVariables
 
     private static readonly Dictionary<string, SelectorSchema<LoginFields>> s_schemas = new(StringComparer.Ordinal)
     {
-        ["jwt"] = new SelectorSchema<LoginFields>().StringMap("value", static login => login.Values).StringListMap("list", static login => login.Lists),
+        // In other filters, a missing key passes != "" and every "matches". Here that would grant rights for a claim that the login lacks.
+        ["jwt"] = new SelectorSchema<LoginFields>()
+            .StringMap("value", static login => login.Values, missing: "")
+            .StringListMap("list", static login => login.Lists),
         ["kubernetes"] = new SelectorSchema<LoginFields>().Object("serviceaccount", static login => login, Texts("namespace", "name", "uid")),
         ["aws-iam"] = Texts("entity_name", "entity_id", "account_id", "entity_path").StringMap(TagsField, static login => login.Tags),
     };
 
     /// <summary>Single values: mapped claims of a JWT, or fields of a service account or IAM entity.</summary>
     public IReadOnlyDictionary<string, string> Values { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Names of all values that the auth method maps. Those that the login lacks are empty as variables.</summary>
+    public IReadOnlyCollection<string> Mapped { get; init; } = [];
 
     /// <summary>Lists from mapped claims of a JWT.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Lists { get; init; } = new Dictionary<string, IReadOnlyList<string>>();
@@ -42,7 +48,8 @@ public sealed record LoginFields(string Type) : IVariables
     string? IVariables.Variable(ReadOnlySpan<char> name)
     {
         string field = name.ToString();
-        return (Below(Start, field, Values) ?? Below(TagsField + ".", field, Tags))?.ToLowerInvariant();
+        return (Below(Start, field, Values) ?? Below(TagsField + ".", field, Tags))?.ToLowerInvariant()
+            ?? (Mapped.Any(mapped => Start + mapped == field) ? "" : null);
     }
 
     private static string? Below(string prefix, string field, IReadOnlyDictionary<string, string> values) =>
