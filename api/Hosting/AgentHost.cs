@@ -5,6 +5,7 @@ using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
+using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Fairness;
 using Praetor.Runtime.Events;
@@ -39,6 +40,9 @@ public sealed class AgentHost : IAsyncDisposable
 
     /// <summary>The recent clients of the HTTP API.</summary>
     internal ClientTable Clients => _context.Fairness!.Clients;
+
+    /// <summary>The limits that all HTTP requests share.</summary>
+    internal HttpBudgets Budgets => _http.Budgets;
 
     /// <summary>Starts all parts. If one fails, the running ones are stopped.</summary>
     /// <exception cref="AgentStartException">A part could not be started.</exception>

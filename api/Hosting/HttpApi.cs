@@ -25,7 +25,11 @@ internal sealed class HttpApi
     private readonly AgentContext _context;
     private readonly HttpServer _server;
 
-    private HttpApi(AgentContext context, HttpServer server) => (_context, _server) = (context, server);
+    private HttpApi(AgentContext context, HttpServer server, HttpBudgets budgets) =>
+        (_context, _server, Budgets) = (context, server, budgets);
+
+    /// <summary>The limits of the process.</summary>
+    public HttpBudgets Budgets { get; }
 
     /// <summary>Maps all routes, binds the addresses and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
@@ -61,7 +65,7 @@ internal sealed class HttpApi
         foreach (ListenAddress listener in config.Addresses.Https)
             HostLog.StartingServer(context.Log, listener.ToString(), listener.Network, "https");
         context.OnReload(changed => server.Connections.MaxPerAddress = changed.Limits.HttpMaxConnsPerClient);
-        return new HttpApi(context, server);
+        return new HttpApi(context, server, services.Budgets);
     }
 
     /// <summary>Returns the HTTP settings of a configuration.</summary>

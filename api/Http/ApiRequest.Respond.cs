@@ -119,7 +119,7 @@ public sealed partial class ApiRequest
         }
         catch (RegexMatchTimeoutException)
         {
-            await Services.Filters.TakeTurnAsync(() =>
+            await Services.Budgets.Filters.TakeTurnAsync(() =>
             {
                 write(BeginJson());
                 return true;
@@ -164,7 +164,7 @@ public sealed partial class ApiRequest
 
     /// <summary>Answers with a refusal.</summary>
     public ValueTask RefuseAsync(Refusal refusal) =>
-        refusal.Missing is not null ? Services.Denials.AnswerAsync(this, refusal) : RespondErrorAsync(refusal.Status, refusal.Text);
+        refusal.Missing is not null ? Services.Budgets.Denials.AnswerAsync(this, refusal) : RespondErrorAsync(refusal.Status, refusal.Text);
 
     /// <summary>Answers with a whole body, compressed if the client accepts that. The body must not change until the result completes.</summary>
     public ValueTask SendAsync(int status, string? contentType, ReadOnlyMemory<byte> body)
@@ -275,7 +275,7 @@ public sealed partial class ApiRequest
     /// <summary>Writes all bytes at once if <see cref="OutputBudget"/> allows it, otherwise in pieces as fast as the client reads.</summary>
     private async ValueTask WriteLongAsync(ReadOnlyMemory<byte> body)
     {
-        int reserved = Services.Output.Reserve(body.Length);
+        int reserved = Services.Budgets.Output.Reserve(body.Length);
         try
         {
             while (!body.IsEmpty)
@@ -289,7 +289,7 @@ public sealed partial class ApiRequest
         }
         finally
         {
-            Services.Output.Return(reserved);
+            Services.Budgets.Output.Return(reserved);
         }
     }
 

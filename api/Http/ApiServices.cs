@@ -3,8 +3,6 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
-using Praetor.Api.Http.Txn;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Changes;
@@ -107,26 +105,8 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Audit log; null while it is off.</summary>
     internal AuditLog? Audit { get; set; }
 
-    /// <summary>Answers requests whose caller lacks a right.</summary>
-    internal Denials Denials { get; } = new();
-
-    /// <summary>Warns of tokens in the query string.</summary>
-    internal QueryTokenWarnings QueryTokens { get; } = new();
-
-    /// <summary>Limits the output buffers of long answers.</summary>
-    internal OutputBudget Output { get; } = new(options.OutputBudgetBytes);
-
-    /// <summary>Limits the bodies of long transactions in memory.</summary>
-    internal OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
-
-    /// <summary>Limits the large requests that are passed on at a time. Each needs a connection, of which a server allows 100 by default.</summary>
-    internal SemaphoreSlim LargeRequests { get; } = new(32);
-
-    /// <summary>The same for large answers. They have separate places, because a client needs no token to begin a request and never finish it.</summary>
-    internal SemaphoreSlim LargeAnswers { get; } = new(32);
-
-    /// <summary>Limits the time of slow filters.</summary>
-    internal FilterTime Filters { get; } = new(options.FilterTime);
+    /// <summary>Limits of the process. All services of one agent must get the same instance.</summary>
+    internal HttpBudgets Budgets { get; init; } = new(options);
 
     /// <summary>Returns a random time up to <paramref name="wait"/> / 16, which is added to the wait of a blocking query (http-core 2.1).</summary>
     internal TimeSpan NextJitter(TimeSpan wait)

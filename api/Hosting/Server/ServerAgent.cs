@@ -147,14 +147,16 @@ internal sealed class ServerAgent : IDatacenter
             ResponseHeaders = new Dictionary<string, string>(),
             AlwaysIndentJson = false,
         };
-        var ofAgents = new ForwardedHttp(new ApiApplication(ServicesOf(forwarded, _tokens.Callers, static () => ""), reachable));
+        var budgets = new HttpBudgets(options);
+        var ofAgents = new ForwardedHttp(new ApiApplication(ServicesOf(forwarded, budgets, _tokens.Callers, static () => ""), reachable));
         _callee.Http = ofAgents.AnswerAsync;
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = new OwnRequests((request, _, _, cancelled) => ofAgents.AnswerAsync(request, cancelled), options.NodeName);
         _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter
             ? _own.SendAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
             : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
-        return ServicesOf(options, _tokens.Callers is not { } callers ? null : new AgentCallers(callers, _context.Tokens, options.NodeName), () => _context.Tokens[AgentTokens.Default]);
+        AgentCallers? local = _tokens.Callers is { } callers ? new AgentCallers(callers, _context.Tokens, options.NodeName) : null;
+        return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default]);
     }
 
     public IDnsListener ListenDns(DnsServerOptions options) => DnsServer.Start(options, StateForDns(), _context.Time, _context.LogOf("agent.dns"));
@@ -199,28 +201,30 @@ internal sealed class ServerAgent : IDatacenter
         _limits.Configure(mode, limits.ReadRate, limits.WriteRate);
     }
 
-    private ApiServices ServicesOf(HttpOptions options, ICallerResolver? callers, Func<string> defaultToken) => new(_server, options, _context.Time, _context.Loggers, _meters)
-    {
-        Autopilot = _duties.Autopilot,
-        Coordinates = _duties.Coordinates,
-        Authority = _duties.Authority.Control,
-        Issuer = _duties.Authority.Issuer,
-        Peerings = _peerings,
-        Changes = _changes,
-        IsAliveInGossip = id => _directory.Find(id)?.Status == MemberStatus.Alive,
-        DiskTimeOf = _disks.Of,
-        CommitTimeOf = _disks.CommitOf,
-        IsCandidate = _disks.IsCandidate,
-        Tracer = _context.Tracer,
-        Callers = callers,
-        Fairness = _context.Fairness,
-        Federation = _federation.Datacenters,
-        KeyReplication = _federation.Keys,
-        Failover = _federation.Failover,
-        Replication = _federation.Replication,
-        Datacenters = _forwarder,
-        DefaultToken = defaultToken,
-    };
+    private ApiServices ServicesOf(HttpOptions options, HttpBudgets budgets, ICallerResolver? callers, Func<string> defaultToken) =>
+        new(_server, options, _context.Time, _context.Loggers, _meters)
+        {
+            Budgets = budgets,
+            Autopilot = _duties.Autopilot,
+            Coordinates = _duties.Coordinates,
+            Authority = _duties.Authority.Control,
+            Issuer = _duties.Authority.Issuer,
+            Peerings = _peerings,
+            Changes = _changes,
+            IsAliveInGossip = id => _directory.Find(id)?.Status == MemberStatus.Alive,
+            DiskTimeOf = _disks.Of,
+            CommitTimeOf = _disks.CommitOf,
+            IsCandidate = _disks.IsCandidate,
+            Tracer = _context.Tracer,
+            Callers = callers,
+            Fairness = _context.Fairness,
+            Federation = _federation.Datacenters,
+            KeyReplication = _federation.Keys,
+            Failover = _federation.Failover,
+            Replication = _federation.Replication,
+            Datacenters = _forwarder,
+            DefaultToken = defaultToken,
+        };
 
     private DnsState StateForDns() => new(() => _server.Root, () => _server.LeaderId is not null)
     {

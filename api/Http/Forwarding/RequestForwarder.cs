@@ -88,7 +88,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Passes on a request that is signed already. Signing again could add the default token where a local one was removed.</summary>
     private async ValueTask StreamAsync(ApiRequest request, ForwardedStream way)
     {
-        SemaphoreSlim places = MayRepeat(request) ? request.Services.LargeAnswers : request.Services.LargeRequests;
+        SemaphoreSlim places = MayRepeat(request) ? request.Services.Budgets.LargeAnswers : request.Services.Budgets.LargeRequests;
         await places.WaitAsync(request.Aborted).ConfigureAwait(false);
         try
         {

@@ -92,7 +92,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         if (fault is ConnectionResetException or BadHttpRequestException)
             return ValueTask.FromException(fault);
         if (fault is PermissionDeniedException denied)
-            return request.Services.Denials.AnswerAsync(request, denied);
+            return request.Services.Budgets.Denials.AnswerAsync(request, denied);
         int status = fault switch
         {
             OverloadedException or TooManyWaitersException or CallRateException => StatusCodes.Status429TooManyRequests,

@@ -11,7 +11,7 @@ internal static class RequestToken
         string inQuery = request.Query.Get("token");
         if (inQuery.Length == 0)
             return OfHeaders(request);
-        request.Services.QueryTokens.Add(request);
+        request.Services.Budgets.QueryTokens.Add(request);
         return inQuery;
     }
 

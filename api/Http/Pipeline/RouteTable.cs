@@ -38,7 +38,7 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
 
     /// <summary>Servers know at once that a token is unknown. Throwing the exception would cost more than the whole request.</summary>
     private ValueTask EnterLater(ApiRequest request, Task<Caller> resolving) => resolving is { IsFaulted: true, Exception.InnerException: PermissionDeniedException denied }
-        ? request.Services.Denials.AnswerAsync(request, denied)
+        ? request.Services.Budgets.Denials.AnswerAsync(request, denied)
         : EnterLaterAsync(request, resolving);
 
     private async ValueTask EnterLaterAsync(ApiRequest request, Task<Caller> resolving) => await Enter(request, await resolving.ConfigureAwait(false)).ConfigureAwait(false);

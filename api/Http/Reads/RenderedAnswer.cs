@@ -57,7 +57,7 @@ internal sealed class RenderedAnswer
     /// <summary>Renders an answer with a slow filter. Only a few of them run at a time.</summary>
     /// <exception cref="FilterTimeException">It takes too long.</exception>
     public static ValueTask<RenderedAnswer> InTurnAsync(BlockingQuery query, StateRoot root, ApiRequest request) =>
-        request.Services.Filters.TakeTurnAsync(() =>
+        request.Services.Budgets.Filters.TakeTurnAsync(() =>
         {
             using WorkTimer work = request.Bill.Measure();
             return OwnOf(query, root, request);

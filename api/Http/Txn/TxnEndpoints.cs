@@ -28,7 +28,7 @@ public static class TxnEndpoints
     {
         QueryOptions options = request.ReadOptions;
         using ITimer? limit = request.ContentLength <= UploadLimits.SmallValueBytes ? null : request.LimitTransfer();
-        using var bytes = new TxnBuffer(request.Services.LongTransactions);
+        using var bytes = new TxnBuffer(request.Services.Budgets.LongTransactions);
         if (await ReadAsync(request, bytes).ConfigureAwait(false) is not { } body)
             return;
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
@@ -124,7 +124,7 @@ public static class TxnEndpoints
             if (TxnRights.Missing(rights, root, ops[i]) is { } right)
             {
                 Refusal refusal = request.Lacks(right);
-                request.Services.Denials.Explain(request, refusal);
+                request.Services.Budgets.Denials.Explain(request, refusal);
                 refused.Add((i, refusal.Text));
             }
             else if (unseen is not null)

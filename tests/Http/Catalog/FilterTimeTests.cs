@@ -48,7 +48,7 @@ public class FilterTimeTests
             await clients[i].SendAsync($"GET {many} HTTP/1.1\r\nHost: a\r\n\r\n");
         }
 
-        while (!server.Services.Filters.IsBusy)
+        while (!server.Services.Budgets.Filters.IsBusy)
             await Task.Delay(1, TestContext.Current.CancellationToken);
 
         clients.ForEach(static client => client.Reset());

@@ -129,7 +129,7 @@ public class ResponseTests(ProbeServer probe) : IClassFixture<ProbeServer>
         Assert.True(reply.Bytes.AsSpan(1, 3_000_000).IndexOfAnyExcept((byte)'x') < 0);
         // The connection takes its next request only after it is done with the last.
         await server.GetAsync("/v1/object");
-        Assert.Equal(0, server.Services.Output.ReservedBytes);
+        Assert.Equal(0, server.Services.Budgets.Output.ReservedBytes);
     }
 
     [Fact]

@@ -160,12 +160,12 @@ public sealed class LargeValueTests
     public async Task A_long_transaction_is_refused_while_others_fill_the_memory_for_them()
     {
         await using TestServer server = await TestServer.StartAsync(s_options);
-        int taken = server.Services.LongTransactions.Reserve(TxnBuffer.MaxBytes - 1_000_000);
+        int taken = server.Services.Budgets.LongTransactions.Reserve(TxnBuffer.MaxBytes - 1_000_000);
         Assert.Equal(429, (await server.PutAsync("/v1/txn", Transaction())).Status);
-        server.Services.LongTransactions.Return(taken);
+        server.Services.Budgets.LongTransactions.Return(taken);
 
         Assert.Equal(200, (await server.PutAsync("/v1/txn", Transaction())).Status);
-        await Wire.UntilAsync(() => server.Services.LongTransactions.ReservedBytes == 0);
+        await Wire.UntilAsync(() => server.Services.Budgets.LongTransactions.ReservedBytes == 0);
     }
 
     [Fact]

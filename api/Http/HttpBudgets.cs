@@ -1,0 +1,33 @@
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
+using Praetor.Api.Http.Txn;
+
+namespace Praetor.Api.Http;
+
+/// <summary>
+/// Limits of the whole process. An agent has one instance, which its listeners share with the requests that other agents forward.
+/// Thread-safe.
+/// </summary>
+internal sealed class HttpBudgets(HttpOptions options)
+{
+    /// <summary>Limits the output buffers of long answers.</summary>
+    public OutputBudget Output { get; } = new(options.OutputBudgetBytes);
+
+    /// <summary>Limits the bodies of long transactions in memory.</summary>
+    public OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
+
+    /// <summary>Limits the large requests that are passed on at a time. Each needs a connection; a server allows 100 by default.</summary>
+    public SemaphoreSlim LargeRequests { get; } = new(32);
+
+    /// <summary>The same for large answers. They are apart, because a client needs no token to begin a request and never end it.</summary>
+    public SemaphoreSlim LargeAnswers { get; } = new(32);
+
+    /// <summary>Limits the time of slow filters.</summary>
+    public FilterTime Filters { get; } = new(options.FilterTime);
+
+    /// <summary>Answers requests whose caller lacks a right, and limits their log lines.</summary>
+    public Denials Denials { get; } = new();
+
+    /// <summary>Warns of tokens in the query string, at a limited rate.</summary>
+    public QueryTokenWarnings QueryTokens { get; } = new();
+}
