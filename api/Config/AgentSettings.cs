@@ -36,6 +36,8 @@ public sealed class CheckSettings(ConfigReader keys)
     public int OutputMaxSizeBytes { get; } = keys.Integer("check_output_max_size", 4096);
     public bool DiscardOutput { get; } = keys.Flag("discard_check_output");
     public bool AgentTls { get; } = keys.Flag("enable_agent_tls_for_checks");
+    /// <summary>The engine of Docker checks; empty for the default.</summary>
+    public string DockerHost { get; } = keys.Host.Variable("DOCKER_HOST") ?? "";
 }
 
 /// <summary>Mesh and peering (config 5.10).</summary>

@@ -80,12 +80,13 @@ internal sealed class LocalServices : IAsyncDisposable
         NodeMeta = config.NodeMeta,
     };
 
-    private static CheckRunnerOptions OptionsOf(AgentConfig config, Func<CheckTls> tls) => new()
+    internal static CheckRunnerOptions OptionsOf(AgentConfig config, Func<CheckTls> tls) => new()
     {
         OutputMaxSizeBytes = config.Checks.OutputMaxSizeBytes,
         DiscardOutput = config.Checks.DiscardOutput,
         ScriptsFromRemote = config.Checks.ScriptsFromRemote,
         ScriptsFromFiles = config.Checks.ScriptsFromFiles,
+        DockerHost = config.Checks.DockerHost is { Length: > 0 } engine ? engine : CheckRunnerOptions.DefaultDockerHost,
         AgentTls = config.Checks.AgentTls ? tls : null,
         AgentTlsName = config.ServerName.Length > 0 ? config.ServerName : config.NodeName,
     };

@@ -18,16 +18,48 @@ public sealed record HostAddress(string Interface, IPAddress Address, int Prefix
 /// <param name="Addresses">Addresses of all interfaces; asked for only when a template or an unspecific address needs them.</param>
 public sealed record HostFacts(string HostName, Func<IReadOnlyList<HostAddress>> Addresses)
 {
+    /// <summary>Reads a variable of the agent's environment; null if it is not set.</summary>
+    public Func<string, string?> Variable { get; init; } = static _ => null;
+
     /// <summary>This machine.</summary>
-    public static HostFacts OfThisMachine() => new(Environment.MachineName, ReadAddresses);
+    public static HostFacts OfThisMachine() =>
+        new(Environment.MachineName, ReadAddresses) { Variable = Environment.GetEnvironmentVariable };
+
+    /// <summary>The interface of the first default route with a gateway in Linux's IPv4 table, which is sorted by metric.</summary>
+    internal static string? DefaultInterface(IEnumerable<string> routes)
+    {
+        const string Any = "00000000";
+        foreach (var route in routes)
+        {
+            // Interface, destination, gateway, flags, references, uses, metric, mask.
+            if (route.Split('\t') is [var name, Any, not Any, _, _, _, _, Any, ..])
+                return name;
+        }
+
+        return null;
+    }
+
+    private static string[] ReadRoutes()
+    {
+        try
+        {
+            return File.ReadAllLines("/proc/net/route");
+        }
+        catch (Exception missing) when (missing is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
 
     private static List<HostAddress> ReadAddresses()
     {
         var addresses = new List<HostAddress>();
+        var defaultInterface = DefaultInterface(ReadRoutes());
         foreach (var adapter in NetworkInterface.GetAllNetworkInterfaces())
         {
             var properties = adapter.GetIPProperties();
-            var hasRoute = properties.GatewayAddresses.Count > 0;
+            // The runtime lists the gateways of all routes. They must do on other systems, and on machines that have only IPv6.
+            var hasRoute = defaultInterface is null ? properties.GatewayAddresses.Count > 0 : adapter.Name == defaultInterface;
             foreach (var unicast in properties.UnicastAddresses)
                 addresses.Add(new HostAddress(adapter.Name, WithoutScope(unicast.Address), unicast.PrefixLength, hasRoute, FlagsOf(adapter)));
         }

@@ -9,25 +9,27 @@ namespace Praetor.Tests.Agent.Checks;
 
 /// <summary>
 /// Answers each HTTP request on a free port of 127.0.0.1 with the bytes that a function of the request makes, then closes. An answer of
-/// null keeps the connection open and silent. With a certificate it speaks TLS.
+/// null keeps the connection open and silent. With a certificate it speaks TLS. With a path it listens on a Unix socket.
 /// </summary>
 internal sealed class CannedServer : IAsyncDisposable
 {
     private const char TlsHandshake = '\x16';
 
-    private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly Socket _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly Func<string, string?> _answer;
     private readonly X509Certificate2? _certificate;
     private readonly Task _accepting;
 
-    public CannedServer(Func<string, string?> answer, X509Certificate2? certificate = null)
+    public CannedServer(Func<string, string?> answer, X509Certificate2? certificate = null, string? socketPath = null)
     {
         _answer = answer;
         _certificate = certificate;
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        EndPoint address = socketPath is null ? new IPEndPoint(IPAddress.Loopback, 0) : new UnixDomainSocketEndPoint(socketPath);
+        _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        _listener.Bind(address);
         _listener.Listen();
-        Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
+        Port = (_listener.LocalEndPoint as IPEndPoint)?.Port ?? 0;
         _accepting = AcceptAsync();
     }
 
@@ -39,6 +41,9 @@ internal sealed class CannedServer : IAsyncDisposable
     public int Port { get; }
 
     public string Url => $"http://127.0.0.1:{Port}";
+
+    /// <summary>Chooses the requests whose connection ends with a reset after the answer.</summary>
+    public Predicate<string> ResetsAfter { get; init; } = static _ => false;
 
     /// <summary>Requests as they came, headers and body.</summary>
     public ConcurrentQueue<string> Requests { get; } = new();
@@ -84,6 +89,8 @@ internal sealed class CannedServer : IAsyncDisposable
                 await stream.WriteAsync(Encoding.Latin1.GetBytes(answer), _stop.Token);
             else
                 await Task.Delay(Timeout.Infinite, _stop.Token);
+            if (ResetsAfter(request))
+                socket.Close(timeout: 0);
         }
         catch (Exception error) when (error is IOException or OperationCanceledException or System.Security.Authentication.AuthenticationException)
         {

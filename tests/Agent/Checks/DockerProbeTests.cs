@@ -1,5 +1,10 @@
 using System.Text;
+using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting;
 using Praetor.Runtime.Agent.Checks;
+using Praetor.Tests.Config;
+using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Agent.Checks;
 
@@ -67,6 +72,8 @@ public class DockerProbeTests
     [Theory]
     [InlineData("not json")]
     [InlineData("{}")]
+    [InlineData("[]")]
+    [InlineData("{\"Id\":1}")]
     public async Task An_engine_that_answers_nonsense_is_critical(string body)
     {
         _create = CannedServer.Answer("201 Created", body);
@@ -81,6 +88,50 @@ public class DockerProbeTests
             await Probe.RunAsync(spec, new CheckRunnerOptions { DockerHost = "unix:///no/such/docker.sock" }));
     }
 
+    [Theory]
+    [InlineData("null", "passing")]
+    [InlineData("\"0\"", "critical")]
+    public async Task An_exit_code_of_null_counts_as_0(string exitCode, string expected)
+    {
+        _inspect = CannedServer.Answer("200 OK", $"{{\"ExitCode\":{exitCode}}}");
+        Assert.Equal(expected, (await RunAsync()).Status);
+    }
+
+    [Fact]
+    public async Task A_reset_after_the_output_is_no_error()
+    {
+        _start = "HTTP/1.1 200 OK\r\n\r\n" + Frame(1, "out");
+        await using var engine = new CannedServer(AnswerOf) { ResetsAfter = IsStart };
+        Assert.Equal(CheckResult.Passing("out"), await RunAsync(engine, new CheckSpec()));
+    }
+
+    [Fact]
+    public async Task The_engine_may_listen_on_a_unix_socket()
+    {
+        using var files = new TemporaryDirectory();
+        string path = Path.Combine(files.Path, "engine");
+        await using var engine = new CannedServer(AnswerOf, socketPath: path);
+        Assert.Equal(CheckResult.Passing("out err"), await RunAsync($"unix://{path}"));
+    }
+
+    [Fact]
+    public async Task Another_protocol_is_named_in_the_output() => Assert.Equal(
+        CheckResult.Critical("DOCKER_HOST: protocol ssh is not supported: use unix:// or tcp://"), await RunAsync("ssh://127.0.0.1"));
+
+    [Theory]
+    [InlineData("tcp://127.0.0.1:2375", "tcp://127.0.0.1:2375")]
+    [InlineData("", CheckRunnerOptions.DefaultDockerHost)]
+    [InlineData(null, CheckRunnerOptions.DefaultDockerHost)]
+    public void The_agent_takes_the_address_of_the_engine_from_DOCKER_HOST(string? variable, string expected)
+    {
+        HostFacts host = ConfigHarness.Host with { Variable = name => name == "DOCKER_HOST" ? variable : null };
+        AgentConfig config = ConfigLoader.Load(new ConfigInput { DevMode = true }, host).Config!;
+        Assert.Equal(expected, LocalServices.OptionsOf(config, static () => new CheckTls([], null)).DockerHost);
+    }
+
+    private static Task<CheckResult> RunAsync(string host) =>
+        Probe.RunAsync(new CheckSpec { DockerContainerId = "web1", Args = ["check"] }, new CheckRunnerOptions { DockerHost = host });
+
     private async Task<CheckResult> RunAsync()
     {
         await using var engine = Engine();
@@ -90,8 +141,12 @@ public class DockerProbeTests
     private static Task<CheckResult> RunAsync(CannedServer engine, CheckSpec spec) => Probe.RunAsync(
         spec with { DockerContainerId = "web1", Args = ["check", "a b"] }, new CheckRunnerOptions { DockerHost = $"tcp://127.0.0.1:{engine.Port}" });
 
-    private CannedServer Engine() => new(request =>
-        request.Contains("/containers/", StringComparison.Ordinal) ? _create : request.Contains("/start ", StringComparison.Ordinal) ? _start : _inspect);
+    private CannedServer Engine() => new(AnswerOf);
+
+    private string AnswerOf(string request) =>
+        request.Contains("/containers/", StringComparison.Ordinal) ? _create : IsStart(request) ? _start : _inspect;
+
+    private static bool IsStart(string request) => request.Contains("/start ", StringComparison.Ordinal);
 
     private static string Frame(byte stream, string text) =>
         Encoding.Latin1.GetString([stream, 0, 0, 0, 0, 0, 0, (byte)text.Length]) + text;

@@ -6,6 +6,9 @@ namespace Praetor.Runtime.Agent.Checks;
 /// <summary>Settings of the agent that concern the running of checks. Shared by all runners.</summary>
 public sealed class CheckRunnerOptions
 {
+    /// <summary>Where the Docker engine listens unless DOCKER_HOST is set.</summary>
+    public const string DefaultDockerHost = "unix:///var/run/docker.sock";
+
     private volatile bool _discardOutput;
 
     /// <summary>check_output_max_size: bytes of output kept, at least 1.</summary>
@@ -28,7 +31,7 @@ public sealed class CheckRunnerOptions
     public string UserAgent { get; init; } = "Consul Health Check";
 
     /// <summary>Where docker checks find the engine: DOCKER_HOST or its default.</summary>
-    public string DockerHost { get; init; } = "unix:///var/run/docker.sock";
+    public string DockerHost { get; init; } = DefaultDockerHost;
 
     /// <summary>With enable_agent_tls_for_checks: the agent's CA and certificate as they are now; null means the system's CAs and no certificate.</summary>
     public Func<CheckTls>? AgentTls { get; init; }

@@ -32,9 +32,6 @@ internal sealed class DockerProbe : ICheckProbe
     {
         _spec = spec;
         _outputMaxSizeBytes = outputMaxSizeBytes;
-        var separator = dockerHost.IndexOf("://", StringComparison.Ordinal);
-        var isSocket = dockerHost.StartsWith("unix://", StringComparison.Ordinal);
-        var address = dockerHost[(separator + 3)..].TrimEnd('/');
         _http = new HttpMessageInvoker(new SocketsHttpHandler
         {
             UseProxy = false,
@@ -42,9 +39,8 @@ internal sealed class DockerProbe : ICheckProbe
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
             PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = async (_, _) => new NetworkStream(
-                isSocket ? await ConnectSocketAsync(address, _deadline).ConfigureAwait(false) : await dialer.ConnectAsync(address, _deadline).ConfigureAwait(false),
-                ownsSocket: true),
+            ConnectCallback = async (_, _) =>
+                new NetworkStream(await ConnectAsync(dockerHost, dialer, _deadline).ConfigureAwait(false), ownsSocket: true),
         });
     }
 
@@ -72,6 +68,13 @@ internal sealed class DockerProbe : ICheckProbe
 
     public void Dispose() => _http.Dispose();
 
+    private static Task<Socket> ConnectAsync(string host, Dialer dialer, CancellationToken deadline) => host.Split("://", 2) switch
+    {
+        ["unix", var path] => ConnectSocketAsync(path, deadline),
+        ["tcp" or "http", var address] => dialer.ConnectAsync(address.Split('/')[0], deadline),
+        var parts => throw new DialException($"DOCKER_HOST: protocol {parts[0]} is not supported: use unix:// or tcp://"),
+    };
+
     private static async Task<Socket> ConnectSocketAsync(string path, CancellationToken cancellation)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -85,6 +88,11 @@ internal sealed class DockerProbe : ICheckProbe
             socket.Dispose();
             var reason = error.SocketErrorCode == SocketError.AddressNotAvailable ? "no such file or directory" : SocketErrors.Reason(error);
             throw new DialException($"dial unix {path}: connect: {reason}");
+        }
+        catch (ArgumentException)
+        {
+            socket.Dispose();
+            throw new DialException($"dial unix {path}: connect: invalid argument");
         }
         catch (OperationCanceledException)
         {
@@ -101,7 +109,9 @@ internal sealed class DockerProbe : ICheckProbe
         {
             case HttpStatusCode.Created:
                 using (var json = JsonDocument.Parse(answer))
-                    return json.RootElement.TryGetProperty("Id", out var id) && id.GetString() is { } text ? text : throw new JsonException("create exec: no Id in the answer");
+                    return Member(json, "Id") is { ValueKind: JsonValueKind.String } id
+                        ? id.GetString()!
+                        : throw new JsonException("create exec: no Id in the answer");
             case HttpStatusCode.NotFound:
                 throw new ExecRefusedException($"create exec failed for unknown container {_spec.DockerContainerId}");
             case HttpStatusCode.Conflict:
@@ -118,7 +128,15 @@ internal sealed class DockerProbe : ICheckProbe
             throw Unexpected("start", response.StatusCode, await ReadAnswerAsync(response, deadline).ConfigureAwait(false));
         var output = new TailBuffer(_outputMaxSizeBytes);
         var stream = await response.Content.ReadAsStreamAsync(deadline).ConfigureAwait(false);
-        await DemultiplexAsync(stream, output, deadline).ConfigureAwait(false);
+        try
+        {
+            await DemultiplexAsync(stream, output, deadline).ConfigureAwait(false);
+        }
+        catch (IOException error) when (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            // The engine may reset the connection after the output. The exit code still decides.
+        }
+
         return output;
     }
 
@@ -129,10 +147,17 @@ internal sealed class DockerProbe : ICheckProbe
         if (response.StatusCode != HttpStatusCode.OK)
             throw Unexpected("inspect", response.StatusCode, answer);
         using var json = JsonDocument.Parse(answer);
-        return json.RootElement.TryGetProperty("ExitCode", out var code) && code.TryGetInt32(out var exitCode)
-            ? exitCode
-            : throw new JsonException("inspect exec: no ExitCode in the answer");
+        return Member(json, "ExitCode") switch
+        {
+            // The engine has not recorded the end of the command yet. Consul reads that as 0.
+            { ValueKind: JsonValueKind.Null } => 0,
+            { ValueKind: JsonValueKind.Number } code when code.TryGetInt32(out var exitCode) => exitCode,
+            _ => throw new JsonException("inspect exec: no ExitCode in the answer"),
+        };
     }
+
+    private static JsonElement Member(JsonDocument json, string name) =>
+        json.RootElement.ValueKind == JsonValueKind.Object && json.RootElement.TryGetProperty(name, out var member) ? member : default;
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, Action<Utf8JsonWriter>? write, CancellationToken deadline)
     {
