@@ -130,7 +130,7 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
     /// <summary>Evaluates the address templates in a text, and splits it at white space (config 3.1).</summary>
     public string[] Expand(string path, string text)
     {
-        if (AddressTemplate.Expand(text, host, out var parts) is { } error)
+        if (AddressTemplate.Expand(text, host, warning => Warn($"{path}: {warning}"), out var parts) is { } error)
             Report($"{path}: {error}");
         return parts;
     }

@@ -32,7 +32,11 @@ public sealed class AddressTemplateTests
     [InlineData("""{{ GetPublicInterfaces | limit 1 | join "string" " " }}""", "8.8.4.4/29")]
     // Filters.
     [InlineData("""{{ GetAllInterfaces | include "name" "^eth" | include "type" "ipv4" | join "address" " " }}""", "192.168.7.9 203.0.113.5 10.1.2.3 10.1.2.4 8.8.4.4")]
-    [InlineData("""{{ GetAllInterfaces | include "network" "10.0.0.0/8|192.168.0.0/16" | join "address" " " }}""", "192.168.7.9 10.1.2.3 10.1.2.4")]
+    [InlineData("""{{ GetAllInterfaces | include "network" "10.0.0.0/8|192.168.0.0/16" | join "address" " " }}""",
+        "10.1.2.3 10.1.2.4 192.168.7.9")]
+    [InlineData("""{{ GetAllInterfaces | include "rfc" "5737|1122|5735" | join "address" " " }}""", "203.0.113.5 127.0.0.1")]
+    [InlineData("""{{ GetAllInterfaces | include "name" "eth1" | exclude "rfc" "4294967295" | join "address" " " }}""", "192.168.7.9")]
+    [InlineData("""{{ GetDefaultInterfaces | exclude "network" "10.0.0.0/8|2600::/16" | join "address" " " }}""", "8.8.4.4")]
     [InlineData("""{{ GetAllInterfaces | include "rfc" "1918" | exclude "flags" "up" | attr "address" }}""", "172.16.0.1")]
     [InlineData("""{{ GetAllInterfaces | include "flags" "down" | attr "name" }}""", "wlan0")]
     [InlineData("""{{ GetAllInterfaces | include "flags" "up|loopback" | join "address" " " }}""", "127.0.0.1 ::1")]
@@ -48,7 +52,8 @@ public sealed class AddressTemplateTests
     // Arithmetic.
     [InlineData("""{{ GetPrivateInterfaces | limit 1 | math "network" "+2" | attr "address" }} {{ GetPrivateInterfaces | limit 1 | math "network" "-1" | attr "address" }}""", "10.1.0.2 10.1.255.255")]
     [InlineData("""{{ GetPrivateInterfaces | limit 1 | math "address" "+256" | attr "address" }} {{ GetPrivateInterfaces | limit 1 | math "address" "-4" | attr "address" }}""", "10.1.3.3 10.1.1.255")]
-    [InlineData("""{{ GetPrivateInterfaces | limit 1 | math "mask" "8" | attr "network" }} {{ GetPrivateInterfaces | limit 1 | math "mask" "24" | attr "string" }}""", "10.0.0.0/8 10.1.2.0/16")]
+    [InlineData("""{{ GetPrivateInterfaces | limit 1 | math "mask" "8" | attr "string" }}""", "10.0.0.0/8")]
+    [InlineData("""{{ GetPrivateInterfaces | limit 1 | math "mask" "24" | attr "string" }}""", "10.1.2.0/16")]
     [InlineData("""{{ GetInterfaceIPs "lo" }} {{ GetAllInterfaces | include "name" "lo" | include "type" "ipv4" | math "address" "-2130706434" | attr "address" }}""", "127.0.0.1 ::1 255.255.255.255")]
     // The language.
     [InlineData("""{{ GetPrivateIP }} 127.0.0.1""", "10.1.2.3 127.0.0.1")]
@@ -66,7 +71,7 @@ public sealed class AddressTemplateTests
     [InlineData("""{{ `raw` | printf "%s:%s" "x" }}""", "x:raw")]
     public void A_template_comes_to(string template, string expected)
     {
-        Assert.Null(AddressTemplate.Expand(template, s_host, out string[] parts));
+        Assert.Null(AddressTemplate.Expand(template, s_host, static _ => { }, out string[] parts));
         Assert.Equal(expected.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries), parts);
     }
 
@@ -74,7 +79,7 @@ public sealed class AddressTemplateTests
     [InlineData("address", "10.1.2.3")]
     [InlineData("type", "IPv4")]
     [InlineData("string", "10.1.2.3/16")]
-    [InlineData("network", "10.1.0.0/16")]
+    [InlineData("network", "10.1.0.0")]
     [InlineData("netmask", "255.255.0.0")]
     [InlineData("mask_bits", "16")]
     [InlineData("broadcast", "10.1.255.255")]
@@ -93,7 +98,7 @@ public sealed class AddressTemplateTests
 
     [Theory]
     [InlineData("type", "IPv6")]
-    [InlineData("network", "2600::/64")]
+    [InlineData("network", "2600::")]
     [InlineData("netmask", "ffff:ffff:ffff:ffff::")]
     [InlineData("first_usable", "2600::")]
     [InlineData("last_usable", "2600::ffff:ffff:ffff:ffff")]
@@ -123,7 +128,59 @@ public sealed class AddressTemplateTests
     public void A_malformed_template_is_reported(string template, string phase, string error)
     {
         string quoted = Praetor.Core.Codec.GoQuote.Quote(template);
-        Assert.Equal($"error parsing {quoted}: {phase} {quoted}: template: sockaddr.Parse:1: {error}", AddressTemplate.Expand(template, s_host, out _));
+        Assert.Equal($"error parsing {quoted}: {phase} {quoted}: template: sockaddr.Parse:1: {error}", ErrorOf(template));
+    }
+
+    [Theory]
+    [InlineData("eth0", "10.0.0.2 44.0.0.2")]
+    [InlineData("eth1", "10.0.0.2 44.0.0.2")]
+    [InlineData("eth2", "192.168.0.2 44.0.0.2")]
+    [InlineData("none", "10.0.0.2 44.0.0.2")]
+    public void The_default_route_decides_only_the_order_of_single_addresses(string routed, string expected)
+    {
+        var host = new HostFacts("host1", () =>
+        [
+            Address("eth0", "44.0.0.2", 24, routed == "eth0"),
+            Address("eth2", "192.168.0.2", 24, routed == "eth2"),
+            Address("eth1", "10.0.0.2", 16, routed == "eth1"),
+        ]);
+
+        Assert.Null(AddressTemplate.Expand("{{ GetPrivateIP }} {{ GetPublicIP }} {{ GetPrivateIPs }}", host, Assert.Fail, out var parts));
+
+        Assert.Equal($"{expected} 10.0.0.2 192.168.0.2", string.Join(' ', parts));
+    }
+
+    [Fact]
+    public void A_static_route_through_a_gateway_is_not_the_default_route()
+    {
+        string[] routes =
+        [
+            "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT",
+            "eth1\t0000000A\t0100000A\t0003\t0\t0\t0\t000000FF\t0\t0\t0",
+            "tun0\t00000000\t0100080A\t0003\t0\t0\t0\t00000080\t0\t0\t0",
+            "eth0\t00000000\t0100002C\t0003\t0\t0\t100\t00000000\t0\t0\t0",
+            "wlan0\t00000000\t0100A8C0\t0003\t0\t0\t600\t00000000\t0\t0\t0",
+        ];
+
+        Assert.Equal("eth0", HostFacts.DefaultInterface(routes));
+        Assert.Null(HostFacts.DefaultInterface(routes[..3]));
+    }
+
+    [Theory]
+    [InlineData("advertise_addr", "{{ GetInterfaceIP `no` }}", "the template")]
+    [InlineData("serf_lan", "{{ with GetInterfaceIP `no` }}{{ . }}{{ end }}", "the template")]
+    [InlineData("client_addr", "127.0.0.1 {{ GetInterfaceIP `no` }}", "a part of the template")]
+    [InlineData("client_addr", "{{ GetInterfaceIP `no` | printf `127.0.0.1 %s` }}", "a part of the template")]
+    [InlineData("client_addr", "::1 {{ range GetAllInterfaces | include `name` `no` }}{{ . }}{{ end }}", "a part of the template")]
+    [InlineData("client_addr", "127.0.0.1 {{ with GetInterfaceIP `no` }}{{ . }}{{ end }}", null)]
+    [InlineData("client_addr", "{{ or (GetInterfaceIP `no`) GetPrivateIP }}", null)]
+    public void A_template_that_finds_no_address_is_a_warning_unless_it_provides_for_that(string key, string template, string? warning)
+    {
+        ConfigLoad load = ConfigHarness.Load($$"""{"{{key}}": "{{template}}"}""");
+
+        Assert.Null(load.Error);
+        Assert.Equal(warning is null ? [] : [$"{key}: {warning} \"{template}\" finds no address on this machine"],
+            load.Warnings.Select(static each => each.Split(": the result is")[0]));
     }
 
     [Fact]
@@ -135,17 +192,19 @@ public sealed class AddressTemplateTests
         {
             var random = new Random(seed);
             string template = "{{ " + string.Join(random.Next(2) == 0 ? " " : "", Enumerable.Range(0, random.Next(1, 25)).Select(_ => words[random.Next(words.Length)])) + " }}";
-            AddressTemplate.Expand(template, s_host, out _);
+            ErrorOf(template);
         }
     }
 
     [Fact]
     public void Nesting_without_end_is_an_error()
     {
-        Assert.NotNull(AddressTemplate.Expand("{{ " + new string('(', 100_000), s_host, out _));
-        Assert.NotNull(AddressTemplate.Expand(string.Concat(Enumerable.Repeat("{{ if true }}", 50_000)), s_host, out _));
-        Assert.NotNull(AddressTemplate.Expand(string.Concat(Enumerable.Repeat("{{ if true }}{{ else if true }}", 1)) + string.Concat(Enumerable.Repeat("{{ else if true }}", 50_000)), s_host, out _));
+        Assert.NotNull(ErrorOf("{{ " + new string('(', 100_000)));
+        Assert.NotNull(ErrorOf(string.Concat(Enumerable.Repeat("{{ if true }}", 50_000))));
+        Assert.NotNull(ErrorOf("{{ if true }}{{ else if true }}" + string.Concat(Enumerable.Repeat("{{ else if true }}", 50_000))));
     }
+
+    private static string? ErrorOf(string template) => AddressTemplate.Expand(template, s_host, static _ => { }, out _);
 
     private static HostAddress Address(string name, string address, int prefix, bool isDefault = false,
         InterfaceFlags flags = InterfaceFlags.Up | InterfaceFlags.Broadcast | InterfaceFlags.Multicast | InterfaceFlags.Running) => new(name, IPAddress.Parse(address), prefix, isDefault, flags);

@@ -12,19 +12,28 @@ namespace Praetor.Api.Config.Templates;
 /// <summary>What <c>include</c> keeps and <c>exclude</c> drops (config 3.1).</summary>
 internal static class AddressFilters
 {
-    /// <summary>The test of a selector such as "network" with its value.</summary>
+    /// <summary>The addresses that match a selector such as "network". Matches of an earlier network or RFC come first.</summary>
     /// <param name="verb">include or exclude, for the error.</param>
     /// <param name="selector">What is looked at, in any case.</param>
     /// <param name="value">What it must be; alternatives are separated by bars.</param>
+    /// <param name="addresses">The candidates.</param>
     /// <exception cref="TemplateException">No such selector, or the value does not fit it.</exception>
-    public static Predicate<InterfaceAddress> Of(string verb, string selector, string value) => selector.ToLowerInvariant() switch
+    public static List<InterfaceAddress> Matches(string verb, string selector, string value, List<InterfaceAddress> addresses)
+    {
+        List<InterfaceAddress> matches = [];
+        foreach (string alternative in selector.ToLowerInvariant() is "network" or "rfc" or "rfcs" ? value.Split('|') : [value])
+            matches.AddRange(addresses.FindAll(Of(verb, selector, alternative)).FindAll(address => !matches.Contains(address)));
+        return matches;
+    }
+
+    private static Predicate<InterfaceAddress> Of(string verb, string selector, string value) => selector.ToLowerInvariant() switch
     {
         "address" => Matching("address", value, static address => address.ToString()),
         "name" => Matching("name", value, static address => address.Interface),
         "port" => Matching("port", value, static _ => "0"),
         "flag" or "flags" => OfFlags(value.ToLowerInvariant().Split('|')),
-        "network" => OfNetworks(value.Split('|')),
-        "rfc" or "rfcs" => OfRfcs(value.Split('|')),
+        "network" => OfNetwork(ParseNetwork(value)),
+        "rfc" or "rfcs" => OfRfc(value),
         "size" => OfSize(value),
         "type" => OfTypes(value),
         _ => throw new TemplateException($"invalid {verb} selector {GoQuote.Quote(selector)}"),
@@ -77,11 +86,8 @@ internal static class AddressFilters
 
     private static bool IsLinkLocal(IPAddress address) => address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _];
 
-    private static Predicate<InterfaceAddress> OfNetworks(string[] texts)
-    {
-        List<InterfaceAddress> networks = [.. texts.Select(ParseNetwork)];
-        return address => networks.Exists(network => network.IsIPv4 == address.IsIPv4 && network.Network <= address.Network && network.Last >= address.Last);
-    }
+    private static Predicate<InterfaceAddress> OfNetwork(InterfaceAddress network) =>
+        address => network.IsIPv4 == address.IsIPv4 && network.Network <= address.Network && network.Last >= address.Last;
 
     private static InterfaceAddress ParseNetwork(string text)
     {
@@ -95,13 +101,11 @@ internal static class AddressFilters
         return InterfaceAddress.Of(new HostAddress("", address, prefix, false));
     }
 
-    private static Predicate<InterfaceAddress> OfRfcs(string[] texts)
-    {
-        List<long> rfcs = [.. texts.Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long rfc) && SpecialNetworks.Contain(rfc, IPAddress.Any) is not null
-            ? rfc
-            : throw new TemplateException($"unable to lookup RFC number {GoQuote.Quote(text)}: unsupported RFC {text}"))];
-        return address => rfcs.Exists(rfc => SpecialNetworks.Contain(rfc, address.Address) is true);
-    }
+    private static Predicate<InterfaceAddress> OfRfc(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long rfc)
+        && SpecialNetworks.Contain(rfc, IPAddress.Any) is not null
+            ? address => SpecialNetworks.Contain(rfc, address.Address) is true
+            : throw new TemplateException($"unable to lookup RFC number {GoQuote.Quote(text)}: unsupported RFC {text}");
 
     private static Predicate<InterfaceAddress> OfSize(string text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int bits)
         ? address => bits > address.Bits

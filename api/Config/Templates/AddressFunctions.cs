@@ -8,8 +8,6 @@ namespace Praetor.Api.Config.Templates;
 /// <summary>The functions on the machine's addresses (config 3.1).</summary>
 internal sealed class AddressFunctions(HostFacts host)
 {
-    private const string Usable = "default,type,size";
-
     private static readonly HashSet<string> s_names =
     [
         "GetAllInterfaces", "GetDefaultInterfaces", "GetPrivateInterfaces", "GetPublicInterfaces", "GetPrivateIP", "GetPrivateIPs", "GetPublicIP", "GetPublicIPs", "GetInterfaceIP",
@@ -33,10 +31,10 @@ internal sealed class AddressFunctions(HostFacts host)
         "GetDefaultInterfaces" => arguments => Want(arguments, 0, new List<object?>(Addresses.Where(static address => address.Host.HasDefaultRoute))),
         "GetPrivateInterfaces" => arguments => Want(arguments, 0, OfKind(isPrivate: true)),
         "GetPublicInterfaces" => arguments => Want(arguments, 0, OfKind(isPrivate: false)),
-        "GetPrivateIP" => arguments => Want(arguments, 0, First(OfKind(isPrivate: true))),
-        "GetPublicIP" => arguments => Want(arguments, 0, First(OfKind(isPrivate: false))),
-        "GetPrivateIPs" => arguments => Want(arguments, 0, Join("address", " ", OfKind(isPrivate: true))),
-        "GetPublicIPs" => arguments => Want(arguments, 0, Join("address", " ", OfKind(isPrivate: false))),
+        "GetPrivateIP" => arguments => Want(arguments, 0, Attribute("address", OfKind(isPrivate: true))),
+        "GetPublicIP" => arguments => Want(arguments, 0, Attribute("address", OfKind(isPrivate: false))),
+        "GetPrivateIPs" => arguments => Want(arguments, 0, Join("address", " ", OfKind(isPrivate: true, "type,size"))),
+        "GetPublicIPs" => arguments => Want(arguments, 0, Join("address", " ", OfKind(isPrivate: false, "type,size"))),
         "GetInterfaceIP" => arguments => Join("address", " ", [.. OfInterface(Text(arguments, 0, 1), "forwardable").Take(1)]),
         "GetInterfaceIPs" => arguments => Join("address", " ", OfInterface(Text(arguments, 0, 1), null)),
         "include" => arguments => Filtered(arguments, "include", isKept: true),
@@ -51,22 +49,20 @@ internal sealed class AddressFunctions(HostFacts host)
         _ => TemplateValues.Function(name),
     };
 
-    /// <summary>Addresses that packets may be sent to from elsewhere, of interfaces that are up; those of the default route first.</summary>
-    private List<object?> OfKind(bool isPrivate) => AddressOrder.Sort(Usable, Addresses.Where(address =>
+    /// <summary>Addresses that packets may be sent to from elsewhere, of interfaces that are up, with or without a route.</summary>
+    private List<object?> OfKind(bool isPrivate, string order = "default,type,size") => AddressOrder.Sort(order, Addresses.Where(address =>
         AddressKinds.IsForwardable(address.Address) && address.Host.Flags.HasFlag(InterfaceFlags.Up) && SpecialNetworks.Contain(6890, address.Address) == isPrivate));
 
     private List<object?> OfInterface(string pattern, string? flag)
     {
-        Predicate<InterfaceAddress> isNamed = AddressFilters.Of("include", "name", pattern);
-        return AddressOrder.Sort("type,size", Addresses.Where(address => isNamed(address) && (flag is null || AddressFilters.Of("include", "flag", flag)(address))));
+        List<InterfaceAddress> named = AddressFilters.Matches("include", "name", pattern, Addresses);
+        return AddressOrder.Sort("type,size", flag is null ? named : AddressFilters.Matches("include", "flag", flag, named));
     }
-
-    private static string First(List<object?> addresses) => addresses.OfType<InterfaceAddress>().FirstOrDefault(static address => address.Host.HasDefaultRoute)?.Address.ToString() ?? "";
 
     private static List<object?> Filtered(IReadOnlyList<object?> arguments, string verb, bool isKept)
     {
-        Predicate<InterfaceAddress> filter = AddressFilters.Of(verb, Text(arguments, 0, 3), Text(arguments, 1, 3));
-        return [.. List(arguments, 2).Where(address => filter(address) == isKept)];
+        List<InterfaceAddress> matches = AddressFilters.Matches(verb, Text(arguments, 0, 3), Text(arguments, 1, 3), List(arguments, 2));
+        return [.. isKept ? matches : List(arguments, 2).FindAll(address => !matches.Contains(address))];
     }
 
     private static List<object?> Offset(long offset, IReadOnlyList<InterfaceAddress> addresses)

@@ -10,8 +10,15 @@ internal static class AddressOrder
     public static List<object?> Sort(string clauses, IEnumerable<InterfaceAddress> addresses)
     {
         List<Comparison<InterfaceAddress>> orders = [.. clauses.Split(',').Select(Of)];
-        return [.. addresses.Order(Comparer<InterfaceAddress>.Create((one, other) => orders.Select(order => order(one, other)).FirstOrDefault(static found => found != 0)))];
+        // An insertion sort, as Go uses for short lists. Some clauses do not compare IPv4 with IPv6, so the algorithm decides the order.
+        List<InterfaceAddress> sorted = [];
+        foreach (InterfaceAddress address in addresses)
+            sorted.Insert(sorted.FindLastIndex(earlier => !IsBefore(orders, address, earlier)) + 1, address);
+        return [.. sorted];
     }
+
+    private static bool IsBefore(List<Comparison<InterfaceAddress>> orders, InterfaceAddress one, InterfaceAddress other) =>
+        orders.Find(order => order(one, other) != 0) is { } deciding && deciding(one, other) < 0;
 
     private static Comparison<InterfaceAddress> Of(string clause)
     {

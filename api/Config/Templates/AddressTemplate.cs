@@ -9,8 +9,12 @@ namespace Praetor.Api.Config.Templates;
 internal static class AddressTemplate
 {
     /// <summary>Expands a text and splits it at white space.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="host">The machine.</param>
+    /// <param name="warn">Receives a warning if the template, or a part of it, finds no address.</param>
+    /// <param name="parts">The addresses.</param>
     /// <returns>Null with the parts, or what is wrong.</returns>
-    public static string? Expand(string text, HostFacts host, out string[] parts)
+    public static string? Expand(string text, HostFacts host, Action<string> warn, out string[] parts)
     {
         string expanded = text;
         parts = [];
@@ -22,7 +26,12 @@ internal static class AddressTemplate
                 var functions = new AddressFunctions(host);
                 IReadOnlyList<TemplateNode> nodes = TemplateParser.Parse(text, AddressFunctions.IsKnown);
                 phase = "unable to execute sockaddr input";
-                expanded = TemplateRun.Execute(nodes, functions.All, functions.Find);
+                expanded = TemplateRun.Execute(nodes, functions.All, functions.Find, out bool hasGap);
+                if (string.IsNullOrWhiteSpace(expanded))
+                    warn($"the template {GoQuote.Quote(text)} finds no address on this machine");
+                else if (hasGap)
+                    warn($"a part of the template {GoQuote.Quote(text)} finds no address on this machine: the result is "
+                        + GoQuote.Quote(expanded.Trim()));
             }
             catch (TemplateException wrong)
             {

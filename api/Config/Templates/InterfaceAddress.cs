@@ -71,7 +71,7 @@ internal sealed record InterfaceAddress(HostAddress Host, UInt128 Value, int Pre
         "hex" => Padded("x", Bits / 4),
         "octets" => string.Join(' ', Address.GetAddressBytes()),
         "port" => "0",
-        "network" => PrefixLength == Bits ? ToAddress(Network).ToString() : $"{ToAddress(Network)}/{PrefixLength}",
+        "network" => ToAddress(Network).ToString(),
         "netmask" => ToAddress(Mask).ToString(),
         "mask_bits" => PrefixLength.ToString(CultureInfo.InvariantCulture),
         "first_usable" => ToAddress(Network + (IsIPv4 && PrefixLength < 31 ? UInt128.One : UInt128.Zero)).ToString(),

@@ -1,10 +1,14 @@
 using System.Net;
+using Praetor.Api.Config.Schema;
 
 namespace Praetor.Api.Config.Templates;
 
 /// <summary>Networks that RFCs set aside, by number of the RFC. Immutable.</summary>
 internal static class SpecialNetworks
 {
+    /// <summary>go-sockaddr lists the networks that routers do not forward under this number.</summary>
+    private const long NotForwardable = uint.MaxValue;
+
     private static readonly Dictionary<long, string> s_networks = new()
     {
         [919] = "255.255.255.255/32",
@@ -41,6 +45,8 @@ internal static class SpecialNetworks
     /// <summary>Whether an address is in a network of an RFC; null if the RFC is not known.</summary>
     public static bool? Contain(long rfc, IPAddress address)
     {
+        if (rfc == NotForwardable)
+            return !AddressKinds.IsForwardable(address);
         if (!s_networks.TryGetValue(rfc, out string? networks))
             return null;
         foreach (Range each in networks.AsSpan().Split(' '))

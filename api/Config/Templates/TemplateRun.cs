@@ -15,6 +15,7 @@ internal sealed class TemplateRun
     private readonly Func<string, TemplateFunction?> _functions;
     private readonly StringBuilder _output = new();
     private readonly List<(string Name, object? Value)> _variables = [];
+    private bool _hasGap;
 
     private TemplateRun(Func<string, TemplateFunction?> functions) => _functions = functions;
 
@@ -25,13 +26,15 @@ internal sealed class TemplateRun
         Continue,
     }
 
-    /// <summary>The text that a template comes to.</summary>
+    /// <summary>The text that a template comes to. It has a gap where an empty value was printed, or a range had no elements.</summary>
     /// <exception cref="TemplateException">It cannot be carried out.</exception>
-    public static string Execute(IReadOnlyList<TemplateNode> nodes, object? data, Func<string, TemplateFunction?> functions)
+    public static string Execute(IReadOnlyList<TemplateNode> nodes, object? data, Func<string, TemplateFunction?> functions,
+        out bool hasGap)
     {
         var run = new TemplateRun(functions);
         run._variables.Add(("$", data));
         run.Walk(nodes, data);
+        hasGap = run._hasGap;
         return run._output.ToString();
     }
 
@@ -46,8 +49,10 @@ internal sealed class TemplateRun
                     break;
                 case ActionNode action:
                     object? value = Evaluate(action.Pipeline, dot);
-                    if (action.Pipeline.Variables.Count == 0)
-                        Print(TemplateValues.Print(value));
+                    if (action.Pipeline.Variables.Count > 0)
+                        break;
+                    _hasGap |= value is "";
+                    Print(TemplateValues.Print(value));
                     break;
                 case BranchNode branch:
                     if (Branch(branch, dot) is var jump and not Jump.None)
@@ -88,6 +93,7 @@ internal sealed class TemplateRun
     {
         Pipeline pipeline = branch.Pipeline with { Variables = [] };
         IReadOnlyList<object?> elements = TemplateValues.Elements(Evaluate(pipeline, dot));
+        _hasGap |= elements.Count == 0 && branch.Else.Count == 0;
         if (elements.Count == 0)
             return Walk(branch.Else, dot);
         int mark = _variables.Count;
@@ -143,6 +149,7 @@ internal sealed class TemplateRun
 
     private object? Call(string name, IReadOnlyList<object?> arguments)
     {
+        _hasGap |= name.StartsWith("print", StringComparison.Ordinal) && arguments.Contains("");
         try
         {
             return (_functions(name) ?? throw new TemplateException($"function {GoQuote.Quote(name)} not defined"))(arguments);

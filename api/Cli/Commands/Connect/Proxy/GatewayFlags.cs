@@ -51,14 +51,14 @@ internal sealed class GatewayFlags
 
     private ServiceRecord RecordOf(CliCall call)
     {
-        ServiceAddress lan = AddressOf(_address.Get(call.Flags));
+        ServiceAddress lan = AddressOf(_address.Get(call.Flags), call);
         Dictionary<string, ServiceAddress> tagged = [], bound = [];
         if (lan.Address.Length > 0)
             tagged["lan"] = lan;
         if (_wanAddress.Get(call.Flags) is { Length: > 0 } wan)
-            tagged["wan"] = AddressOf(wan);
+            tagged["wan"] = AddressOf(wan, call);
         foreach ((string name, string address) in _bindAddress.Get(call.Flags))
-            bound[name] = AddressOf(address);
+            bound[name] = AddressOf(address, call);
         string binds = CompactJson.Of(json => CatalogJson.TaggedAddresses(json, bound));
         return new ServiceRecord
         {
@@ -70,10 +70,14 @@ internal sealed class GatewayFlags
         };
     }
 
-    private static ServiceAddress AddressOf(string text)
+    private static ServiceAddress AddressOf(string text, CliCall call)
     {
         if (text.Contains("{{", StringComparison.Ordinal))
-            text = AddressTemplate.Expand(text, HostFacts.OfThisMachine(), out string[] parts) is { } error ? throw new FormatException(error) : string.Join(' ', parts);
+        {
+            string? error = AddressTemplate.Expand(text, HostFacts.OfThisMachine(), call.Io.Error.WriteLine, out string[] parts);
+            text = error is null ? string.Join(' ', parts) : throw new FormatException(error);
+        }
+
         return text.Contains(':', StringComparison.Ordinal) ? UnregisteredProxy.ParseAddress(text) : new ServiceAddress(text, DefaultPort);
     }
 }
