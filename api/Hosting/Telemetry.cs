@@ -31,13 +31,16 @@ internal sealed class Telemetry : IDisposable
     {
         AgentConfig config = context.Config;
         Telemetry telemetry = context.Keep(new Telemetry(context));
+        List<StatsdSink> sinks = [];
         foreach (StatsdOptions sink in SinksOf(config.Telemetry))
         {
             if (!config.Telemetry.RetryFailedConnection && await StatsdSink.TryAsync(sink, cancellation).ConfigureAwait(false) is { } refusal)
                 throw new AgentStartException($"Failed to start metrics: {sink.Address}: {refusal}");
-            context.Keep(StatsdSink.Start(sink, telemetry.Store, context.Time, context.Log));
+            sinks.Add(context.Keep(StatsdSink.Start(sink, telemetry.Store, context.Time, context.Log)));
         }
 
+        if (sinks.Count > 0)
+            context.Meter.CreateObservableGauge("statsd.dropped", () => sinks.Sum(static sink => sink.Dropped));
         context.Meter.CreateObservableGauge("connections.refused", static () => HandleReserve.Refused);
         ProcessGauges.Create(context.Meter, ProductVersion.ConsulLevel);
         if (config.Telemetry.OfHost)

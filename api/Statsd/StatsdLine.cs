@@ -13,7 +13,9 @@ internal static class StatsdLine
     /// <param name="sink">The dialect, and tags of all lines.</param>
     /// <param name="series">What was measured.</param>
     /// <param name="value">The measurement.</param>
-    public static void Append(StringBuilder lines, MetricOptions options, StatsdOptions sink, MetricSeries series, double value)
+    /// <param name="weight">Number of measurements that the line stands for. A timer sends its inverse as the sample rate.</param>
+    public static void Append(StringBuilder lines, MetricOptions options, StatsdOptions sink, MetricSeries series, double value,
+        long weight)
     {
         bool hasTags = sink.Dialect == StatsdDialect.Dogstatsd;
         AppendName(lines, options.Prefix);
@@ -28,6 +30,9 @@ internal static class StatsdLine
         }
 
         lines.Append(':').Append(value.ToString(hasTags ? "0.######" : "0.000000", CultureInfo.InvariantCulture)).Append('|').Append(TypeOf(series.Kind));
+        // Rounded down, because some daemons cut the inverse to an integer.
+        if (series.Kind == MetricKind.Sample && weight > 1)
+            lines.Append(CultureInfo.InvariantCulture, $"|@{Math.Floor(1e15 / weight) / 1e15:0.###############}");
         if (hasTags)
             AppendTags(lines, sink.Tags, series.Labels);
         lines.Append('\n');

@@ -2,18 +2,19 @@ using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Api.Statsd;
 
 /// <summary>
-/// Sends every measurement to a statsd daemon (config 5.11). Whoever measures never waits: measurements go through a bounded queue, and are lost while the daemon does not take
-/// them. Thread-safe.
+/// Sends measurements to a statsd daemon (config 5.11). They are combined by series between two sends, so no count is lost under load and
+/// no caller waits for the daemon. Thread-safe.
 /// </summary>
 public sealed class StatsdSink : IAsyncDisposable
 {
-    /// <summary>Measurements that wait at most.</summary>
-    private const int MaxWaiting = 4096;
+    /// <summary>Series that wait at most, each with up to 1 KB.</summary>
+    internal const int MaxSeries = 8192;
 
     /// <summary>A datagram stays within what any network passes in one piece.</summary>
     private const int MaxPacketBytes = 1400;
@@ -21,16 +22,22 @@ public sealed class StatsdSink : IAsyncDisposable
     private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_pauseAfterFailure = TimeSpan.FromSeconds(5);
 
+    /// <summary>A dead daemon delays the end of the agent by this time at most.</summary>
+    private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
+
     private readonly StatsdOptions _sink;
     private readonly MetricStore _store;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly Channel<(MetricSeries Series, double Value)> _waiting =
-        Channel.CreateBounded<(MetricSeries, double)>(new BoundedChannelOptions(MaxWaiting) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
-
+    private readonly Lock _gate = new();
+    private readonly Channel<bool> _hasPending = Channel.CreateBounded<bool>(1);
+    private readonly LogPace _overflows = new(1, pauseMs: 60_000);
     private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _aborting = new();
     private readonly Task _sending;
+    private Dictionary<MetricSeries, PendingSeries> _pending = [];
     private Socket? _socket;
+    private long _dropped;
 
     private StatsdSink(StatsdOptions sink, MetricStore store, TimeProvider time, ILogger log)
     {
@@ -41,6 +48,9 @@ public sealed class StatsdSink : IAsyncDisposable
         store.Measured += Add;
         _sending = SendAllAsync();
     }
+
+    /// <summary>Number of measurements since the start that could not be sent.</summary>
+    public long Dropped => Volatile.Read(ref _dropped);
 
     /// <summary>Begins to send what the store measures; connects in the background and again whenever the daemon was lost.</summary>
     public static StatsdSink Start(StatsdOptions sink, MetricStore store, TimeProvider time, ILogger log) => new(sink, store, time, log);
@@ -54,50 +64,60 @@ public sealed class StatsdSink : IAsyncDisposable
             using Socket socket = await StatsdConnection.OpenAsync(sink, cancellation).ConfigureAwait(false);
             return null;
         }
-        catch (Exception refused) when (refused is SocketException or FormatException)
+        catch (Exception refused) when (IsFailure(refused))
         {
             return refused.Message;
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Sends what is pending and stops.</summary>
     public async ValueTask DisposeAsync()
     {
         _store.Measured -= Add;
+        _hasPending.Writer.TryComplete();
         await _stopping.CancelAsync().ConfigureAwait(false);
+        await _sending.WaitAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _aborting.CancelAsync().ConfigureAwait(false);
         await _sending.ConfigureAwait(false);
         _socket?.Dispose();
         _stopping.Dispose();
+        _aborting.Dispose();
     }
+
+    private static bool IsFailure(Exception cause) => cause is SocketException or FormatException or ArgumentException;
 
     private void Add(MetricSeries series, double value)
     {
-        if (double.IsFinite(value))
-            _waiting.Writer.TryWrite((series, value));
+        if (!double.IsFinite(value))
+            return;
+        lock (_gate)
+        {
+            if (!_pending.TryGetValue(series, out PendingSeries? pending))
+            {
+                if (_pending.Count == MaxSeries)
+                {
+                    Interlocked.Increment(ref _dropped);
+                    return;
+                }
+
+                if (_pending.Count == 0)
+                    _hasPending.Writer.TryWrite(true);
+                _pending[series] = pending = new PendingSeries(series.Kind);
+            }
+
+            pending.Add(value);
+        }
     }
 
     private async Task SendAllAsync()
     {
-        // Nobody who makes a sink may wait for the daemon.
-        await Task.Yield();
-        var lines = new StringBuilder();
         try
         {
-            while (await _waiting.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+            await foreach (bool _ in _hasPending.Reader.ReadAllAsync(_aborting.Token).ConfigureAwait(false))
             {
-                await Task.Delay(s_gathering, _time, _stopping.Token).ConfigureAwait(false);
-                try
-                {
-                    await SendWaitingAsync(lines).ConfigureAwait(false);
-                }
-                catch (Exception lost) when (lost is SocketException or FormatException)
-                {
-                    StatsdLog.Lost(_log, _sink.Address, lost.Message);
-                    lines.Clear();
-                    _socket?.Dispose();
-                    _socket = null;
-                    await Task.Delay(s_pauseAfterFailure, _time, _stopping.Token).ConfigureAwait(false);
-                }
+                await PauseAsync(s_gathering).ConfigureAwait(false);
+                if (!await TrySendAsync(TakePending()).ConfigureAwait(false))
+                    await PauseAsync(s_pauseAfterFailure).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -106,38 +126,68 @@ public sealed class StatsdSink : IAsyncDisposable
         }
     }
 
-    private async Task SendWaitingAsync(StringBuilder lines)
+    private async Task PauseAsync(TimeSpan pause) =>
+        await Task.Delay(pause, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private Dictionary<MetricSeries, PendingSeries> TakePending()
     {
-        int end = 0;
-        while (_waiting.Reader.TryRead(out (MetricSeries Series, double Value) next))
+        Dictionary<MetricSeries, PendingSeries> taken;
+        lock (_gate)
+            (taken, _pending) = (_pending, []);
+        if (taken.Count == MaxSeries && _overflows.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))
+            StatsdLog.Lost(_log, _sink.Address, Dropped, "too many series at once");
+        return taken;
+    }
+
+    private async Task<bool> TrySendAsync(Dictionary<MetricSeries, PendingSeries> batch)
+    {
+        long unsent = 0, inPacket = 0;
+        foreach (PendingSeries pending in batch.Values)
+            unsent += pending.Count;
+        var lines = new StringBuilder();
+        try
         {
-            StatsdLine.Append(lines, _store.Options, _sink, next.Series, next.Value);
-            if (end > 0 && lines.Length > MaxPacketBytes)
+            foreach ((MetricSeries series, PendingSeries pending) in batch)
             {
-                await SendAsync(lines.ToString(0, end)).ConfigureAwait(false);
-                lines.Remove(0, end);
+                for (int line = 0; line < pending.Lines; line++)
+                {
+                    int end = lines.Length;
+                    StatsdLine.Append(lines, _store.Options, _sink, series, pending.ValueOf(line), pending.WeightOf(line));
+                    if (end > 0 && lines.Length > MaxPacketBytes)
+                    {
+                        await SendAsync(lines.ToString(0, end)).ConfigureAwait(false);
+                        lines.Remove(0, end);
+                        (unsent, inPacket) = (unsent - inPacket, 0);
+                    }
+
+                    inPacket += pending.WeightOf(line);
+                }
             }
 
-            end = lines.Length;
-        }
-
-        if (end > 0)
             await SendAsync(lines.ToString()).ConfigureAwait(false);
-        lines.Clear();
+            return true;
+        }
+        catch (Exception lost) when (IsFailure(lost))
+        {
+            StatsdLog.Lost(_log, _sink.Address, Interlocked.Add(ref _dropped, unsent), lost.Message);
+            _socket?.Dispose();
+            _socket = null;
+            return false;
+        }
     }
 
     private async Task SendAsync(string lines)
     {
-        _socket ??= await StatsdConnection.OpenAsync(_sink, _stopping.Token).ConfigureAwait(false);
+        _socket ??= await StatsdConnection.OpenAsync(_sink, _aborting.Token).ConfigureAwait(false);
         ReadOnlyMemory<byte> bytes = Encoding.UTF8.GetBytes(lines);
         while (!bytes.IsEmpty)
-            bytes = bytes[await _socket.SendAsync(bytes, SocketFlags.None, _stopping.Token).ConfigureAwait(false)..];
+            bytes = bytes[await _socket.SendAsync(bytes, SocketFlags.None, _aborting.Token).ConfigureAwait(false)..];
     }
 }
 
 /// <summary>Log lines of the sinks.</summary>
 internal static partial class StatsdLog
 {
-    [LoggerMessage(119, LogLevel.Warning, "metrics do not reach their daemon: address={Address} error={Error}")]
-    public static partial void Lost(ILogger logger, string address, string error);
+    [LoggerMessage(119, LogLevel.Warning, "metrics do not reach their daemon: address={Address} dropped={Dropped} error={Error}")]
+    public static partial void Lost(ILogger logger, string address, long dropped, string error);
 }

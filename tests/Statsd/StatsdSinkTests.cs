@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -107,7 +108,7 @@ public sealed class StatsdSinkTests : IDisposable
         using var daemon = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         await using StatsdSink sink = Start(StatsdDialect.Statsd, daemon.Client.LocalEndPoint!.ToString()!);
         for (int i = 0; i < 200; i++)
-            _counter.Add(1);
+            _counter.Add(1, KeyValuePair.Create<string, object?>("service", $"web-{i}"));
 
         int lines = 0;
         while (lines < 200)
@@ -118,6 +119,55 @@ public sealed class StatsdSinkTests : IDisposable
         }
 
         Assert.Equal(200, lines);
+    }
+
+    [Fact]
+    public async Task No_count_is_lost_however_many_measurements_fall_between_two_sends()
+    {
+        using var daemon = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        StatsdSink sink = StartPaused(StatsdDialect.Dogstatsd, daemon.Client.LocalEndPoint!.ToString()!, "env:test");
+        for (int i = 0; i < 100_000; i++)
+        {
+            _counter.Add(1);
+            _timer.Record(i);
+        }
+
+        await sink.DisposeAsync();
+
+        string[] lines = await LinesAsync(daemon, 1 + PendingSeries.MaxSamples);
+        Assert.Equal("consul.health.service.query:100000|c|#env:test", lines[0]);
+        Assert.All(lines[1..], static line => Assert.Matches(@"^consul\.kvs\.apply:\d+\|ms\|@0\.\d+\|#env:test$", line));
+        Assert.Equal(100_000, lines[1..].Sum(static line => (long)(1 / NumberAfter('@', line))));
+        // The sample is taken from the whole time, not from its beginning or its end.
+        Assert.Contains(lines[1..], static line => NumberAfter(':', line) < 50_000);
+        Assert.Contains(lines[1..], static line => NumberAfter(':', line) > 50_000);
+        Assert.Equal(0, sink.Dropped);
+    }
+
+    [Fact]
+    public async Task Measurements_that_cannot_be_sent_are_counted()
+    {
+        StatsdSink sink = StartPaused(StatsdDialect.Statsd, "no-port");
+        for (int i = 0; i < 1000; i++)
+        {
+            _counter.Add(1);
+            _timer.Record(1);
+        }
+
+        await sink.DisposeAsync();
+
+        Assert.Equal(2000, sink.Dropped);
+    }
+
+    [Fact]
+    public async Task Measurements_of_too_many_series_are_dropped_and_counted()
+    {
+        await using StatsdSink sink = StartPaused(StatsdDialect.Statsd, "no-port");
+
+        for (int i = 0; i < StatsdSink.MaxSeries + 5; i++)
+            _meter.CreateCounter<long>($"c{i / 1000}").Add(1, KeyValuePair.Create<string, object?>("service", $"web-{i}"));
+
+        Assert.Equal(5, sink.Dropped);
     }
 
     [Theory]
@@ -134,6 +184,13 @@ public sealed class StatsdSinkTests : IDisposable
 
     private StatsdSink Start(StatsdDialect dialect, string address, params string[] tags) =>
         StatsdSink.Start(new StatsdOptions(dialect, address, tags), _store, TimeProvider.System, NullLogger.Instance);
+
+    /// <summary>A sink that sends only when it stops.</summary>
+    private StatsdSink StartPaused(StatsdDialect dialect, string address, params string[] tags) =>
+        StatsdSink.Start(new StatsdOptions(dialect, address, tags), _store, new ManualTime(), NullLogger.Instance);
+
+    private static double NumberAfter(char mark, string line) =>
+        double.Parse(line.Split(mark)[1].Split('|')[0], CultureInfo.InvariantCulture);
 
     private static async Task<string[]> LinesAsync(UdpClient daemon, int count)
     {
