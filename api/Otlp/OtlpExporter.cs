@@ -14,14 +14,21 @@ namespace Praetor.Api.Otlp;
 /// <param name="Resource">Describes this agent.</param>
 internal sealed record OtlpOptions(Uri Url, IReadOnlyDictionary<string, string> Headers, IReadOnlyList<SpanTag> Resource);
 
-/// <summary>Posts spans to a collector, one batch at a time. Spans that it does not take are counted and dropped. Thread-safe.</summary>
+/// <summary>
+/// Posts spans to a collector, one batch at a time, and repeats a post that may succeed later. Lost spans are counted. Thread-safe.
+/// </summary>
 internal sealed partial class OtlpExporter : IAsyncDisposable
 {
     /// <summary>Limit of waiting spans, which hold about 2 MB.</summary>
     public const int MaxQueued = 4096;
 
+    /// <summary>Posts of one batch. The pauses between them add up to about half a minute, unless the collector asks for more.</summary>
+    public const int MaxAttempts = 6;
+
     private const int MaxBatch = 512;
 
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
@@ -85,18 +92,32 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
             var batch = new List<TraceSpan>();
             while (batch.Count < MaxBatch && _queue.Reader.TryRead(out TraceSpan? span))
                 batch.Add(span);
-            if (await PostAsync(batch).ConfigureAwait(false) is not { } error)
-                continue;
-            long dropped = Interlocked.Add(ref _dropped, batch.Count);
-            if (_failures.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))
-                LogFailed(_log, dropped, error);
+            await SendAsync(batch).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns null or the error. The body of the answer is not read.</summary>
-    private async Task<string?> PostAsync(List<TraceSpan> batch)
+    private async Task SendAsync(List<TraceSpan> batch)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, _options.Url) { Content = new ByteArrayContent(OtlpJson.Encode(_options.Resource, batch)) };
+        byte[] body = OtlpJson.Encode(_options.Resource, batch);
+        for (int attempt = 1; ; attempt++)
+        {
+            OtlpAnswer answer = await PostAsync(body).ConfigureAwait(false);
+            bool repeats = answer.RetryAfter is not null && attempt < MaxAttempts;
+            long dropped = Interlocked.Add(ref _dropped, repeats ? 0 : Math.Min(answer.Rejected, batch.Count));
+            if (answer.Error is { } error && _failures.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))
+                LogFailed(_log, dropped, error);
+            if (!repeats)
+                return;
+            // The jitter keeps the agents of a cluster from returning all at once.
+            TimeSpan pause = s_firstPause * (1 << (attempt - 1)) * (0.75 + (Random.Shared.NextDouble() / 2));
+            long ticks = Math.Clamp(answer.RetryAfter!.Value.Ticks, pause.Ticks, s_longestPause.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(ticks), _time, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<OtlpAnswer> PostAsync(byte[] body)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, _options.Url) { Content = new ByteArrayContent(body) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         foreach ((string name, string value) in _options.Headers)
             request.Headers.TryAddWithoutValidation(name, value);
@@ -105,11 +126,12 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, either.Token).ConfigureAwait(false);
-            return response.IsSuccessStatusCode ? null : $"status {(int)response.StatusCode}";
+            return await OtlpAnswer.ReadAsync(response, _time.GetUtcNow(), either.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
         {
-            return failure is HttpRequestException ? failure.GetBaseException().Message : "no answer in time";
+            string error = failure is HttpRequestException ? failure.GetBaseException().Message : "no answer in time";
+            return new OtlpAnswer(error, OtlpAnswer.All, RetryAfter: TimeSpan.Zero);
         }
     }
 
