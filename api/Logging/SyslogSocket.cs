@@ -6,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Praetor.Api.Logging;
 
 /// <summary>
-/// Sends log lines to the machine's syslog daemon over its Unix datagram socket as RFC 3164 says (cli 7.2). A daemon that is slow or gone costs lines, never time. Thread-safe.
+/// Sends log lines to the machine's syslog daemon over its Unix socket, of datagrams or a stream, as RFC 3164 says (cli 7.2). A daemon that
+/// is slow or gone costs lines, never time. Thread-safe.
 /// </summary>
 public sealed class SyslogSocket : IDisposable
 {
@@ -30,6 +31,9 @@ public sealed class SyslogSocket : IDisposable
     private readonly Lock _gate = new();
     private Socket? _socket;
     private bool _isDisposed;
+
+    /// <summary>The end of a line that a stream took only in part. It goes first, so that lines never mix.</summary>
+    private byte[] _unsent = [];
 
     private SyslogSocket(IReadOnlyList<string> paths, int facility)
     {
@@ -81,7 +85,8 @@ public sealed class SyslogSocket : IDisposable
         string line = string.Create(CultureInfo.InvariantCulture,
             $"<{(_facility * 8) + SeverityOf(record.Level)}>{record.Time:MMM} {record.Time.Day,2} {record.Time:HH:mm:ss} {Tag}[{Environment.ProcessId}]: {LogText.Bare(record)}\n");
         byte[] bytes = Encoding.UTF8.GetBytes(line);
-        ReadOnlySpan<byte> sent = bytes.AsSpan(0, Math.Min(bytes.Length, MaxBytes));
+        Span<byte> sent = bytes.AsSpan(0, Math.Min(bytes.Length, MaxBytes));
+        sent[^1] = (byte)'\n';
         lock (_gate)
         {
             // A daemon that was started again has another socket under the same name.
@@ -90,11 +95,20 @@ public sealed class SyslogSocket : IDisposable
         }
     }
 
-    private bool TrySend(ReadOnlySpan<byte> line)
+    private bool TrySend(Span<byte> line)
     {
+        if (_socket is null)
+            return false;
+        // On a stream a newline ends the message, and the text after it could pose as another one.
+        if (_socket.SocketType == SocketType.Stream)
+            line[..^1].Replace((byte)'\n', (byte)' ');
         try
         {
-            return _socket is not null && _socket.Send(line) == line.Length;
+            if (_unsent.Length > 0)
+                _unsent = _unsent[_socket.Send(_unsent)..];
+            if (_unsent.Length == 0)
+                _unsent = line[_socket.Send(line)..].ToArray();
+            return true;
         }
         catch (SocketException full) when (full.SocketErrorCode is SocketError.WouldBlock or SocketError.NoBufferSpaceAvailable)
         {
@@ -111,11 +125,15 @@ public sealed class SyslogSocket : IDisposable
     {
         _socket?.Dispose();
         _socket = null;
-        if (_isDisposed)
-            return false;
+        _unsent = [];
+        return !_isDisposed && (TryConnect(SocketType.Dgram) || TryConnect(SocketType.Stream));
+    }
+
+    private bool TryConnect(SocketType type)
+    {
         foreach (string path in _paths)
         {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { Blocking = false };
+            var socket = new Socket(AddressFamily.Unix, type, ProtocolType.Unspecified) { Blocking = false };
             try
             {
                 socket.Connect(new UnixDomainSocketEndPoint(path));

@@ -71,10 +71,57 @@ public sealed class SyslogSocketTests : IDisposable
         Assert.Equal((null, "Syslog setup error: invalid syslog facility: NOPE"), await SyslogSocket.OpenAsync("NOPE", [DaemonPath], _time, static _ => { }, TestContext.Current.CancellationToken));
     }
 
-    private Socket Listen()
+    [Fact]
+    public async Task On_a_stream_each_message_is_one_line_however_long_it_is()
     {
-        var daemon = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        using Socket daemon = Listen(SocketType.Stream);
+        using (AgentLog log = await OpenAsync())
+        {
+            log.CreateLogger("agent").LogInformation("one\n<0>two");
+            log.CreateLogger("agent").LogInformation("{Text}", new string('x', 9000));
+            log.CreateLogger("agent").LogInformation("last");
+        }
+
+        Assert.Collection(await LinesAsync(daemon),
+            static line => Assert.Matches("^<133>.*agent: one.+two$", line),
+            static line => Assert.Equal(8191, line.Length),
+            static line => Assert.Matches("^<133>.*agent: last$", line));
+    }
+
+    [Fact]
+    public async Task A_stream_that_is_not_read_costs_whole_lines_and_no_time()
+    {
+        using Socket daemon = Listen(SocketType.Stream);
+        (SyslogSocket? socket, _) = await SyslogSocket.OpenAsync("LOCAL0", [DaemonPath], _time, Assert.Fail, CancellationToken.None);
+        using (socket)
+        {
+            for (int i = 0; i < 5000; i++)
+                socket!.Send(LogRecord.Of(default, LogLevel.Information, "agent", new string('x', 4000), null, static (text, _) => text));
+        }
+
+        string[] lines = await LinesAsync(daemon);
+        Assert.InRange(lines.Length, 2, 4999);
+        Assert.All(lines[..^1], static line => Assert.Matches("^<133>[^<]*agent: x{4000}$", line));
+    }
+
+    private async Task<AgentLog> OpenAsync()
+    {
+        (SyslogSocket? socket, _) = await SyslogSocket.OpenAsync("LOCAL0", [DaemonPath], _time, Assert.Fail, CancellationToken.None);
+        return new AgentLog([], LogLevel.Trace, json: false, _time, socket);
+    }
+
+    private static async Task<string[]> LinesAsync(Socket daemon)
+    {
+        using var reader = new StreamReader(new NetworkStream(await daemon.AcceptAsync(TestContext.Current.CancellationToken), true));
+        return (await reader.ReadToEndAsync(TestContext.Current.CancellationToken)).TrimEnd('\n').Split('\n');
+    }
+
+    private Socket Listen(SocketType type = SocketType.Dgram)
+    {
+        var daemon = new Socket(AddressFamily.Unix, type, ProtocolType.Unspecified);
         daemon.Bind(new UnixDomainSocketEndPoint(DaemonPath));
+        if (type == SocketType.Stream)
+            daemon.Listen();
         return daemon;
     }
 
