@@ -44,7 +44,7 @@ public class ConformanceTests
     [InlineData("4", "_plain._udp.service.consul", "A", "NXDOMAIN", "", "SOA", "")]
     [InlineData("4", "_plain._tcp.service.consul", "A", "NOERROR", "_plain._tcp.service.consul. 5 A 10.0.0.1", "", "")]
     [InlineData("5", "_web._tcp.consul", "SRV", "NOERROR", "_web._tcp.consul. 5 SRV 1 1 80 n1.node.dc1.consul.", "", "A TXT")]
-    [InlineData("5", "_web._tcp.consul", "A", "NXDOMAIN", "", "SOA", "")]
+    [InlineData("5", "_web._tcp.consul", "A", "NOERROR", "", "SOA", "")]
     [InlineData("6", "ip.service.consul", "SRV", "NOERROR", "ip.service.consul. 5 SRV 1 1 80 c000020a.addr.dc1.consul.", "", "A TXT")]
     [InlineData("6", "c000020a.addr.dc1.consul", "A", "NOERROR", "c000020a.addr.dc1.consul. 0 A 192.0.2.10", "", "")]
     [InlineData("7", "web.service.dc1.extra.consul", "A", "NXDOMAIN", "", "SOA", "")]

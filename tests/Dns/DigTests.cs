@@ -49,6 +49,10 @@ public class DigTests
     [Theory]
     [InlineData("web.service.consul", "status: NOERROR", "flags: qr aa rd; QUERY: 1, ANSWER: 1, AUTHORITY: 0, ADDITIONAL: 1")]
     [InlineData("+noedns nosuch.service.consul", "status: NXDOMAIN", "flags: qr aa rd; QUERY: 1, ANSWER: 0, AUTHORITY: 1, ADDITIONAL: 0")]
+    [InlineData("service.consul", "status: NOERROR", "flags: qr aa rd; QUERY: 1, ANSWER: 0, AUTHORITY: 1, ADDITIONAL: 1")]
+    [InlineData("+edns=1 +noednsneg web.service.consul", "status: BADVERS", "flags: qr rd; QUERY: 1, ANSWER: 0, AUTHORITY: 0")]
+    [InlineData("+edns=255 +noednsneg +tcp example.com", "status: BADVERS", "EDNS: version: 0")]
+    [InlineData("+edns=1 web.service.consul", "status: NOERROR", "ANSWER: 1")]
     [InlineData("example.com", "status: REFUSED", "flags: qr rd; QUERY: 1, ANSWER: 0, AUTHORITY: 0, ADDITIONAL: 0")]
     public async Task Dig_sees_code_and_flags(string arguments, string status, string flags)
     {

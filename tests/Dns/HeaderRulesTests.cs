@@ -24,6 +24,18 @@ public class HeaderRulesTests
     public void A_packet_shorter_than_a_header_is_ignored(int length) => Assert.Empty(_world.AskRaw(Packet().AsSpan(0, length)));
 
     [Fact]
+    public void An_EDNS_version_above_0_is_BADVERS_with_the_question_and_an_OPT_of_version_0()
+    {
+        byte[] packet = new DnsQuery("n1.node.consul") { EdnsSize = 1232 }.ToBytes();
+        packet[^5] = 1;
+
+        DnsMessage reply = DnsMessage.Parse(_world.AskRaw(packet));
+
+        Assert.Equal((0x8100, "n1.node.consul. A 1", 0x01000000u), (reply.Flags, reply.Question, reply.EdnsFlags));
+        Assert.Empty(reply.Answers);
+    }
+
+    [Fact]
     public void A_response_is_ignored() => Assert.Empty(_world.AskRaw(Packet(flags: 0x8180)));
 
     [Theory]

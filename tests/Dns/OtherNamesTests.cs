@@ -48,7 +48,6 @@ public class OtherNamesTests
     [InlineData("0a0000011.addr.consul")]
     [InlineData("0a00000g.addr.consul")]
     [InlineData("x.0a000001.addr.consul")]
-    [InlineData("addr.consul")]
     public void Bad_hex_is_NXDOMAIN(string name)
     {
         DnsMessage reply = _world.Ask(name);
@@ -76,7 +75,6 @@ public class OtherNamesTests
     [InlineData("nosuch.service.consul", "consul")]
     [InlineData("nosuch.service.alt", "alt")]
     [InlineData("nosuch.service.Alt", "consul")]
-    [InlineData("alt", "consul")]
     public void Negative_answers_carry_the_SOA(string name, string domain)
     {
         DnsMessage reply = _world.Ask(name);
@@ -143,14 +141,55 @@ public class OtherNamesTests
     }
 
     [Theory]
+    [InlineData("alt")]
+    [InlineData("Web.Service.Consul")]
+    [InlineData("web.service.dc1.consul")]
+    [InlineData("srv1.node.dc1.dc.consul")]
+    [InlineData("_web._tcp.service.dc1.consul")]
+    [InlineData("_web._tcp.consul")]
+    [InlineData("_web._tcp.dc1.consul")]
+    [InlineData("0a000001.addr.dc1.consul")]
+    [InlineData("_tcp.query.consul")]
+    [InlineData("connect.consul")]
+    [InlineData("ingress.dc1.consul")]
+    [InlineData("virtual.consul")]
+    [InlineData("1.0.0.10.in-addr.arpa")]
+    [InlineData("8.b.d.0.1.0.0.2.ip6.arpa")]
+    public void A_resolver_that_asks_label_by_label_meets_no_NXDOMAIN(string name)
+    {
+        string[] labels = name.Split('.');
+        for (int skipped = labels.Length - 1; skipped >= 0; skipped--)
+        {
+            foreach (string type in (string[])["A", "SRV"])
+            {
+                string asked = string.Join('.', labels[skipped..]);
+                DnsMessage reply = _world.Ask(asked, type);
+                Assert.Equal((asked, type, "NOERROR"), (asked, type, reply.Code));
+                if (skipped > 0)
+                    Assert.Equal(["SOA"], reply.Answers.Concat(reply.Authority).Select(record => record.Type));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("web.consul")]
+    [InlineData("service.dc2.consul")]
+    [InlineData("dc2.dc.consul")]
+    [InlineData("dc1.peer.consul")]
+    [InlineData("virtual.dc1.consul")]
+    [InlineData("query.dc1.dc.consul")]
+    [InlineData("_tcp.service.dc2.consul")]
+    [InlineData("_tcp.node.consul")]
+    [InlineData("_nosuch._tcp.service.consul")]
+    public void A_name_without_names_below_it_is_NXDOMAIN(string name) => Assert.Equal("NXDOMAIN", _world.Ask(name).Code);
+
+    [Theory]
     [InlineData("9.9.9.9.in-addr.arpa")]
-    [InlineData("0.0.10.in-addr.arpa")]
+    [InlineData("256.10.in-addr.arpa")]
     [InlineData("1.1.0.0.10.in-addr.arpa")]
     [InlineData("256.0.0.10.in-addr.arpa")]
     [InlineData("x.0.0.10.in-addr.arpa")]
-    [InlineData("in-addr.arpa")]
-    [InlineData("arpa")]
-    [InlineData("1.2.ip6.arpa")]
+    [InlineData("12.ip6.arpa")]
     [InlineData("g.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa")]
     [InlineData("home.arpa")]
     public void Unknown_addresses_and_malformed_names_are_NXDOMAIN_with_the_primary_SOA(string name)

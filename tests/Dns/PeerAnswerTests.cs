@@ -39,6 +39,18 @@ public sealed class PeerAnswerTests
     public void An_agent_that_translates_addresses_does_so_for_peers(string name, string address) => Assert.Equal(
         [address], new DnsWorld(new DnsOptions { WanAddressesOutside = "dc1" }).Apply(TestPeer.Create()).Apply(TestPeer.Import(Service("web"))).Ask(name).AnswerData);
 
+    [Theory]
+    [InlineData("east.consul")]
+    [InlineData("virtual.east.consul")]
+    [InlineData("east.peer.consul")]
+    [InlineData("service.east.peer.consul")]
+    public void The_names_above_those_of_a_peer_exist_for_tokens_that_may_read_imports(string name)
+    {
+        Assert.Equal("NOERROR", _world.Ask(name).Code);
+        _world.Token = "named";
+        Assert.Equal("NXDOMAIN", _world.Ask(name).Code);
+    }
+
     [Fact]
     public void Health_in_the_peer_changes_its_answers_and_no_local_one()
     {

@@ -49,7 +49,6 @@ public class ServiceAnswerTests
     [InlineData("web.query.consul")]
     [InlineData("web.ingress.consul")]
     [InlineData("web.connect.consul")]
-    [InlineData("consul")]
     [InlineData("web.unknown.consul")]
     public void An_unknown_service_is_NXDOMAIN_with_SOA(string name)
     {

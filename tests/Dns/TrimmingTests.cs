@@ -199,16 +199,6 @@ public class TrimmingTests
         Assert.Equal("FORMERR", DnsMessage.Parse(World(1).AskRaw([.. packet, .. options])).Code);
     }
 
-    [Fact]
-    public void Higher_EDNS_versions_are_not_rejected()
-    {
-        byte[] packet = new DnsQuery("n1.node.consul") { EdnsSize = 1232 }.ToBytes();
-        packet[^5] = 1; // version
-        DnsMessage reply = DnsMessage.Parse(World(1).AskRaw(packet));
-        Assert.Equal("NOERROR", reply.Code);
-        Assert.Equal(0u, reply.EdnsFlags);
-    }
-
     [Theory]
     [InlineData(5, 592, 5)] // just fits
     [InlineData(5, 593, 4)] // a little too long: one answer less

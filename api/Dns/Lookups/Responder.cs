@@ -165,7 +165,7 @@ public sealed class Responder
     {
         Notes = null;
         RequestVerdict verdict = DnsRequestParser.Parse(packet, out request);
-        if (verdict != RequestVerdict.Question)
+        if (verdict is not (RequestVerdict.Question or RequestVerdict.BadVersion))
         {
             length = verdict switch
             {
@@ -179,6 +179,14 @@ public sealed class Responder
 
         _reply.Clear();
         _question.Set(request.Name, request.Type, null, _backend.Zone);
+        if (verdict == RequestVerdict.BadVersion)
+        {
+            // The code of this reply is in its OPT record.
+            _reply.IsAuthoritative = false;
+            length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, transport, reply);
+            return true;
+        }
+
         bool isElsewhere = _question.Parts.Zone == ZoneKind.Elsewhere;
         // DS records belong to the parent zone, even for the served domains themselves (dns 1).
         if (settings.Options.Recurses && (isElsewhere || request.Type == RecordType.Ds))
@@ -233,7 +241,7 @@ public sealed class Responder
         else if (IsAboutDomain)
             FillAuthority(scope);
         else
-            FillCatalog(scope);
+            FillCatalog(scope, asker);
         if (scope.Reader is not null && (needsState || IsAboutDomain))
             Notes = CatalogLookup.Explain(scope, _question);
     }
@@ -277,17 +285,38 @@ public sealed class Responder
         _reply.Fail(ResponseCode.ServerFailure);
     }
 
-    private void FillCatalog(LookupScope scope)
+    private void FillCatalog(LookupScope scope, in DnsClientInfo asker)
     {
         _reply.HasSubnetScope = _question.Parts.Kind == NameKind.Query;
-        Conclude(scope, _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0));
+        LookupOutcome outcome = _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0);
+        // A name with names below it exists. NXDOMAIN would deny them all to resolvers that ask label by label (RFC 8020, RFC 9156).
+        bool isAbsent = outcome == LookupOutcome.Invalid || (outcome == LookupOutcome.NotFound && IsAbsenceCertain);
+        Conclude(scope, isAbsent && IsParentName(asker) ? LookupOutcome.NoData : outcome);
+    }
+
+    /// <summary>Only a server in contact with a leader knows that a name does not exist.</summary>
+    private bool IsAbsenceCertain => !_isLastKnown && _backend.State.KnowsLeader;
+
+    private bool IsParentName(in DnsClientInfo asker)
+    {
+        if (ParentName.Parse(_question.LowerName, _question.Parts) is not { } parent)
+            return false;
+        if (parent.Place.IsEmpty)
+            return true;
+        string place = _question.Text(parent.Place, stackalloc char[DnsLimits.NameChars]).ToString();
+        if (parent.MayBeDatacenter && (place == _backend.Zone.Datacenter || _backend.State.Others?.Knows(place) == true))
+            return true;
+        if (!parent.MayBePeer || _backend.State.Root.Peerings.Find(place) is null || RightsOf(asker) is not { } rights)
+            return false;
+        _scope!.See(_backend.State.Root, rights);
+        return _scope.Root.Viewer?.SeesImports() != false;
     }
 
     private void FillReverse(LookupScope scope)
     {
         _reply.IsTrimmable = false;
         LookupOutcome outcome = _reverse.Answer(scope, _question, _reply.Answers);
-        if (scope.Settings.Options.Recurses && outcome is LookupOutcome.NotFound or LookupOutcome.Invalid)
+        if (scope.Settings.Options.Recurses && outcome != LookupOutcome.Answered)
             _missing = Recurse;
         Conclude(scope, outcome);
         if (outcome == LookupOutcome.Answered && _question.Type == RecordType.Soa)
@@ -318,9 +347,9 @@ public sealed class Responder
             return;
         }
 
-        // Only a server in contact with a leader knows that a name does not exist. Clients would cache a wrong negative answer for minutes.
+        // Clients would cache a wrong negative answer for minutes.
         bool lacksVirtual = _isLastKnown && _question.Parts.Kind == NameKind.Virtual && _reply.Answers.Count == 0;
-        if (lacksVirtual || (outcome == LookupOutcome.NotFound && (_isLastKnown || !_backend.State.KnowsLeader)))
+        if (lacksVirtual || (outcome == LookupOutcome.NotFound && !IsAbsenceCertain))
         {
             _reply.Fail(ResponseCode.ServerFailure);
             return;

@@ -23,7 +23,7 @@ public sealed class ReverseLookup(DnsZone zone)
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers)
     {
         if (ParseAddress(question.LowerName, question.Parts.DomainOffset) is not { } address)
-            return LookupOutcome.Invalid;
+            return IsNetwork(question.LowerName, question.Parts.DomainOffset) ? LookupOutcome.NoData : LookupOutcome.Invalid;
         if (FindName(scope.Tables, address.ToString()) is not { } target)
             return LookupOutcome.NotFound;
         answers.Add(new AnswerRecord { Type = RecordType.Ptr, Target = target });
@@ -50,6 +50,22 @@ public sealed class ReverseLookup(DnsZone zone)
                 services.TryAdd(service.Address, service.Name);
         }
         return new AddressIndex(services);
+    }
+
+    /// <summary>True for a name above addresses, such as <c>10.in-addr.arpa</c>.</summary>
+    private static bool IsNetwork(ReadOnlySpan<byte> lowerName, int arpaOffset)
+    {
+        if (arpaOffset == 0)
+            return true;
+        Span<char> buffer = stackalloc char[DnsLimits.NameChars];
+        return buffer[..NameText.Write(lowerName, new LabelRun(0, arpaOffset), buffer)].ToString().Split('.') switch
+        {
+            [.. { Length: < Ipv4Labels } bytes, "in-addr"] =>
+                Array.TrueForAll(bytes, static label => byte.TryParse(label, NumberStyles.None, CultureInfo.InvariantCulture, out _)),
+            [.. { Length: < Ipv6Labels } digits, "ip6"] =>
+                Array.TrueForAll(digits, static label => label is [var digit] && char.IsAsciiHexDigit(digit)),
+            _ => false,
+        };
     }
 
     /// <summary>Parses <c>4.3.2.1.in-addr.arpa</c>, or 32 hexadecimal digits in <c>ip6.arpa</c>; null for other names.</summary>

@@ -44,7 +44,8 @@ public static class QueryNameParser
         return query;
     }
 
-    private static NameKind KindOf(ReadOnlySpan<byte> label) => label.Length switch
+    /// <summary>The kind that a label names; <see cref="NameKind.Invalid"/> for other labels.</summary>
+    internal static NameKind KindOf(ReadOnlySpan<byte> label) => label.Length switch
     {
         4 when label.SequenceEqual("node"u8) => NameKind.Node,
         4 when label.SequenceEqual("addr"u8) => NameKind.Address,

@@ -17,6 +17,9 @@ public enum RequestVerdict : byte
 
     /// <summary>The header announces a question, but the body is empty.</summary>
     Empty,
+
+    /// <summary>A valid question with an EDNS version above 0.</summary>
+    BadVersion,
 }
 
 /// <summary>A parsed request. It points into the packet and is only valid as long as the packet's buffer.</summary>
@@ -49,6 +52,9 @@ public readonly ref struct EdnsRequest
 {
     /// <summary>True if the request has an OPT record.</summary>
     public bool Present { get; init; }
+
+    /// <summary>EDNS version. Options are read only for version 0.</summary>
+    public byte Version { get; init; }
 
     /// <summary>UDP payload size that the client accepts, as sent.</summary>
     public ushort UdpSizeBytes { get; init; }

@@ -12,7 +12,7 @@ public static class DnsRequestParser
 
     /// <summary>
     /// Parses a packet. Id and flags of <paramref name="request"/> are set unless the packet is too short; the question only for
-    /// <see cref="RequestVerdict.Question"/>.
+    /// <see cref="RequestVerdict.Question"/> and <see cref="RequestVerdict.BadVersion"/>.
     /// </summary>
     public static RequestVerdict Parse(ReadOnlySpan<byte> packet, out DnsRequest request)
     {
@@ -54,7 +54,7 @@ public static class DnsRequestParser
             Type = (RecordType)BinaryPrimitives.ReadUInt16BigEndian(body[nameBytes..]),
             Edns = edns,
         };
-        return RequestVerdict.Question;
+        return edns.Version == 0 ? RequestVerdict.Question : RequestVerdict.BadVersion;
     }
 
     /// <summary>
@@ -70,7 +70,9 @@ public static class DnsRequestParser
                 return false;
             if (type != RecordType.Opt)
                 continue;
-            if (!TryReadOptions(data, size, out EdnsRequest found))
+            // Before the data of OPT stand the version (1 byte), flags (2) and the data's length (2).
+            var found = new EdnsRequest { Present = true, UdpSizeBytes = size, Version = packet[offset - data.Length - 5] };
+            if (found.Version == 0 && !TryReadOptions(data, size, out found))
                 return false;
             if (i >= skip)
                 edns = found;

@@ -132,7 +132,8 @@ public ref struct DnsWriter
         if (size > _buffer.Length - Position)
             return false;
         Span<byte> opt = _buffer.Slice(Position, size);
-        opt.Clear(); // root owner, extended code, version and flags are all zero
+        opt.Clear(); // root owner, version and flags are all zero
+        opt[5] = edns.Version == 0 ? (byte)0 : (byte)1; // upper bits of the response code: BADVERS is 16 (RFC 6891 6.1.3)
         BinaryPrimitives.WriteUInt16BigEndian(opt[1..], (ushort)RecordType.Opt);
         BinaryPrimitives.WriteUInt16BigEndian(opt[3..], edns.UdpSizeBytes);
         BinaryPrimitives.WriteUInt16BigEndian(opt[9..], (ushort)(size - 11));
