@@ -7,7 +7,10 @@ namespace Praetor.Api.Http.Catalog;
 public static partial class CatalogJson
 {
     /// <summary>A check of a node or service.</summary>
-    public static void HealthCheck(GoJsonWriter json, CheckRecord check)
+    public static void HealthCheck(GoJsonWriter json, CheckRecord check) => HealthCheck(json, check, check.ServiceTags ?? []);
+
+    /// <summary>The same with these tags of its service, which transactions show as null if none were given.</summary>
+    public static void HealthCheck(GoJsonWriter json, CheckRecord check, string[]? serviceTags)
     {
         json.BeginObject();
         json.Member("Node"u8, check.Node);
@@ -19,7 +22,7 @@ public static partial class CatalogJson
         json.Member("ServiceID"u8, check.ServiceId);
         json.Member("ServiceName"u8, check.ServiceName);
         json.Name("ServiceTags"u8);
-        json.StringListOrEmpty(check.ServiceTags);
+        json.StringList(serviceTags);
         json.Member("Type"u8, check.Type);
         json.Member("Interval"u8, check.Interval);
         json.Member("Timeout"u8, check.Timeout);

@@ -36,14 +36,17 @@ public static partial class CatalogJson
     }
 
     /// <summary>A service as node lists and health answers show it.</summary>
-    public static void NodeService(GoJsonWriter json, ServiceRecord service)
+    public static void NodeService(GoJsonWriter json, ServiceRecord service) => NodeService(json, service, service.Tags ?? []);
+
+    /// <summary>The same with these tags, which transactions show as null if none were given.</summary>
+    public static void NodeService(GoJsonWriter json, ServiceRecord service, string[]? tags)
     {
         json.BeginObject();
         json.MemberIfNotEmpty("Kind"u8, service.Kind);
         json.Member("ID"u8, service.Id);
         json.Member("Service"u8, service.Name);
         json.Name("Tags"u8);
-        json.StringListOrEmpty(service.Tags);
+        json.StringList(tags);
         json.Member("Address"u8, service.Address);
         if (service.TaggedAddresses is { Count: > 0 })
         {

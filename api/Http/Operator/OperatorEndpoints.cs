@@ -62,7 +62,8 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
 
     private static async ValueTask TransferLeaderAsync(ApiRequest request)
     {
-        if (await request.Services.Runtime.TransferLeadershipAsync(request.Query.HasValue("id") ? request.Query.Get("id") : null, request.Aborted).ConfigureAwait(false) is { } reason)
+        string? id = request.Query.HasValue("id") ? request.Query.Get("id") : null;
+        if (await TransferAsync(request.Services.Runtime, id, request.Aborted).ConfigureAwait(false) is { } reason)
         {
             await request.RespondErrorAsync(500, reason).ConfigureAwait(false);
             return;
@@ -74,6 +75,18 @@ public sealed class OperatorEndpoints(Func<IReadOnlyList<Member>> lanMembers)
             json.Member("Success"u8, true);
             json.EndObject();
         }).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Returns null or the refusal. The leader as target is refused before the first attempt. Raft itself accepts it, because an attempt
+    /// that is repeated after a lost answer finds the target leading.
+    /// </summary>
+    private static async Task<string?> TransferAsync(ServerRuntime runtime, string? id, CancellationToken cancellation)
+    {
+        RaftConfiguration configuration = await runtime.ConfigurationAsync(isStale: false, cancellation).ConfigureAwait(false);
+        return configuration.Servers.Any(server => server.IsLeader && server.Server.Id == id)
+            ? "cannot transfer leadership to itself"
+            : await runtime.TransferLeadershipAsync(id, cancellation).ConfigureAwait(false);
     }
 
     private void Write(GoJsonWriter json, RaftConfiguration configuration)

@@ -46,12 +46,12 @@ internal static class TxnJson
             else if (result.Service is { } service)
             {
                 json.Name("Service"u8);
-                CatalogJson.NodeService(json, service);
+                CatalogJson.NodeService(json, service, service.Tags);
             }
             else
             {
                 json.Name("Check"u8);
-                CatalogJson.HealthCheck(json, result.Check!);
+                CatalogJson.HealthCheck(json, result.Check!, result.Check!.ServiceTags);
             }
 
             json.EndObject();

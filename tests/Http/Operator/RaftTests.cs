@@ -51,11 +51,12 @@ public class RaftTests
     }
 
     [Fact]
-    public async Task A_repeated_request_finds_the_server_as_leader()
+    public async Task The_leader_cannot_be_the_target_but_a_repeated_attempt_may_find_it_leading()
     {
         await using TestServer server = await StartAsync();
         string id = (await server.GetAsync("/v1/operator/raft/configuration")).Body.Split('"')[5];
         Reply reply = await server.SendAsync("POST", $"/v1/operator/raft/transfer-leader?id={id}");
-        Assert.Equal((200, "{\"Success\":true}"), (reply.Status, reply.Body));
+        Assert.Equal((500, "cannot transfer leadership to itself"), (reply.Status, reply.Body));
+        Assert.Null(await server.Runtime.TransferLeadershipAsync(id, TestContext.Current.CancellationToken));
     }
 }

@@ -286,6 +286,27 @@ public sealed class TxnTests : IAsyncLifetime
         Assert.Equal(before, _server.Runtime.Heap.Count);
     }
 
+    [Theory]
+    [InlineData("", "null")]
+    [InlineData(""", "Tags": []""", "[]")]
+    [InlineData(""", "Tags": ["a"]""", """["a"]""")]
+    public async Task Tags_are_shown_as_they_were_given(string given, string shown)
+    {
+        foreach (string verb in new[] { "set", "get" })
+        {
+            (_, JsonElement answer) = await TxnAsync($$$"""
+                [{"Service": {"Verb": "{{{verb}}}", "Node": "n1", "Service": {"ID": "s", "Service": "s"{{{given}}} } } },
+                 {"Check": {"Verb": "{{{verb}}}", "Check": {"Node": "n1", "CheckID": "of-s", "Name": "c", "ServiceID": "s"} } },
+                 {"Check": {"Verb": "{{{verb}}}", "Check": {"Node": "n1", "CheckID": "of-node", "Name": "c"} } }]
+                """);
+
+            string Shown(int at, string kind, string name) =>
+                answer.GetProperty("Results")[at].GetProperty(kind).GetProperty(name).GetRawText();
+            Assert.Equal((shown, shown), (Shown(0, "Service", "Tags"), Shown(1, "Check", "ServiceTags")));
+            Assert.Equal("null", Shown(2, "Check", "ServiceTags"));
+        }
+    }
+
     private async Task<(int Status, JsonElement Answer)> TxnAsync(string body)
     {
         Reply reply = await _server.PutAsync("/v1/txn", body);
