@@ -1,3 +1,4 @@
+using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.State.Catalog;
 
@@ -13,6 +14,15 @@ public static class ConfigLoader
         AgentConfig? config = null;
         var error = ConfigSources.Merge(input, warnings, out var merged) ?? Read(new ConfigReader(merged, input.DevMode, host, warnings), out config);
         return new ConfigLoad(error is null ? config : null, error, warnings);
+    }
+
+    /// <summary>The configuration that is in effect when an agent that started with one has reloaded another.</summary>
+    internal static AgentConfig AfterReload(AgentConfig running, AgentConfig loaded)
+    {
+        var keys = new ConfigReader(ReloadableKeys.InEffect(running.Keys.Root, loaded.Keys.Root), running.DevMode, running.Keys.Host, []);
+        _ = AddressSettings.Read(keys, running.Ports, out AddressSettings? addresses);
+        // An automatic reload leaves out changes of security settings, so the keys do not tell which of those apply.
+        return new AgentConfig(keys, running.Ports, addresses ?? running.Addresses) { NodeId = running.NodeId, Tls = loaded.Tls };
     }
 
     /// <summary>Operators know the errors in this order (config 7). Bad values are collected meanwhile, and reported together before the last rules.</summary>

@@ -36,7 +36,7 @@ internal static class AgentEndpoints
             Mesh = config.Mesh.ConnectEnabled ? context.Keep(MeshOf(context, datacenter)) : null,
             Bootstrap = config.Bootstrap,
             HasCoordinates = !config.DisableCoordinates,
-            DebugConfig = json => DebugConfig.Write(config, json),
+            DebugConfig = json => DebugConfig.Write(reload.InEffect, json),
             LeaveAsync = () => leave.RunAsync(CancellationToken.None),
             Left = leave.SetAnswered,
             ReloadAsync = reload.RunAsync,

@@ -48,6 +48,25 @@ public sealed class ReloadTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_reload_the_agent_shows_the_configuration_in_effect()
+    {
+        await using HostedAgent agent = await StartAsync("""node_meta { a = "1" }, max_query_time = "1m", limits { rpc_max_burst = 5 }""");
+        string before = (await agent.JsonAsync("/v1/agent/self")).GetProperty("DebugConfig").GetRawText();
+
+        await ReloadAsync(agent, """
+            log_level = "trace", node_meta { b = "2" }, recursors = ["127.0.0.1:1"], limits { rpc_max_burst = 7 }
+            max_query_time = "2m", ports { https = 8444 }, disable_coordinates = true
+            """);
+
+        JsonElement after = (await agent.JsonAsync("/v1/agent/self")).GetProperty("DebugConfig");
+        IEnumerable<string> changed = JsonSerializer.Deserialize<JsonElement>(before).EnumerateObject()
+            .Where(field => !JsonElement.DeepEquals(field.Value, after.GetProperty(field.Name))).Select(static field => field.Name);
+        Assert.Equal(["DNSRecursors", "Logging", "NodeMeta", "RPCMaxBurst"], changed);
+        Assert.Equal("""{"b":"2"}""", after.GetProperty("NodeMeta").GetRawText());
+        Assert.Equal("trace", after.GetProperty("Logging").GetProperty("LogLevel").GetString());
+    }
+
+    [Fact]
     public async Task A_reload_changes_the_connection_limit()
     {
         await using HostedAgent agent = await StartAsync("");

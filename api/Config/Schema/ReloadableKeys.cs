@@ -25,6 +25,27 @@ internal static class ReloadableKeys
         return [.. pending];
     }
 
+    /// <summary>The keys in effect after a reload: the loaded ones where they may change, else those of the start.</summary>
+    public static ConfigValue InEffect(ConfigValue running, ConfigValue loaded) => Merge("", running, loaded);
+
+    private static ConfigValue Merge(string path, ConfigValue running, ConfigValue loaded)
+    {
+        if (running.Kind != ConfigKind.Object && loaded.Kind != ConfigKind.Object)
+            return Contains(path) ? loaded : running;
+        var merged = ConfigValue.NewObject();
+        foreach ((string name, _) in running.Members.Concat(loaded.Members))
+        {
+            string key = path.Length == 0 ? name : $"{path}.{name}";
+            if (merged.Find(name) is not null)
+                continue;
+            ConfigValue value = Merge(key, running.Find(name) ?? ConfigValue.Null, loaded.Find(name) ?? ConfigValue.Null);
+            if (value is not ({ Kind: ConfigKind.Null } or { Kind: ConfigKind.Object, Members.Count: 0 }))
+                merged.Set(name, value);
+        }
+
+        return merged;
+    }
+
     private static void Compare(string path, ConfigValue running, ConfigValue loaded, SortedSet<string> pending)
     {
         foreach (string name in running.Members.Concat(loaded.Members).Select(static member => member.Key).Distinct(StringComparer.Ordinal))
