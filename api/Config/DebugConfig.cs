@@ -34,7 +34,7 @@ public static partial class DebugConfig
         fields["AutoReloadConfig"] = config.AutoReload;
         fields["Bootstrap"] = config.Bootstrap;
         fields["BootstrapExpect"] = Number(config.BootstrapExpect);
-        fields["BuildDate"] = ProductVersion.BuildDate;
+        fields["BuildDate"] = BuildStamp.Current.Date;
         fields["CheckOutputMaxSize"] = Number(config.Checks.OutputMaxSizeBytes);
         fields["CheckUpdateInterval"] = Duration(config.Checks.UpdateInterval);
         fields["CheckDeregisterIntervalMin"] = "1m0s";
@@ -63,7 +63,7 @@ public static partial class DebugConfig
         fields["NodeName"] = config.NodeName;
         fields["PidFile"] = config.PidFile;
         fields["PrimaryDatacenter"] = config.PrimaryDatacenter;
-        fields["Revision"] = "";
+        fields["Revision"] = BuildStamp.Current.Commit;
         fields["ServerMode"] = config.Server;
         fields["ServerName"] = config.ServerName;
         fields["Services"] = config.Registrations.Services.Select(service => (object?)service.Service.Name).ToList();

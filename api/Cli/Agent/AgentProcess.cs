@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Hosting;
 using Praetor.Api.Logging;
-using Praetor.Core;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -44,7 +43,7 @@ internal sealed class AgentProcess
             io.Out.Write(StartupBanner.Render(start.Config));
         log.Start();
         var process = new AgentProcess(start, log, signals, io);
-        ProcessLog.Starting(process._log, ProductVersion.Own);
+        ProcessLog.Starting(process._log, BuildStamp.Current.Release);
         foreach (var warning in start.Warnings)
             ProcessLog.ConfigWarning(process._log, warning);
         var code = await process.RunAsync(cancellation).ConfigureAwait(false);

@@ -48,8 +48,7 @@ internal static class StartupBanner
             $"Verify Incoming: {Bool(rpc.VerifyIncoming)}, Verify Outgoing: {Bool(rpc.VerifyOutgoing)} (Verify Hostname: {Bool(config.Tls.VerifyServerHostname)}), Min Version: {rpc.MinVersion}");
     }
 
-    private static string BuildDate() => DateTimeOffset.Parse(ProductVersion.BuildDate, CultureInfo.InvariantCulture)
-        .ToUniversalTime().ToString("yyyy-MM-dd HH:mm:ss +0000 'UTC'", CultureInfo.InvariantCulture);
+    private static string BuildDate() => BuildStamp.Current.Time.ToString("yyyy-MM-dd HH:mm:ss +0000 'UTC'", CultureInfo.InvariantCulture);
 
     private static string Bool(bool value) => value ? "true" : "false";
 }

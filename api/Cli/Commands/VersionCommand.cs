@@ -29,10 +29,10 @@ internal sealed class VersionCommand : CliCommand
         switch (_format.Get(call.Flags))
         {
             case "pretty":
-                call.Io.Out.Write(Pretty());
+                call.Io.Out.Write(Pretty(BuildStamp.Current));
                 return Task.FromResult(ExitCode.Success);
             case "json":
-                call.Io.Out.Write(Json());
+                call.Io.Out.Write(Json(BuildStamp.Current));
                 return Task.FromResult(ExitCode.Success);
             case var other:
                 return Task.FromResult(call.Io.Fail($"Unknown format: {other}"));
@@ -40,26 +40,28 @@ internal sealed class VersionCommand : CliCommand
     }
 
     /// <summary>The first line is what clients parse; our own version follows what Consul prints.</summary>
-    private static string Pretty() => $"""
+    internal static string Pretty(BuildStamp build) => $"""
         Consul v{ProductVersion.ConsulLevel}
-        Build Date {ProductVersion.BuildDate}
+        Build Date {build.Date}
         Protocol {ProtocolDefault} spoken by default, understands {ProtocolMin} to {ProtocolMax} (agent will automatically use protocol >{ProtocolDefault} when speaking to compatible agents)
         Praetor v{ProductVersion.Own}
+        Revision {(build.Commit.Length > 0 ? build.Commit : "unknown")}
 
 
         """;
 
-    private static string Json() => $$"""
+    internal static string Json(BuildStamp build) => $$"""
         {
            "Version": "{{ProductVersion.ConsulLevel}}",
-           "Revision": "",
+           "Revision": "{{build.Commit}}",
            "Prerelease": "",
-           "BuildDate": "{{ProductVersion.BuildDate}}",
+           "BuildDate": "{{build.Date}}",
            "RPC": {
               "Default": {{ProtocolDefault}},
               "Min": {{ProtocolMin}},
               "Max": {{ProtocolMax}}
-           }
+           },
+           "PraetorVersion": "{{ProductVersion.Own}}"
         }
 
         """;

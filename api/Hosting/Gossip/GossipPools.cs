@@ -198,6 +198,7 @@ internal sealed class GossipPools
     private static ServerFacts FactsOf(AgentConfig config, string clusterId) => new()
     {
         ClusterId = clusterId,
+        Release = BuildStamp.Current.Release,
         RpcPort = config.Ports.Server,
         GrpcTlsPort = ServerPeering.PortOf(config),
         SerfLanPort = config.Ports.SerfLan,

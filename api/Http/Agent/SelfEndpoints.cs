@@ -37,8 +37,8 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
     public static ValueTask VersionAsync(ApiRequest request) => request.RespondJsonAsync(static json =>
     {
         json.BeginObject();
-        json.Member("SHA"u8, "");
-        json.Member("BuildDate"u8, ProductVersion.BuildDate);
+        json.Member("SHA"u8, BuildStamp.Current.Commit);
+        json.Member("BuildDate"u8, BuildStamp.Current.Date);
         json.Member("HumanVersion"u8, ProductVersion.ConsulLevel);
         json.Member("FIPS"u8, "");
         json.EndObject();
@@ -52,10 +52,10 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         json.Member("PrimaryDatacenter"u8, parts.PrimaryDatacenter.Length > 0 ? parts.PrimaryDatacenter : agent.Datacenter);
         json.Member("NodeName"u8, agent.NodeName);
         json.Member("NodeID"u8, agent.NodeId);
-        json.Member("Revision"u8, "");
+        json.Member("Revision"u8, BuildStamp.Current.Commit);
         json.Member("Server"u8, parts.Consensus is not null);
         json.Member("Version"u8, ProductVersion.ConsulLevel);
-        json.Member("BuildDate"u8, ProductVersion.BuildDate);
+        json.Member("BuildDate"u8, BuildStamp.Current.Date);
         json.EndObject();
     }
 

@@ -18,7 +18,13 @@ internal sealed class SelfStats(AgentDependencies parts)
     {
         json.BeginObject();
         Section(json, "agent"u8, Agent());
-        Section(json, "build"u8, new() { ["prerelease"] = "", ["revision"] = "", ["version"] = ProductVersion.ConsulLevel, ["version_metadata"] = "" });
+        Section(json, "build"u8, new()
+        {
+            ["prerelease"] = "",
+            ["revision"] = BuildStamp.Current.Commit,
+            ["version"] = ProductVersion.ConsulLevel,
+            ["version_metadata"] = "",
+        });
         Section(json, "consul"u8, consensus is null ? Client() : Server(consensus));
         if (consensus is not null)
             Section(json, "raft"u8, Raft(consensus));

@@ -111,6 +111,7 @@ public static class AutopilotEndpoints
         json.Name("Meta"u8);
         json.StringMapOrEmpty(catalog.FindNode(server.Name) is { } node && node.Id == server.Id ? node.Meta : null);
         json.Member("NodeType"u8, "voter");
+        json.Member("PraetorVersion"u8, OwnMember.ReleaseOf(server.Tags));
         json.EndObject();
     }
 

@@ -101,7 +101,7 @@ internal sealed class Peer(string name, PeerFacts facts)
 }
 
 /// <summary>Encodes tags as metadata of a member, at most <see cref="MaxBytes"/> long (gossip-raft 1.1).</summary>
-internal static class TagCodec
+public static class TagCodec
 {
     public const int MaxBytes = 512;
 

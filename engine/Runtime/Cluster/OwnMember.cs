@@ -48,6 +48,9 @@ public sealed record ServerFacts
 
     /// <summary>True if an internal CA for RPC is configured.</summary>
     public bool UsesTls { get; init; }
+
+    /// <summary>Praetor's own version with the commit.</summary>
+    public string Release { get; init; } = ProductVersion.Own;
 }
 
 /// <summary>Describes this agent as a gossip member (gossip-raft 3.1). Pure.</summary>
@@ -55,6 +58,16 @@ public static class OwnMember
 {
     /// <summary>Tag of a server in the LAN pool whose address for other datacenters is another one (datacenters 1.2). Consul has no such tag, and its clients ignore it.</summary>
     public const string WanAddressTag = "wan_addr";
+
+    /// <summary>Tag with Praetor's own version and commit; <c>build</c> has the level of Consul's API.</summary>
+    private const string ReleaseTag = "praetor";
+
+    /// <summary>The version that all releases without <see cref="ReleaseTag"/> report.</summary>
+    private const string UntaggedRelease = "0.1.0";
+
+    /// <summary>The release of the member with these tags; empty for a server that gossip does not know, and so has no tags.</summary>
+    public static string ReleaseOf(IReadOnlyDictionary<string, string> tags) =>
+        tags.GetValueOrDefault(ReleaseTag) ?? (tags.Count > 0 ? UntaggedRelease : "");
 
     /// <summary>The member of a server in the LAN pool.</summary>
     public static Member Lan(AgentOptions agent, ServerFacts server)
@@ -64,7 +77,7 @@ public static class OwnMember
             tags["wan_join_port"] = Text(server.SerfWanPort);
         if (server.SerfWanPort > 0 && server.WanAddress.Length > 0 && server.WanAddress != agent.Address)
             tags[WanAddressTag] = server.WanAddress;
-        return new Member { Name = agent.NodeName, Addr = agent.Address, Port = server.SerfLanPort, Tags = tags, Status = MemberStatus.Alive };
+        return InLan(agent, server, tags);
     }
 
     /// <summary>The member of a client agent in the LAN pool.</summary>
@@ -76,7 +89,7 @@ public static class OwnMember
         tags["role"] = "node";
         if (facts.AdvertiseReconnectTimeout.Length > 0)
             tags["rc_tm"] = facts.AdvertiseReconnectTimeout;
-        return new Member { Name = agent.NodeName, Addr = agent.Address, Port = facts.SerfLanPort, Tags = tags, Status = MemberStatus.Alive };
+        return InLan(agent, facts, tags);
     }
 
     /// <summary>The member of a server in the WAN pool; null without a WAN pool.</summary>
@@ -85,9 +98,27 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = WanTags(agent, server),
+        Tags = WithRelease(WanTags(agent, server), server.Release),
         Status = MemberStatus.Alive,
     };
+
+    private static Member InLan(AgentOptions agent, ServerFacts facts, SortedList<string, string> tags) => new()
+    {
+        Name = agent.NodeName,
+        Addr = agent.Address,
+        Port = facts.SerfLanPort,
+        Tags = WithRelease(tags, facts.Release),
+        Status = MemberStatus.Alive,
+    };
+
+    /// <summary>The release only informs. It gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
+    private static SortedList<string, string> WithRelease(SortedList<string, string> tags, string release)
+    {
+        tags[ReleaseTag] = release;
+        if (TagCodec.Encode(tags).Length > TagCodec.MaxBytes)
+            tags.Remove(ReleaseTag);
+        return tags;
+    }
 
     private static SortedList<string, string> WanTags(AgentOptions agent, ServerFacts server)
     {

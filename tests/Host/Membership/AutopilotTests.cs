@@ -75,6 +75,7 @@ public sealed class AutopilotTests(SharedCluster cluster) : IClassFixture<Shared
 
         JsonElement leading = state.GetProperty("Servers").GetProperty(state.GetProperty("Leader").GetString()!);
         Assert.Equal((leader.Name, "leader", "voter", false), (leading.GetProperty("Name").GetString(), leading.GetProperty("Status").GetString(), leading.GetProperty("NodeType").GetString(), leading.GetProperty("ReadReplica").GetBoolean()));
+        Assert.Equal(Praetor.Core.ProductVersion.Own, leading.GetProperty("PraetorVersion").GetString());
         Assert.Equal(3, state.GetProperty("Voters").GetArrayLength());
         Assert.True(leading.GetProperty("Meta").TryGetProperty("consul-network-segment", out _));
     }

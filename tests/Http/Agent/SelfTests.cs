@@ -6,7 +6,12 @@ namespace Praetor.Tests.Http.Agent;
 /// <summary>self, version, members, leave, reload, force-leave (http-agent 2.1, 2.2, 2.3, 2.4).</summary>
 public sealed class SelfTests
 {
-    private const string Member = """{"Name":"n1","Addr":"127.0.0.1","Port":8301,"Tags":{"acls":"0","build":"1.21.4:","dc":"dc1","feature_level":"6","ft_fs":"1","ft_si":"1","id":"11111111-2222-3333-4444-555555555555","port":"8300","raft_vsn":"3","role":"consul","segment":"","vsn":"2","vsn_max":"3","vsn_min":"2","wan_join_port":"8302"},"Status":1,"ProtocolMin":1,"ProtocolMax":5,"ProtocolCur":2,"DelegateMin":2,"DelegateMax":5,"DelegateCur":4}""";
+    private const string Member =
+        "{\"Name\":\"n1\",\"Addr\":\"127.0.0.1\",\"Port\":8301,\"Tags\":{\"acls\":\"0\",\"build\":\"1.21.4:\",\"dc\":\"dc1\","
+        + "\"feature_level\":\"6\",\"ft_fs\":\"1\",\"ft_si\":\"1\",\"id\":\"11111111-2222-3333-4444-555555555555\",\"port\":\"8300\","
+        + "\"praetor\":\"0.2.0+1a2b3c4d\",\"raft_vsn\":\"3\",\"role\":\"consul\",\"segment\":\"\",\"vsn\":\"2\",\"vsn_max\":\"3\","
+        + "\"vsn_min\":\"2\",\"wan_join_port\":\"8302\"},\"Status\":1,\"ProtocolMin\":1,\"ProtocolMax\":5,\"ProtocolCur\":2,"
+        + "\"DelegateMin\":2,\"DelegateMax\":5,\"DelegateCur\":4}";
 
     [Fact]
     public async Task Self_has_these_parts()
@@ -14,7 +19,10 @@ public sealed class SelfTests
         await using AgentServer agent = await AgentServer.StartAsync();
         JsonElement self = await agent.JsonAsync("/v1/agent/self");
         Assert.Equal("Config,DebugConfig,Coord,Member,Stats,Meta", string.Join(',', self.EnumerateObject().Select(part => part.Name)));
-        Assert.Equal("""{"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"n1","NodeID":"11111111-2222-3333-4444-555555555555","Revision":"","Server":true,"Version":"1.21.4","BuildDate":"2026-11-20T00:00:00Z"}""",
+        Assert.Equal("""
+            {"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"n1","NodeID":"11111111-2222-3333-4444-555555555555",
+            "Revision":"","Server":true,"Version":"1.21.4","BuildDate":"1970-01-01T00:00:00Z"}
+            """.ReplaceLineEndings(""),
             self.GetProperty("Config").GetRawText());
         Assert.Equal("""{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0.00001}""", self.GetProperty("Coord").GetRawText());
         Assert.Equal(Member, self.GetProperty("Member").GetRawText());
@@ -40,7 +48,8 @@ public sealed class SelfTests
     public async Task Version_is_one_object()
     {
         await using AgentServer agent = await AgentServer.StartAsync();
-        Assert.Equal("""{"SHA":"","BuildDate":"2026-11-20T00:00:00Z","HumanVersion":"1.21.4","FIPS":""}""", (await agent.GetAsync("/v1/agent/version")).Body);
+        Assert.Equal("""{"SHA":"","BuildDate":"1970-01-01T00:00:00Z","HumanVersion":"1.21.4","FIPS":""}""",
+            (await agent.GetAsync("/v1/agent/version")).Body);
     }
 
     [Theory]
