@@ -12,7 +12,7 @@ internal static partial class DnsLog
     [LoggerMessage(8601, LogLevel.Warning, "QName invalid: qname={Name}")]
     public static partial void InvalidName(ILogger logger, string name);
 
-    [LoggerMessage(8602, LogLevel.Error, "Infinite recursion detected for name, won't perform any CNAME resolution.: name={Name}")]
+    [LoggerMessage(8602, LogLevel.Warning, "Infinite recursion detected for name, won't perform any CNAME resolution.: name={Name}")]
     public static partial void InfiniteRecursion(ILogger logger, string name);
 
     [LoggerMessage(8603, LogLevel.Warning, "Skipping invalid node for NS records: node={Node}")]
@@ -30,7 +30,7 @@ internal static partial class DnsLog
     [LoggerMessage(8650, LogLevel.Warning, "DNS answers from the last known state, because no {Missing} answers: age={AgeS}s ttl={TtlS}s{More}")]
     public static partial void LastKnown(ILogger logger, string missing, long ageS, uint ttlS, string more);
 
-    [LoggerMessage(8610, LogLevel.Error, "all resolvers failed for question from client: question={Question} type={Type}")]
+    [LoggerMessage(8610, LogLevel.Warning, "all resolvers failed for question from client: question={Question} type={Type}")]
     public static partial void AllRecursorsFailed(ILogger logger, string question, ushort type);
 
     [LoggerMessage(8611, LogLevel.Warning, "recurse failed: recursor={Recursor} error={Error}")]

@@ -54,14 +54,14 @@ public sealed partial class ApiRequest
     internal bool IsOfAgent => _features.Get<IForwardingAgent>() is not null && _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress is null;
 
     /// <summary>Logs the error text of the answer. Tools ask for objects before they create them, so a missing one is not an error of the cluster.</summary>
-    internal void LogError(int status, string error)
+    internal void LogError(int status, string error, Exception? cause = null)
     {
         if (IsOfAgent)
             return;
         if (status == StatusCodes.Status404NotFound)
             HttpLog.NotFound(Services.Log, Method, LoggedUrl, LoggedClient, error);
         else
-            HttpLog.RequestFailed(Services.Log, Method, LoggedUrl, LoggedClient, error);
+            HttpLog.RequestFailed(Services.Log, FailureLevel.Of(status, cause), Method, LoggedUrl, LoggedClient, error);
     }
 
     /// <summary>Logs that the caller lacks a right, and which rule denies it.</summary>

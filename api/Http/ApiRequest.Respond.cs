@@ -145,10 +145,10 @@ public sealed partial class ApiRequest
     /// <summary>Answers with a status only, without body and Content-Type, as for a missing key.</summary>
     public ValueTask RespondStatusAsync(int status) => SendAsync(status, null, default);
 
-    /// <summary>Answers with an error text, and logs it.</summary>
-    public ValueTask RespondErrorAsync(int status, string text)
+    /// <summary>Answers with an error text, and logs it. Only an exception as the cause can make that an ERROR.</summary>
+    public ValueTask RespondErrorAsync(int status, string text, Exception? cause = null)
     {
-        LogError(status, text);
+        LogError(status, text, cause);
         if (Rules.HasErrorMetadata && status == StatusCodes.Status500InternalServerError && Method == "GET" && !_out.Headers.ContainsKey(HeaderNames.Index))
             SetErrorMetadata();
         return RespondTextAsync(status, text);

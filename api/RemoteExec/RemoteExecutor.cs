@@ -58,7 +58,8 @@ internal sealed class RemoteExecutor : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or UnauthorizedAccessException)
         {
-            RemoteExecLog.Failed(_log, asked.Id, e.Message);
+            if (!_stopping.IsCancellationRequested)
+                RemoteExecLog.Failed(_log, asked.Id, e.Message);
         }
         finally
         {
@@ -177,13 +178,13 @@ internal static partial class RemoteExecLog
     [LoggerMessage(150, LogLevel.Information, "remote exec: event={Id}")]
     public static partial void Running(ILogger logger, string id);
 
-    [LoggerMessage(151, LogLevel.Error, "remote exec: failed to get the job: event={Id}")]
+    [LoggerMessage(151, LogLevel.Warning, "remote exec: failed to get the job: event={Id}")]
     public static partial void NoJob(ILogger logger, string id);
 
-    [LoggerMessage(152, LogLevel.Error, "remote exec: failed to write: key={Key} error={Error}")]
+    [LoggerMessage(152, LogLevel.Warning, "remote exec: failed to write: key={Key} error={Error}")]
     public static partial void NotWritten(ILogger logger, string key, string error);
 
-    [LoggerMessage(153, LogLevel.Error, "remote exec: too many at once: event={Id}")]
+    [LoggerMessage(153, LogLevel.Warning, "remote exec: too many at once: event={Id}")]
     public static partial void TooMany(ILogger logger, string id);
 
     [LoggerMessage(154, LogLevel.Error, "remote exec failed: event={Id} error={Error}")]

@@ -16,7 +16,9 @@ public sealed record WatchResult(long Index, string Json);
 /// <param name="time">Clock of the pauses after errors.</param>
 public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, CancellationToken, Task<ApiAnswer>> ask, TimeProvider time)
 {
-    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(5);
+    /// <summary>Pause after the first failure in a row.</summary>
+    public static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(3);
 
     private long _index;
@@ -42,7 +44,7 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             if (Read(answer, out var json) is { } error)
             {
                 failures++;
-                var pause = s_retryPause * failures * failures;
+                var pause = FirstPause * failures * failures;
                 pause = pause < s_longestPause ? pause : s_longestPause;
                 failed(error, pause);
                 await Task.Delay(pause, time, cancellation).ConfigureAwait(false);

@@ -65,7 +65,14 @@ public sealed class WatchRunner : IAsyncDisposable
         {
             await (watch.Http is { } http ? PostAsync(http, result, cancelled) : RunCommandAsync(watch, result, cancelled)).ConfigureAwait(false);
             return true;
-        }, (error, pause) => WatchLog.Errored(_watchLog, plan.Parameters.Type, error, GoDuration.Format(GoDuration.FromTimeSpan(pause))), _stopping.Token).ConfigureAwait(false);
+        }, Failed, _stopping.Token).ConfigureAwait(false);
+
+        // The first attempt also fails at a start and in an election.
+        void Failed(string error, TimeSpan pause)
+        {
+            LogLevel level = pause > WatchPlan.FirstPause ? LogLevel.Error : LogLevel.Warning;
+            WatchLog.Errored(_watchLog, level, plan.Parameters.Type, error, GoDuration.Format(GoDuration.FromTimeSpan(pause)));
+        }
     }
 
     private async Task RunCommandAsync(ConfiguredWatch watch, WatchResult result, CancellationToken cancellation)
@@ -129,8 +136,8 @@ internal static partial class WatchLog
     [LoggerMessage(140, LogLevel.Warning, "The 'handler' field in watches has been deprecated and replaced with the 'args' field. See https://developer.hashicorp.com/consul/docs/automate/watch")]
     public static partial void OldHandler(ILogger logger);
 
-    [LoggerMessage(141, LogLevel.Error, "Watch errored: type={Type} error={Error} retry={Pause}")]
-    public static partial void Errored(ILogger logger, string type, string error, string pause);
+    [LoggerMessage(EventId = 141, Message = "Watch errored: type={Type} error={Error} retry={Pause}")]
+    public static partial void Errored(ILogger logger, LogLevel level, string type, string error, string pause);
 
     [LoggerMessage(142, LogLevel.Error, "Failed to run watch handler: watch_handler={Handler} error={Error}")]
     public static partial void HandlerFailed(ILogger logger, string handler, string error);

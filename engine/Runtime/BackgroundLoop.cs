@@ -39,7 +39,7 @@ public static class BackgroundLoop
             {
                 if (stopping.IsCancellationRequested)
                     return;
-                RuntimeLog.DutyFailed(logger, failure, name);
+                RuntimeLog.DutyFailed(logger, FailedWrite.LevelOf(failure), failure, name);
                 CountFailure(meter, name);
             }
 

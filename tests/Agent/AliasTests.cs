@@ -132,6 +132,24 @@ public sealed class AliasTests
     }
 
     [Fact]
+    public async Task A_token_that_is_not_known_yet_is_a_warning_only_after_half_a_minute()
+    {
+        using var log = new LogLines();
+        var callers = new RuledCallers(new Dictionary<string, string>());
+        await using AgentHarness agent = await AgentHarness.StartAsync(callers: callers, log: log.CreateLogger("agent"));
+        long begun = agent.Time.GetTimestamp();
+        ServiceDefinition front = AgentHarness.Service("front", new CheckSpec { AliasService = "web" });
+        Assert.Null(await agent.Agent.RegisterServiceAsync(front, "late", false, CancellationToken.None));
+
+        await agent.UntilAsync(() =>
+        {
+            agent.Time.Advance(TimeSpan.FromSeconds(1));
+            return log.All.Any(static line => line.StartsWith("[WARN]  agent: alias check keeps its status", StringComparison.Ordinal));
+        });
+        Assert.True(agent.Time.GetElapsedTime(begun) >= TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
     public async Task An_alias_of_a_named_node_follows_the_catalog()
     {
         await using AgentHarness agent = await AgentHarness.StartAsync();

@@ -222,6 +222,22 @@ public sealed class AntiEntropyTests
     }
 
     [Fact]
+    public async Task A_repeated_registration_is_not_synced_for_lack_of_the_addresses_made_by_the_server()
+    {
+        await using AgentHarness agent = await AgentHarness.StartAsync();
+        await agent.RegisterAsync(AgentHarness.Service("web"));
+        var made = new SortedList<string, ServiceAddress>(StringComparer.Ordinal) { ["consul-virtual"] = new("240.0.0.1", 80) };
+        ServiceRecord web = agent.Catalog.Service("web")! with { TaggedAddresses = made };
+        agent.Catalog.Edit(new RegisterRequest { Node = agent.Catalog.Tables.FindNode("n1")!, Service = web });
+        await agent.FullSyncAsync();
+        int entries = agent.Catalog.Entries.Count;
+
+        await agent.RegisterAsync(AgentHarness.Service("web"));
+
+        Assert.Equal(entries, agent.Catalog.Entries.Count);
+    }
+
+    [Fact]
     public async Task Strangers_on_the_node_go_but_the_servers_own_stay()
     {
         await using AgentHarness agent = await AgentHarness.StartAsync();
@@ -387,6 +403,20 @@ public sealed class AntiEntropyTests
         agent.Catalog.Fault = null;
         agent.Time.Advance(TimeSpan.FromMinutes(1));
         await agent.UntilAsync(() => agent.Catalog.Service("web") is not null);
+    }
+
+    [Fact]
+    public async Task A_failed_sync_is_an_error_when_the_next_one_fails_too()
+    {
+        using var log = new LogLines();
+        await using AgentHarness agent = await AgentHarness.StartAsync(log: log.CreateLogger("agent"));
+        await agent.SettleAsync();
+        agent.Catalog.Fault = new IOException("No cluster leader");
+        await agent.RegisterAsync(AgentHarness.Service("web"));
+        Assert.Contains("[WARN]  agent: failed to sync changes: error=\"No cluster leader\"", log.All);
+
+        agent.Time.Advance(TimeSpan.FromMinutes(1));
+        await agent.UntilAsync(() => log.All.Contains("[ERROR] agent: failed to sync remote state: error=\"No cluster leader\""));
     }
 
     [Fact]

@@ -36,6 +36,7 @@ public sealed class CheckLogTests
             });
         }
 
+        agent.Time.Advance(TimeSpan.FromMinutes(1));
         string line = Assert.Single(_log.All, static line => line.Contains("[WARN]", StringComparison.Ordinal));
         Assert.StartsWith("[WARN]  agent: Check is now critical: check=db node=n1 output=", line, StringComparison.Ordinal);
         Assert.Equal(kind == "script", line.EndsWith("output=", StringComparison.Ordinal));
@@ -59,16 +60,36 @@ public sealed class CheckLogTests
         ], _log.All.Where(static line => line.Contains("Check is now", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("passing", 0)]
+    [InlineData("critical", 1)]
+    public async Task A_new_service_has_a_minute_to_pass_before_its_check_is_a_warning(string second, int warnings)
+    {
+        await using AgentHarness agent = await StartAsync();
+        await agent.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl(600)));
+        await agent.TtlAsync("service:web", "critical", "refused");
+        agent.Time.Advance(TimeSpan.FromSeconds(59));
+        await agent.TtlAsync("service:web", second);
+        Assert.Contains("[INFO]  agent: New check has not passed yet: check=service:web output=refused", _log.All);
+        Assert.Equal(0, Warnings());
+
+        agent.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(warnings, Warnings());
+
+        int Warnings() => _log.All.Count(static line => line.StartsWith("[WARN]  agent: Check is now critical", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_service_that_is_registered_again_is_not_logged_again()
     {
         await using AgentHarness agent = await StartAsync();
         for (int i = 0; i < 3; i++)
         {
-            await agent.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl()));
+            await agent.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl(600)));
             await agent.TtlAsync("service:web", "critical");
         }
 
+        agent.Time.Advance(TimeSpan.FromMinutes(2));
         Assert.Single(_log.All, static line => line.Contains("Check is now", StringComparison.Ordinal));
     }
 

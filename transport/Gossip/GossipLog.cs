@@ -12,7 +12,7 @@ internal static partial class GossipLog
     [LoggerMessage(451, LogLevel.Warning, "Gossip packet dropped: pool={Pool} from={From} reason={Reason} dropped_so_far={Count}")]
     public static partial void PacketDropped(ILogger logger, string pool, EndPoint? from, PacketDrop reason, long count);
 
-    [LoggerMessage(452, LogLevel.Error, "Failed to receive: pool={Pool} from={From} error={Error}")]
+    [LoggerMessage(452, LogLevel.Warning, "Failed to receive: pool={Pool} from={From} error={Error}")]
     public static partial void ExchangeRefused(ILogger logger, string pool, EndPoint? from, string error);
 
     [LoggerMessage(453, LogLevel.Error, "Gossip packet could not be taken: pool={Pool} from={From}")]

@@ -99,7 +99,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
             CommandTooLongException => StatusCodes.Status413PayloadTooLarge,
             _ => StatusCodes.Status500InternalServerError,
         };
-        return request.RespondErrorAsync(status, fault.Message);
+        return request.RespondErrorAsync(status, fault.Message, fault);
     }
 
     private ValueTask DispatchAsync(ApiRequest request)

@@ -9,13 +9,13 @@ internal static partial class HttpLog
     [LoggerMessage(1000, LogLevel.Debug, "Request finished: method={Method} url={Url} from={From} latency={Latency}")]
     public static partial void RequestFinished(ILogger logger, string method, string url, string from, string latency);
 
-    [LoggerMessage(1001, LogLevel.Error, "Request error: method={Method} url={Url} from={From} error={Error}")]
-    public static partial void RequestFailed(ILogger logger, string method, string url, string from, string error);
+    [LoggerMessage(EventId = 1001, Message = "Request error: method={Method} url={Url} from={From} error={Error}")]
+    public static partial void RequestFailed(ILogger logger, LogLevel level, string method, string url, string from, string error);
 
     [LoggerMessage(1016, LogLevel.Information, "Not found: method={Method} url={Url} from={From} error={Error}")]
     public static partial void NotFound(ILogger logger, string method, string url, string from, string error);
 
-    [LoggerMessage(1013, LogLevel.Error, "Request error: method={Method} url={Url} from={From} error={Error} reason={Reason}")]
+    [LoggerMessage(1013, LogLevel.Warning, "Request error: method={Method} url={Url} from={From} error={Error} reason={Reason}")]
     public static partial void RequestDenied(ILogger logger, string method, string url, string from, string error, string reason);
 
     [LoggerMessage(1015, LogLevel.Warning, "A token in the query string is deprecated, send it in the header X-Consul-Token: method={Method} url={Url} from={From}")]
@@ -24,7 +24,7 @@ internal static partial class HttpLog
     [LoggerMessage(1014, LogLevel.Error, "Audit log cannot be written, lines are lost: error={Error}")]
     public static partial void AuditFailed(ILogger logger, string error);
 
-    [LoggerMessage(1002, LogLevel.Error, "Failed to decode query: method={Method} url={Path}")]
+    [LoggerMessage(1002, LogLevel.Information, "Failed to decode query: method={Method} url={Path}")]
     public static partial void BadQuery(ILogger logger, string method, string path);
 
     [LoggerMessage(1004, LogLevel.Warning, "GET request has a non-empty body that will be ignored: url={Path}")]
@@ -42,10 +42,10 @@ internal static partial class HttpLog
     [LoggerMessage(1071, LogLevel.Information, "A client is no longer slowed: from={From} agent={Agent} accessor={Accessor}")]
     public static partial void ClientReleased(ILogger logger, string from, string agent, string accessor);
 
-    [LoggerMessage(1008, LogLevel.Error, "target URL path is not allowed: base_url={BaseUrl} path={Path}")]
+    [LoggerMessage(1008, LogLevel.Warning, "target URL path is not allowed: base_url={BaseUrl} path={Path}")]
     public static partial void ProxyPathRefused(ILogger logger, string baseUrl, string path);
 
-    [LoggerMessage(1009, LogLevel.Error, "couldn't parse target URL: base_url={BaseUrl} path={Path}")]
+    [LoggerMessage(1009, LogLevel.Warning, "couldn't parse target URL: base_url={BaseUrl} path={Path}")]
     public static partial void BadProxyPath(ILogger logger, string baseUrl, string path);
 
     [LoggerMessage(1010, LogLevel.Error, "metrics proxy has no answer: error={Error}")]

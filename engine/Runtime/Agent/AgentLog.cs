@@ -29,11 +29,11 @@ internal static partial class AgentLog
     [LoggerMessage(326, LogLevel.Warning, "Node info update blocked by ACLs: node={Node} error={Refusal} advice={Advice}")]
     public static partial void NodeBlocked(ILogger logger, string node, string refusal, string advice);
 
-    [LoggerMessage(306, LogLevel.Error, "failed to sync changes: error={Error}")]
+    [LoggerMessage(306, LogLevel.Warning, "failed to sync changes: error={Error}")]
     public static partial void SyncFailed(ILogger logger, string error);
 
-    [LoggerMessage(307, LogLevel.Error, "failed to sync remote state: error={Error}")]
-    public static partial void FullSyncFailed(ILogger logger, string error);
+    [LoggerMessage(EventId = 307, Message = "failed to sync remote state: error={Error}")]
+    public static partial void FullSyncFailed(ILogger logger, LogLevel level, string error);
 
     [LoggerMessage(310, LogLevel.Warning, "Service name will not be discoverable via DNS due to invalid characters or length: service={Service}")]
     public static partial void NotDnsName(ILogger logger, string service);
@@ -46,6 +46,9 @@ internal static partial class AgentLog
 
     [LoggerMessage(324, LogLevel.Warning, "Check is now {Status}: check={Check} node={Node} output={Output}")]
     public static partial void NodeCheckFailed(ILogger logger, string status, string check, string node, string output);
+
+    [LoggerMessage(327, LogLevel.Information, "New check has not passed yet: check={Check} output={Output}")]
+    public static partial void CheckStarting(ILogger logger, string check, string output);
 
     [LoggerMessage(309, LogLevel.Debug, "Check status updated: check={Check} status={Status}")]
     public static partial void CheckUpdated(ILogger logger, string check, string status);
@@ -95,6 +98,6 @@ internal static partial class AgentLog
     [LoggerMessage(333, LogLevel.Information, "deregistering member: member={Member} reason=left")]
     public static partial void MemberLeft(ILogger logger, string member);
 
-    [LoggerMessage(331, LogLevel.Error, "failed to reconcile member: member={Member} error={Error}")]
-    public static partial void ReconcileFailed(ILogger logger, string member, string error);
+    [LoggerMessage(EventId = 331, Message = "failed to reconcile member: member={Member} error={Error}")]
+    public static partial void ReconcileFailed(ILogger logger, LogLevel level, string member, string error);
 }

@@ -9,6 +9,10 @@ namespace Praetor.Runtime.Agent;
 /// </summary>
 internal sealed partial class LocalState
 {
+    /// <summary>Time that a new service has to start before its failing check is a warning in the log.</summary>
+    private static readonly TimeSpan s_startGrace = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<string, ITimer> _graces = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ITimer> _deferrals = new(StringComparer.Ordinal);
     private long _deferralNumber;
 
@@ -26,24 +30,50 @@ internal sealed partial class LocalState
             isChanged = updated.Version != check.Version;
             if (!ReferenceEquals(updated, check))
                 Publish(_snapshot with { Checks = _snapshot.Checks.SetItem(checkId, updated) });
+            if (IsFirstFailure(check, status))
+                _graces[checkId] = _time.CreateTimer(_ => EndGrace(checkId), null, s_startGrace, Timeout.InfiniteTimeSpan);
+            else if (status != CheckStatus.Critical)
+                ForgetGrace(checkId);
         }
 
-        Log(check, status, output);
+        if (IsFirstFailure(check, status))
+            AgentLog.CheckStarting(_logger, checkId, CheckOutput.FirstLine(output));
+        else if (status is CheckStatus.Passing || status == check.Record.Status)
+            AgentLog.CheckUpdated(_logger, checkId, status);
+        else
+            LogFailure(check.Record, status, output);
         if (isChanged)
             Raise(check.Record.ServiceId);
     }
 
     /// <summary>
-    /// Logs a new status. Operators alert on these lines. A new check is critical before it has run: its first result is news if it has failed. An alias
-    /// has not failed itself, so it is logged only when its status changes.
+    /// A new check is critical before it has run, so its first failure changes no status. An alias has not failed itself, so it is logged
+    /// only when its status changes.
     /// </summary>
-    private void Log(LocalCheck before, string status, string output)
+    private static bool IsFirstFailure(LocalCheck before, string status) =>
+        status == CheckStatus.Critical && before is { HasResult: false, Record.Status: CheckStatus.Critical, Spec: { } spec }
+        && CheckRules.KindThatRuns(spec) != CheckKind.Alias;
+
+    private void EndGrace(string checkId)
     {
-        CheckRecord check = before.Record;
-        bool isFirstFailure = status == CheckStatus.Critical && !before.HasResult && before.Spec is { } spec && CheckRules.KindThatRuns(spec) != CheckKind.Alias;
-        if (status is CheckStatus.Passing || (status == check.Status && !isFirstFailure))
-            AgentLog.CheckUpdated(_logger, check.CheckId, status);
-        else if (check.ServiceId.Length > 0)
+        LocalCheck? check;
+        lock (_gate)
+            check = ForgetGrace(checkId) ? _snapshot.Checks.GetValueOrDefault(checkId) : null;
+        if (check is not null)
+            LogFailure(check.Record, check.Record.Status, check.Record.Output);
+    }
+
+    private bool ForgetGrace(string checkId)
+    {
+        _graces.Remove(checkId, out ITimer? timer);
+        timer?.Dispose();
+        return timer is not null;
+    }
+
+    /// <summary>Operators alert on these lines.</summary>
+    private void LogFailure(CheckRecord check, string status, string output)
+    {
+        if (check.ServiceId.Length > 0)
             AgentLog.ServiceCheckFailed(_logger, status, check.CheckId, check.ServiceId, CheckOutput.FirstLine(output));
         else
             AgentLog.NodeCheckFailed(_logger, status, check.CheckId, check.Node, CheckOutput.FirstLine(output));

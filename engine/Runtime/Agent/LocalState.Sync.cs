@@ -158,6 +158,7 @@ internal sealed partial class LocalState
     private void Depart(LocalCheck check)
     {
         ForgetDeferral(check.Record.CheckId);
+        ForgetGrace(check.Record.CheckId);
         _departedChecks.Add(check.Record.CheckId);
     }
 }

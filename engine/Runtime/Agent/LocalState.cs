@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
+using Praetor.Runtime.Agent.Sync;
 
 namespace Praetor.Runtime.Agent;
 
@@ -52,6 +53,9 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
             long before = _version;
             string id = service.Record.Id;
             LocalService? old = _snapshot.Services.GetValueOrDefault(id);
+            // A repeated registration lacks the addresses that the servers have added since.
+            if (old is not null && CatalogComparison.IsRepeated(service.Record, old.Record))
+                service = service with { Record = old.Record };
             // With another token, a registration that was refused may be accepted.
             bool same = old is not null && old.Token == service.Token && CatalogCodec.SameContent(old.Record, service.Record);
             service = same
@@ -159,9 +163,10 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     {
         lock (_gate)
         {
-            foreach (ITimer timer in _deferrals.Values)
+            foreach (ITimer timer in _deferrals.Values.Concat(_graces.Values))
                 timer.Dispose();
             _deferrals.Clear();
+            _graces.Clear();
         }
     }
 

@@ -35,9 +35,10 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     {
         List<DatacenterServer> there = [.. directory.All.Where(static each => each.Status == MemberStatus.Alive).OrderBy(static each => each.Id, StringComparer.Ordinal)];
         if (there.Find(each => each.IsBootstrap && each.Id != ownId) is { } other)
-            return Tell($"Member {other.Name} has bootstrap mode. Expect disabled.");
+            return Tell(LogLevel.Error, $"Member {other.Name} has bootstrap mode. Expect disabled.");
         if (there.Find(each => each.Expect != 0 && each.Expect != expect) is { } different)
-            return Tell($"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
+            return Tell(LogLevel.Error,
+                $"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
         if (there.Count < expect || there.Find(static each => each.Expect != 0)?.Id != ownId)
             return null;
         return new ClusterConfiguration([.. there.Select(static each => new ServerMember(each.Id, each.Address, IsVoter: true))]) { ClusterId = server.NewClusterId };
@@ -50,7 +51,8 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         BirthLog.Attempting(log, expect, string.Join(", ", servers.Servers.Select(static each => each.Address)));
         if (await TellAllAsync(BootstrapPhase.Promise, servers, cancellation).ConfigureAwait(false) is { } refusal)
         {
-            Tell(refusal);
+            // A server that is still starting refuses, too.
+            Tell(LogLevel.Warning, refusal);
             return;
         }
 
@@ -81,10 +83,10 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     }
 
     /// <summary>Logs each reason once, not five times a second.</summary>
-    private ClusterConfiguration? Tell(string reason)
+    private ClusterConfiguration? Tell(LogLevel level, string reason)
     {
         if (reason != _lastTold)
-            BirthLog.NotYet(log, reason);
+            BirthLog.NotYet(log, level, reason);
         _lastTold = reason;
         return null;
     }
@@ -106,6 +108,6 @@ internal static partial class BirthLog
     [LoggerMessage(Level = LogLevel.Information, Message = "Found expected number of peers, attempting bootstrap: expect={Expect} addresses={Addresses}")]
     public static partial void Attempting(ILogger log, int expect, string addresses);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Not bootstrapping: {Reason}")]
-    public static partial void NotYet(ILogger log, string reason);
+    [LoggerMessage(Message = "Not bootstrapping: {Reason}")]
+    public static partial void NotYet(ILogger log, LogLevel level, string reason);
 }

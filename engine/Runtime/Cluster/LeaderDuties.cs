@@ -7,6 +7,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Sync;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Cluster;
 
@@ -193,7 +194,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         catch (Exception failure) when (!_stopping.IsCancellationRequested)
         {
             BackgroundLoop.CountFailure(_parts.Meter, Duty);
-            AgentLog.ReconcileFailed(_logger, member.Name, failure.Message);
+            AgentLog.ReconcileFailed(_logger, FailedWrite.LevelOf(failure), member.Name, failure.Message);
             return false;
         }
     }
@@ -203,7 +204,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (request is null)
             return true;
         if (await _parts.Catalog.RegisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            AgentLog.ReconcileFailed(_logger, member.Name, refusal);
+            AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
         else
             tell(_logger, member.Name);
         return true;
@@ -217,7 +218,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (held is null)
             return true;
         if (await _parts.Catalog.DeregisterAsync(new DeregisterRequest(member.Name, "", ""), "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            AgentLog.ReconcileFailed(_logger, member.Name, refusal);
+            AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
         else
             AgentLog.MemberLeft(_logger, member.Name);
         return true;

@@ -18,7 +18,7 @@ public static partial class EnrollmentLog
     public static partial void NotRenewed(ILogger log, string error);
 
     /// <summary>One server has refused, or cannot be reached.</summary>
-    [LoggerMessage(EventId = 7403, Level = LogLevel.Error, Message = "{Method} RPC failed: addr={Address} error={Error}")]
+    [LoggerMessage(EventId = 7403, Level = LogLevel.Warning, Message = "{Method} RPC failed: addr={Address} error={Error}")]
     public static partial void CallFailed(ILogger log, string method, string address, string error);
 
     /// <summary>A configured address gives no server.</summary>

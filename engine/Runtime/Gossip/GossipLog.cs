@@ -29,7 +29,7 @@ internal static partial class GossipLog
     [LoggerMessage(Level = LogLevel.Warning, Message = "Member not admitted: {Reason}{More}")]
     public static partial void NotAdmitted(ILogger log, string reason, string more);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Push/Pull with {Member} failed: {Reason}{More}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Push/Pull with {Member} failed: {Reason}{More}")]
     public static partial void ExchangeFailed(ILogger log, string member, string reason, string more);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Refused to merge with {From}: {Reason}{More}")]

@@ -27,8 +27,8 @@ internal static partial class RuntimeLog
     [LoggerMessage(119, LogLevel.Warning, "the vote file is empty, missing or older than the log; this server is the only voter and goes on: path={Path}")]
     public static partial void VoteLost(ILogger logger, string path);
 
-    [LoggerMessage(308, LogLevel.Error, "background duty failed, beginning again: duty={Duty}")]
-    public static partial void DutyFailed(ILogger logger, Exception cause, string duty);
+    [LoggerMessage(EventId = 308, Message = "background duty failed, beginning again: duty={Duty}")]
+    public static partial void DutyFailed(ILogger logger, LogLevel level, Exception cause, string duty);
 
     [LoggerMessage(103, LogLevel.Critical, "server loop died, stopping")]
     public static partial void LoopDied(ILogger logger, Exception cause);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
@@ -122,6 +123,10 @@ public static class FailedWrite
 {
     /// <summary>True if the write may succeed later, on this server or on the next leader.</summary>
     public static bool CanRetry(Exception failure) => failure is NoLeaderException or LeadershipLostException or OverloadedException;
+
+    /// <summary>The log level for a duty that failed and is repeated. An election or a stop needs no operator.</summary>
+    public static LogLevel LevelOf(Exception failure) =>
+        CanRetry(failure) || failure is NotLeaderException or ServerStoppedException ? LogLevel.Warning : LogLevel.Error;
 }
 
 /// <summary>The server has stopped. The inner exception is the cause if a loop died.</summary>

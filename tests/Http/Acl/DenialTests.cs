@@ -33,8 +33,18 @@ public sealed class DenialTests : IAsyncLifetime
         Assert.Equal((403, $"Permission denied: token with AccessorID 'accessor-of-{token}' lacks permission 'key:write' on \"app/x\""), (reply.Status, reply.Body));
         Assert.Equal(reason, reply.Header(Header));
         string line = Assert.Single(_log.All, static line => line.Contains("Request error", StringComparison.Ordinal));
+        Assert.StartsWith("[WARN] ", line, StringComparison.Ordinal);
         Assert.Contains("is denied by key_prefix", line, StringComparison.Ordinal);
         Assert.DoesNotContain("secret-of", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_token_that_does_not_exist_is_no_error_in_the_log()
+    {
+        Assert.Equal(403, (await _callers.SendAsync("logged-out", "GET", "/v1/kv/app/x")).Status);
+
+        string line = Assert.Single(_log.All, static line => line.Contains("ACL not found", StringComparison.Ordinal));
+        Assert.StartsWith("[INFO] ", line, StringComparison.Ordinal);
     }
 
     [Fact]

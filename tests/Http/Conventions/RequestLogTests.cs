@@ -1,8 +1,12 @@
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.ConfigEntries;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Conventions;
@@ -46,15 +50,49 @@ public sealed class RequestLogTests
     }
 
     [Theory]
-    [InlineData("GET", "/v1/fault", "the handler fell over")]
-    [InlineData("DELETE", "/v1/probe", "method DELETE not allowed")]
-    [InlineData("PUT", "/v1/kv/", "Missing key name")]
-    public async Task An_error_is_logged_with_its_client(string method, string path, string error)
+    [InlineData("GET", "/v1/fault", "[ERROR]", "the handler fell over")]
+    [InlineData("GET", "/v1/overload", "[WARN] ", "rate limit exceeded, try again later or against a different server")]
+    [InlineData("PUT", "/v1/kv/a?cas=x", "[WARN] ", "strconv.ParseUint")]
+    [InlineData("DELETE", "/v1/probe", "[INFO] ", "method DELETE not allowed")]
+    [InlineData("PUT", "/v1/kv/", "[INFO] ", "Missing key name")]
+    public async Task A_failure_is_logged_with_its_client_and_only_a_fault_as_error(string method, string path, string level, string error)
     {
         using var log = new LogLines(LogLevel.Information);
         await using TestServer server = await StartAsync(log);
         await server.SendAsync(method, path);
-        Assert.Matches($"^\\[ERROR\\] http: Request error: method={method} url={path} from=127\\.0\\.0\\.1:[0-9]+ error=\"{error}\"$", Assert.Single(log.All, static line => line.Contains("Request", StringComparison.Ordinal)));
+
+        string line = Assert.Single(log.All, static line => line.Contains("Request", StringComparison.Ordinal));
+        Assert.StartsWith($"{level} http: Request error: method={method} url=", line, StringComparison.Ordinal);
+        Assert.Matches($"{Regex.Escape(path)}\"? from=127\\.0\\.0\\.1:[0-9]+ error=\"{error}", line);
+    }
+
+    [Fact]
+    public async Task A_value_that_is_too_large_is_no_error()
+    {
+        using var log = new LogLines(LogLevel.Information);
+        await using TestServer server = await StartAsync(log);
+        Assert.Equal(413, (await server.PutAsync("/v1/kv/a", new string('x', 600_000))).Status);
+        string line = Assert.Single(log.All, static line => line.Contains("too large", StringComparison.Ordinal));
+        Assert.StartsWith("[INFO] ", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Elections_stops_and_lost_servers_are_warnings()
+    {
+        Exception[] expected =
+        [
+            new NoLeaderException(), new LeadershipLostException(), new ServerStoppedException(null), new NoServersException(),
+            new IOException("rpc error making call", new ServerCallException("no answer", mayHaveRun: true)),
+        ];
+        Assert.All(expected, static cause => Assert.Equal(LogLevel.Warning, FailureLevel.Of(500, cause)));
+    }
+
+    [Fact]
+    public void A_failure_of_the_disk_is_an_error()
+    {
+        IOException full = Assert.Throws<IOException>(static () => File.WriteAllText("/dev/full", "x"));
+        Exception[] faults = [full, new IOException("cannot save", full), new InvalidDataException("a record is damaged")];
+        Assert.All(faults, static cause => Assert.Equal(LogLevel.Error, FailureLevel.Of(500, cause)));
     }
 
     [Fact]

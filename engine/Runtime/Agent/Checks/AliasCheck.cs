@@ -16,6 +16,10 @@ namespace Praetor.Runtime.Agent.Checks;
 internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts parts) : ICheckRunner
 {
     private const int FailuresBeforeBackOff = 3;
+
+    /// <summary>Their pauses add up to half a minute, in which an agent that starts has found its servers.</summary>
+    private const int FailuresBeforeWarning = 8;
+
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -48,7 +52,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
                 if (await FindRightsAsync().ConfigureAwait(false) is not { } rights)
                 {
                     // A restart while no server answers must not make the service critical.
-                    if (++failures == FailuresBeforeBackOff)
+                    if (++failures == FailuresBeforeWarning)
                         AgentLog.AliasBlind(parts.Logger, spec.CheckId);
                     await Task.Delay(BackOff(failures), parts.Time, _stopping.Token).ConfigureAwait(false);
                     _wake.Writer.TryWrite(true);

@@ -32,6 +32,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
     private bool _stopped;
     private int _pauses;
     private int _fullSyncs;
+    private bool _hasFailed;
     private long _fullDue;
     private Task _loop = Task.CompletedTask;
 
@@ -141,6 +142,7 @@ internal sealed class AntiEntropy : IAsyncDisposable
         try
         {
             bool done = await TrySyncAsync(full).ConfigureAwait(false);
+            _hasFailed = !done;
             lock (_gate)
                 PlanNext(full, done);
         }
@@ -183,10 +185,11 @@ internal sealed class AntiEntropy : IAsyncDisposable
         catch (Exception failure) when (!_stopping.IsCancellationRequested)
         {
             BackgroundLoop.CountFailure(_meter, Duty);
+            // An election fails one sync. A full one follows every failure, and it is an error if that fails, too.
             if (PermissionDeniedException.IsDenial(failure.Message))
                 _push.Refused(failure.Message);
             else if (full)
-                AgentLog.FullSyncFailed(_logger, failure.Message);
+                AgentLog.FullSyncFailed(_logger, _hasFailed ? LogLevel.Error : LogLevel.Warning, failure.Message);
             else
                 AgentLog.SyncFailed(_logger, failure.Message);
             return false;

@@ -40,6 +40,11 @@ internal static class CatalogComparison
         return inSync == local.InSync && ReferenceEquals(record, local.Record) ? local : local with { Record = record, InSync = inSync };
     }
 
+    /// <summary>True if a registration is the known service without the addresses that the servers have added to it.</summary>
+    public static bool IsRepeated(ServiceRecord registered, ServiceRecord known) =>
+        registered.TaggedAddresses?.Keys.Any(static name => name.StartsWith(ServerMadePrefix, StringComparison.Ordinal)) != true
+        && CatalogCodec.SameContent(known, WithServerMadeAddresses(registered, known));
+
     private static NodeRecord Compared(NodeRecord node, NodeRecord own) => node with
     {
         Id = node.Id.ToLowerInvariant(),
