@@ -36,7 +36,7 @@ internal sealed class SteeredCluster : IAsyncDisposable
     /// <summary>True once a request on the first leader has paused before another attempt.</summary>
     public bool HasPaused => _clocks[0].HasPaused;
 
-    public async Task StartAsync()
+    public async Task StartAsync(int featureLevel = FeatureLevel.Supported)
     {
         // A server that has just started does not vote.
         await SkipAsync(2, ElectionMs);
@@ -44,7 +44,7 @@ internal sealed class SteeredCluster : IAsyncDisposable
             await server.BootstrapAsync(new ClusterConfiguration([.. s_ids.Select(static id => new ServerMember(id, $"{id}:8300", IsVoter: true))]));
         await SkipAsync(0, ElectionMs);
         await AgentHarness.UntilAsync(() => Old.IsReadyLeader, "no leader");
-        await Old.ProposeAsync(new SetFeatureLevel(FeatureLevel.Supported).Encode(), default);
+        await Old.ProposeAsync(new SetFeatureLevel(featureLevel).Encode(), default);
     }
 
     /// <summary>Cuts the first leader off, once all servers have its log.</summary>

@@ -111,7 +111,7 @@ public static class OwnMember
         Status = MemberStatus.Alive,
     };
 
-    /// <summary>The release only informs. It gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
+    /// <summary>The release gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
     private static SortedList<string, string> WithRelease(SortedList<string, string> tags, string release)
     {
         tags[ReleaseTag] = release;

@@ -15,6 +15,9 @@ namespace Praetor.Runtime.Server;
 /// <summary>Answers calls from other servers about Raft. Thread-safe.</summary>
 internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consensus, RaftLoop raftLoop, ISnapshotStore snapshots, ILogger log) : IRpcHandler
 {
+    /// <summary>The refusal of a command that this server does not know. Servers of newer releases recognize it by this text.</summary>
+    public const string Undecodable = "a command that does not decode";
+
     private readonly SemaphoreSlim _snapshotInbound = new(1);
     private readonly ConcurrentDictionary<string, long> _heardMs = new(StringComparer.Ordinal);
 
@@ -136,7 +139,7 @@ internal sealed class ConsensusRpcHandler(string serverId, ConsensusView consens
     private static CommandBuffer Checked(ReadOnlyMemory<byte> request)
     {
         if (!CommandTable.IsWellFormed(request.Span))
-            throw new ServerErrorException((byte)ServerError.Other, "a command that does not decode");
+            throw new ServerErrorException((byte)ServerError.Other, Undecodable);
         var command = new CommandBuffer(Math.Max(request.Length, 1));
         request.Span.CopyTo(command.GetSpan(request.Length));
         command.Advance(request.Length);

@@ -69,13 +69,17 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
             ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)
             : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
 
+    private int LevelOf(CommandBuffer command) => options.LevelOf(CommandTable.KindOf(command.Span));
+
+    private bool IsAboveLevel(CommandBuffer command) => LevelOf(command) > consensus.Root.FeatureLevel;
+
     private UploadSender NewUpload() => new(ProposeForUploadAsync, Guid.NewGuid().ToString());
 
     /// <summary>Proposes a command on this server, which must lead. The command must stay unchanged until the result arrives.</summary>
     public ValueTask<CommandResult> ProposeHere(CommandBuffer command)
     {
         ClientWrite.Stamp(command, time.GetUtcNow());
-        int needed = options.LevelOf(CommandTable.KindOf(command.Span));
+        int needed = LevelOf(command);
         return needed <= consensus.Root.FeatureLevel ? Submit(command) : SubmitAtLevelAsync(command, needed);
     }
 
@@ -129,6 +133,12 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                 catch (ServerErrorException refused) when (refused.Code is (byte)ServerError.Overloaded)
                 {
                     throw new OverloadedException();
+                }
+                catch (ServerErrorException refused) when (refused.Message == ConsensusRpcHandler.Undecodable && IsAboveLevel(command))
+                {
+                    // A leader of an older release does not know the command, so it cannot name the level.
+                    string refusal = FeatureLevel.Refusal(LevelOf(command), consensus.Root.FeatureLevel);
+                    return new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal);
                 }
                 catch (Exception again) when (LeaderClient.IsWorthAnotherTry(again))
                 {
