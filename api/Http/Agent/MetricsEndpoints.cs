@@ -52,16 +52,15 @@ internal sealed class MetricsEndpoints(MetricStore store)
         json.EndObject();
     });
 
-    /// <summary>An interval after the other, as they end, until the client goes.</summary>
+    /// <summary>An interval after the other, as they end, until the client goes or loses its right.</summary>
     public async ValueTask StreamAsync(ApiRequest request)
     {
         using var stream = new EventStream(request, ContentTypes.Json);
         await stream.StartAsync().ConfigureAwait(false);
         var json = new GoJsonWriter();
         var buffer = new System.Buffers.ArrayBufferWriter<byte>();
-        while (true)
+        while (await stream.WaitAsync(store.NextInterval).ConfigureAwait(false))
         {
-            await store.NextInterval.WaitAsync(request.Aborted).ConfigureAwait(false);
             buffer.ResetWrittenCount();
             json.Reset(buffer, pretty: true);
             MetricsJson.Write(json, store, store.Latest);

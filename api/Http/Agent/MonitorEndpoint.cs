@@ -5,7 +5,7 @@ using Praetor.Api.Logging;
 
 namespace Praetor.Api.Http.Agent;
 
-/// <summary>agent/monitor: the agent's log until the client goes (http-agent 2.5). Thread-safe.</summary>
+/// <summary>agent/monitor: the agent's log until the client goes or loses its right (http-agent 2.5). Thread-safe.</summary>
 internal sealed class MonitorEndpoint(Func<LogLevel, bool, LogMonitor> open)
 {
     public async ValueTask StreamAsync(ApiRequest request)
@@ -21,8 +21,11 @@ internal sealed class MonitorEndpoint(Func<LogLevel, bool, LogMonitor> open)
         using var stream = new EventStream(request, ContentTypes.Text);
         await stream.StartAsync().ConfigureAwait(false);
         var lines = new ArrayBufferWriter<byte>();
-        while (await monitor.Lines.WaitToReadAsync(request.Aborted).ConfigureAwait(false))
+        while (true)
         {
+            Task<bool> hasLines = monitor.Lines.WaitToReadAsync(request.Aborted).AsTask();
+            if (!await stream.WaitAsync(hasLines).ConfigureAwait(false) || !await hasLines.ConfigureAwait(false))
+                return;
             lines.ResetWrittenCount();
             while (monitor.Lines.TryRead(out byte[]? line))
                 lines.Write(line);

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.IO.Pipelines;
+using Praetor.Core.Acl;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Http.Reads;
@@ -9,6 +10,9 @@ namespace Praetor.Api.Http.Reads;
 /// </summary>
 internal sealed class EventStream : IDisposable
 {
+    /// <summary>How often a silent stream checks its token. Nothing wakes a client agent when a token changes or expires.</summary>
+    private static readonly TimeSpan s_tokenCheck = TimeSpan.FromSeconds(1);
+
     private readonly ApiRequest _request;
     private readonly PooledBuffer _compressed = new();
     private readonly GZipStream? _gzip;
@@ -28,6 +32,37 @@ internal sealed class EventStream : IDisposable
     {
         _request.StartStream(200);
         await _request.BodyWriter.FlushAsync(_request.Aborted).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for more data. Returns false if the token has ended or has lost the right of the route.</summary>
+    public async ValueTask<bool> WaitAsync(Task data)
+    {
+        if (_request.Services.Callers is not { } callers)
+        {
+            await data.WaitAsync(_request.Aborted).ConfigureAwait(false);
+            return true;
+        }
+
+        for (bool hasData = false; !hasData;)
+        {
+            await data.WaitAsync(s_tokenCheck, _request.Services.Time, _request.Aborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _request.Aborted.ThrowIfCancellationRequested();
+            hasData = data.IsCompleted;
+            try
+            {
+                _request.Caller = await callers.ResolveAsync(_request.Token, _request.Aborted).ConfigureAwait(false);
+            }
+            catch (PermissionDeniedException)
+            {
+                return false;
+            }
+
+            if (!_request.Rules.Admits(_request, out _))
+                return false;
+        }
+
+        return true;
     }
 
     /// <summary>Sends bytes. Returns false if the client has disconnected.</summary>
