@@ -18,6 +18,9 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
     /// <summary>The refusal of an accessor that no token has.</summary>
     public const string NotThere = "token does not exist: ACL not found";
 
+    /// <summary>Replaces the refusal of the state, which would quote the secret.</summary>
+    private const string SecretAsAccessor = "Cannot find token \"<hidden>\": this is a SecretID, not an AccessorID";
+
     private static readonly string[] s_filters = ["policy", "role", "authmethod", "servicename"];
 
     public void Map(RouteTable routes, RouteRules read, RouteRules write)
@@ -218,6 +221,8 @@ internal sealed class TokenEndpoints(Func<Guid> newId, string downPolicy, bool h
         if (!body.Grants.TryFindRoles(tables, out string[] roles, out string? refusal)
             || !body.Grants.TryApply(given with { RoleIds = roles }, tables, given.IsLocal, out AclToken? wanted, out refusal))
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
+        else if (write == AclWrite.Update && tables.FindToken(given.AccessorId) is null && tables.FindSecret(given.AccessorId) is not null)
+            await request.RespondErrorAsync(500, SecretAsAccessor).ConfigureAwait(false);
         else
             await RespondStoredAsync(request, wanted, write, tables).ConfigureAwait(false);
     }

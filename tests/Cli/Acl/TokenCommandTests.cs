@@ -162,6 +162,11 @@ public class TokenCommandTests : AclCommandTests
     [InlineData("create -node-identity=n1", "Malformed -node-identity argument: \"n1\"")]
     [InlineData("create -policy-name=p", "Failed to create new token: Unexpected response code: 404 ()")]
     [InlineData("read -accessor-id=anonymous", "Error reading token \"00000000-0000-0000-0000-000000000002\": Unexpected response code: 404 ()")]
+    [InlineData("read -accessor-id=5ec2e700-0000-4000-8000-000000000001",
+        "Error reading token \"<hidden>\": Unexpected response code: 404 ()")]
+    [InlineData("delete -accessor-id=5ec2e700-0000-4000-8000-000000000001",
+        "Error deleting token \"<hidden>\": Unexpected response code: 404 ()")]
+    [InlineData("read -accessor-id=my-own-secret", "Error determining token ID: No such token ID with prefix: <hidden>")]
     public async Task What_fails_says_why_with_exit_1(string words, string error)
     {
         var (code, console, _) = await RunAsync("GET /v1/acl/tokens", $$"""[{{PlainToken}},{"AccessorID":"{{Other}}"}]""", ["acl", "token", .. words.Split(' ')]);

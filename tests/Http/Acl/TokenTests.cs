@@ -99,7 +99,7 @@ public sealed class TokenTests : IAsyncLifetime
         PUT /v1/acl/token|{"AccessorID": "{{Accessor}}", "SecretID": "{{Secret}}", "Local": true, "Description": "d", "Policies": [{"Name": "global-management"}]}|200|
         PUT /v1/acl/token/x|{"AccessorID": "y"}|400|=Token Accessor ID in URL and payload do not match
         PUT /v1/acl/token/x|{}|500|=AccessorID is not a valid UUID
-        PUT /v1/acl/token/{{Secret}}|{}|500|=Cannot find token "{{Secret}}"
+        PUT /v1/acl/token/{{Secret}}|{}|500|=Cannot find token "<hidden>": this is a SecretID, not an AccessorID
         PUT /v1/acl/token/{{Accessor}}|{"Local": true, "SecretID": "{{Accessor}}"}|500|=Changing a token's SecretID is not permitted
         PUT /v1/acl/token/{{Accessor}}|{}|500|=Cannot toggle local mode of {{Accessor}}
         PUT /v1/acl/token/{{Accessor}}|{"Local": true, "AuthMethod": "m"}|500|=Cannot change AuthMethod of {{Accessor}}

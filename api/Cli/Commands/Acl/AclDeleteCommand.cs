@@ -39,7 +39,8 @@ internal sealed class AclDeleteCommand : AclCommand
     protected override async Task<int> RunAsync(AclCall call)
     {
         string id = await _findId(call).ConfigureAwait(false);
-        await call.SendAsync(HttpMethod.Delete, _kind.PathOf(id), null, $"Error deleting {_kind.Noun} \"{id}\"").ConfigureAwait(false);
+        string failure = $"Error deleting {_kind.Noun} \"{_kind.Shown(id)}\"";
+        await call.SendAsync(HttpMethod.Delete, _kind.PathOf(id), null, failure).ConfigureAwait(false);
         call.Io.Out.WriteLine($"{_kind.Title} \"{id}\" deleted successfully");
         return ExitCode.Success;
     }

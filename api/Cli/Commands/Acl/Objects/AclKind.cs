@@ -83,6 +83,9 @@ internal abstract class AclKind(string word, string listWord)
         return found.Length == 1 ? found[0] : throw new AclFailure($"{failure}: {(found.Length == 0 ? NoSuchId(id) : $"Partial {ShortNoun} ID is not unique")}");
     }
 
+    /// <summary>An id that the user has given, as error texts repeat it.</summary>
+    public virtual string Shown(string id) => id;
+
     /// <summary>Name in texts about ids.</summary>
     protected virtual string ShortNoun => Noun;
 
@@ -90,5 +93,5 @@ internal abstract class AclKind(string word, string listWord)
     protected virtual string? BuiltInId(string name) => null;
 
     /// <summary>The refusal of a beginning that no id has.</summary>
-    protected virtual string NoSuchId(string id) => $"No such {ShortNoun} ID with prefix: {id}";
+    protected virtual string NoSuchId(string id) => $"No such {ShortNoun} ID with prefix: {Shown(id)}";
 }

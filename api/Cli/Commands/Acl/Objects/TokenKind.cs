@@ -61,6 +61,10 @@ internal sealed class TokenKind() : AclKind("token", "tokens")
     }
 
     /// <inheritdoc/>
+    /// <remarks>More than the first group of a UUID may be a secret that was given by mistake.</remarks>
+    public override string Shown(string id) => id.Length <= 8 || id == AclBuiltIn.AnonymousAccessor ? id : "<hidden>";
+
+    /// <inheritdoc/>
     protected override string? BuiltInId(string name) => name == AclBuiltIn.AnonymousSecret ? AclBuiltIn.AnonymousAccessor : null;
 
     private static string CreateTime(JsonElement item) => item.Text("CreateTime") is { Length: > 0 } time ? time : NoTime;

@@ -46,7 +46,8 @@ internal sealed class TokenReadCommand : AclObjectCommand
         }
 
         string id = await _token.FindAsync(call).ConfigureAwait(false);
-        var token = await call.GetAsync(new ApiQuery(AclKind.Token.PathOf(id)).WithFlag("expanded", isExpanded), $"Error reading token \"{id}\"").ConfigureAwait(false);
+        var query = new ApiQuery(AclKind.Token.PathOf(id)).WithFlag("expanded", isExpanded);
+        var token = await call.GetAsync(query, $"Error reading token \"{AclKind.Token.Shown(id)}\"").ConfigureAwait(false);
         if (isExpanded)
             Show(call, page => new ExpandedToken(token).Print(page), json => ExpandedToken.Write(json, token));
         else
