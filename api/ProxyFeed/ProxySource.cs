@@ -1,3 +1,4 @@
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 
@@ -13,6 +14,21 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 
     /// <summary>Says that the proxy has a process of its own.</summary>
     public const string External = "external";
+
+    /// <summary>Says that the agent runs the proxy, although Nomad has registered it.</summary>
+    private const string BuiltIn = "built-in";
+
+    /// <summary>
+    /// True if an agent with built-in proxies runs this registration. Nomad runs its proxies in the network of their allocation. On the
+    /// host, their upstreams would lend the job's identity to every local program. A job can replace Nomad's meta, but not the id.
+    /// </summary>
+    public static bool IsForAgent(ServiceRecord service)
+    {
+        string? wanted = service.Meta?.GetValueOrDefault(MetaKey);
+        bool isOfNomad = service.Meta?.GetValueOrDefault("external-source") == "nomad"
+            || service.Id.StartsWith("_nomad-task-", StringComparison.Ordinal);
+        return service.Kind.Length > 0 && wanted != External && (!isOfNomad || wanted == BuiltIn);
+    }
 
     /// <summary>Describes a proxy that is not registered (mesh 14). Empty, or with a leading question mark.</summary>
     public string PlanQuery { get; init; } = "";

@@ -69,7 +69,7 @@ internal sealed class AgentProxies : IAsyncDisposable
 
     private void Wake() => _changes.Writer.TryWrite("");
 
-    private static bool RunsHere(LocalService? service) => service is { Record.Kind.Length: > 0 } && service.Record.Meta?.GetValueOrDefault(ProxySource.MetaKey) != ProxySource.External;
+    private static bool RunsHere(LocalService? service) => service is not null && ProxySource.IsForAgent(service.Record);
 
     private async Task MatchAsync(LocalAgent agent, DatacenterCall ask)
     {
