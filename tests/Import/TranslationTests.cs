@@ -91,6 +91,17 @@ public sealed class TranslationTests
     }
 
     [Fact]
+    public void Extensions_of_Envoy_need_attention()
+    {
+        var extensions = new[] { new { Name = "builtin/lua", Required = false }, new { Name = "builtin/ext-authz", Required = true } };
+
+        Import(Entry("service-defaults", new { Name = "web", EnvoyExtensions = extensions }));
+
+        Assert.Equal(["service-defaults/web: builtin/ext-authz", "service-defaults/web: builtin/lua"], Names(_report.Attention));
+        Assert.Equal(["required", "optional"], _report.Attention.All.Select(static note => note.What.Split(' ')[0]));
+    }
+
+    [Fact]
     public void Status_and_hash_of_newer_entries_are_not_taken()
     {
         StateRoot root = Import(Entry("tcp-route", new { Name = "r", Hash = -1L, Parents = new[] { new { Kind = "api-gateway", Name = "door" } }, Status = new { Conditions = new[] { new { Type = "Bound" } } } }));

@@ -177,4 +177,20 @@ public sealed class MigrateTests
             await agent.UntilAsync(async () => (await agent.GetAsync($"/v1/catalog/node/{agent.Name}")).Body.Contains(agent.Address, StringComparison.Ordinal), "its node");
         }
     }
+
+    [Fact]
+    public async Task Required_and_optional_extensions_are_listed()
+    {
+        const string Gateway = """{"Kind":"mesh-gateway","Service":"gw","Port":1,"Proxy":{"EnvoyExtensions":[{"Name":"builtin/lua"}]}}""";
+        await using ClusterPair pair = await StartAsync();
+        await SendAsync(pair.Old, $$"""
+            PUT config {"Kind":"proxy-defaults","Name":"global","EnvoyExtensions":[{"Name":"builtin/ext-authz","Required":true}]}
+            PUT catalog/register {"Node":"n","Address":"10.0.0.1","Service":{{Gateway}} }
+            """);
+
+        string printed = await pair.ForwardAsync(0, "-dry-run");
+
+        Assert.Contains("close their listeners:\n  proxy-defaults/global: builtin/ext-authz\n", printed);
+        Assert.Contains("do not apply:\n  service n/gw: builtin/lua\n", printed);
+    }
 }

@@ -4,6 +4,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Mesh;
@@ -27,14 +28,16 @@ internal sealed class LiveProxyEndpoints
 
     private async ValueTask ReportAsync(ApiRequest request)
     {
-        if (Find(request, request.Query.Get("node") is { Length: > 0 } node ? node : request.AgentNode, request.Tail) is not { } proxy)
+        string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
+        if (ProxyRights.Known(Find(request, node, request.Tail), request.Caller.Authorizer) is not { } proxy)
         {
+            request.Require(ProxyRights.Needed(null));
             await request.RespondStatusAsync(404).ConfigureAwait(false);
             return;
         }
 
-        string service = proxy.MeshDestination ?? proxy.Name;
-        request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
+        string service = ProxyRights.ServiceOf(proxy);
+        request.Require(ProxyRights.Needed(service));
         if (await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) is not { } body || ObjectOf(body) is null)
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
         else

@@ -8,8 +8,8 @@ using Praetor.Core.State;
 namespace Praetor.Api.Http.Mesh;
 
 /// <summary>
-/// The plan of one proxy, for callers who may write the service that it stands for. Anybody can register a proxy with any upstreams, so services that the caller may not read have
-/// no endpoints in it. For one request.
+/// The plan of one proxy, for callers who may write the service that it stands for. Anybody can register a proxy with any upstreams,
+/// so the plan is made from what the caller may read. For one request.
 /// </summary>
 /// <param name="plan">The proxy.</param>
 /// <param name="rights">The caller's rights when the request begins.</param>
@@ -38,8 +38,7 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
     {
         if (!ReferenceEquals(_rights, request.Caller.Authorizer))
             (_rights, _latest) = (request.Caller.Authorizer, null);
-        if (At(root).Service is { } service)
-            request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
+        request.Require(ProxyRights.Needed(At(root).Service));
         return new ValueTask<StateRoot>(root);
     }
 

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Autopilot;
 
@@ -216,6 +217,8 @@ public sealed class ConsulImport
         StateRoot root = _context.State.Commit(_context.HighestIndex);
         _virtualIps.ReportUnused(root.Catalog.VirtualIps);
         _entries.Validate(root.ConfigEntries);
+        foreach (ExtensionUse use in UnsupportedExtensions.In(root))
+            Report.Attention.Add(use.Consequence, use.Place);
         CountObjects(root);
         if (root.Acl.Tokens.Count + root.Acl.Policies.Count > 0 || _context.Options.Acl.IsUntouched)
             return root;

@@ -129,9 +129,9 @@ public sealed class RouteRightsTests
         PUT /v1/internal/connect/sign||{csr}|service:write named
         GET /v1/internal/mesh/explain|?source=named&destination=x||service:read named
         GET /v1/internal/mesh/live/{rest}|named||service:read named
-        GET /v1/internal/mesh/node/{rest}|named||service:write named
-        PUT /v1/internal/mesh/report/{rest}|proxy?node=named|{}|service:write named
-        GET /v1/internal/mesh/plan/{rest}|proxy?node=named||service:write named
+        GET /v1/internal/mesh/node/{rest}|named||200 {"Address":*
+        PUT /v1/internal/mesh/report/{rest}|proxy?node=named|{}|service:write any service
+        GET /v1/internal/mesh/plan/{rest}|proxy?node=named||service:write any service
         PUT /v1/internal/service-virtual-ip||{"Service":"named","ManualVIPs":["10.0.0.1"]}|mesh:write
         GET /v1/internal/ui/catalog-overview|||403 Permission denied: token with AccessorID '' lacks permission 'operator:read'
         GET /v1/internal/ui/changes|||200 {"changes":[]}

@@ -24,6 +24,16 @@ public sealed class AgentProxyTests(ProxyDatacenters mesh) : IDisposable
     }
 
     [Fact]
+    public async Task A_required_extension_closes_a_running_sidecar_until_it_is_optional()
+    {
+        int port = await ReachAsync("extended");
+        await mesh.Server.EntryAsync("service-defaults", "to-extended", "'EnvoyExtensions':[{'Name':'builtin/lua','Required':true}]");
+        await mesh.Client.UntilAnswerAsync(port, "no listener");
+        await mesh.Server.EntryAsync("service-defaults", "to-extended", "'EnvoyExtensions':[{'Name':'builtin/lua'}]");
+        await mesh.Client.UntilAnswerAsync(port, "app");
+    }
+
+    [Fact]
     public async Task A_deregistered_sidecar_closes_its_ports_and_leaves_no_key()
     {
         bool IsKept() => Directory.GetFiles(Path.Combine(mesh.Near.DataOf("c1"), "proxies"), "*.json").Any(static file => File.ReadAllText(file).Contains("to-ended", StringComparison.Ordinal));

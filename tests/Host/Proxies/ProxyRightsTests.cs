@@ -32,9 +32,10 @@ public sealed class ProxyRightsTests : IAsyncLifetime
     [Fact]
     public async Task A_gateway_gets_no_certificate_of_a_service_that_its_token_may_not_write()
     {
+        string token = await TokenAsync("exit", @"service \'bank\' { policy = \'read\' }");
         await Agent.RegisterAsync("exit-friend", $"'Address':'127.0.0.1','Port':{_app.Port}");
         await Agent.EntryAsync("terminating-gateway", "exit", "'Services':[{'Name':'bank'},{'Name':'exit-friend'}]");
-        await Agent.RegisterAsync("exit", $"'Kind':'terminating-gateway','Address':'{Agent.Address}','Port':{NextPort()}", await TokenAsync("exit"));
+        await Agent.RegisterAsync("exit", $"'Kind':'terminating-gateway','Address':'{Agent.Address}','Port':{NextPort()}", token);
         await Agent.UntilReportedAsync("exit", "leaf/bank: Permission denied");
         await Agent.UntilAnswerAsync(await Agent.CallerAsync("exit-friend"), "app");
     }
@@ -49,9 +50,10 @@ public sealed class ProxyRightsTests : IAsyncLifetime
         Assert.DoesNotContain("bank.default.dc1", seen, StringComparison.Ordinal);
     }
 
-    private async Task<string> TokenAsync(string prefix)
+    private async Task<string> TokenAsync(string prefix, string more = "")
     {
-        await Agent.WriteAsync("/v1/acl/policy", $@"{{'Name':'own','Rules':'service_prefix \'{prefix}\' {{ policy = \'write\' }}\nnode_prefix \'\' {{ policy = \'read\' }}'}}");
+        string rules = $@"service_prefix \'{prefix}\' {{ policy = \'write\' }}\nnode_prefix \'\' {{ policy = \'read\' }}\n{more}";
+        await Agent.WriteAsync("/v1/acl/policy", $"{{'Name':'own','Rules':'{rules}'}}");
         return JsonDocument.Parse((await Agent.WriteAsync("/v1/acl/token", "{'Policies':[{'Name':'own'}]}")).Body).RootElement.GetProperty("SecretID").GetString()!;
     }
 }

@@ -142,4 +142,40 @@ public sealed class PlanTests : IAsyncLifetime
         Assert.Equal(200, reply.Status);
         Assert.Equal(isVisible, reply.Body.Contains("10.0.0.77", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("", "GET", "plan", 403)]
+    [InlineData("web", "GET", "plan", 404)]
+    [InlineData("", "PUT", "report", 403)]
+    [InlineData("web", "PUT", "report", 404)]
+    public async Task A_hidden_proxy_is_answered_like_a_missing_one(string token, string method, string part, int status)
+    {
+        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        {
+            FeatureLevel = FeatureLevel.Mesh,
+            Http = new HttpOptions { JitterSeed = 1, HasAccessControl = true },
+            Callers = new RuledCallers(new Dictionary<string, string>
+            {
+                ["web"] = """service "web" { policy = "write" }""",
+                ["all"] = """service_prefix "" { policy = "write" } node_prefix "" { policy = "write" }""",
+            }),
+            Map = static (routes, _) =>
+            {
+                CatalogEndpoints.Map(routes);
+                new PlanEndpoints(IntentionDecision.Default("", aclAllows: false)).Map(routes);
+                new LiveProxyEndpoints().Map(routes);
+            },
+        });
+        Assert.Equal("true", (await server.PutAsync("/v1/catalog/register?token=all", """
+            {"Node": "n1", "Address": "10.0.0.1",
+             "Service": {"Kind": "connect-proxy", "Service": "there", "Port": 1, "Proxy": {"DestinationServiceName": "bank"}}}
+            """)).Body);
+
+        Task<Reply> AskAsync(string id) => server.SendAsync(method, $"/v1/internal/mesh/{part}/{id}?node=n1&token={token}");
+        Reply hidden = await AskAsync("there"), missing = await AskAsync("missing");
+
+        Assert.Equal((status, status), (hidden.Status, missing.Status));
+        Assert.Equal(missing.Body, hidden.Body.Replace("there", "missing", StringComparison.Ordinal));
+        Assert.Equal(missing.Header("X-Consul-Index"), hidden.Header("X-Consul-Index"));
+    }
 }

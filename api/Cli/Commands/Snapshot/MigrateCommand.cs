@@ -5,6 +5,7 @@ using Praetor.Api.Migration;
 using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 
@@ -117,6 +118,12 @@ internal sealed class MigrateCommand : ClientCommand
         {
             using var report = JsonDocument.Parse(CompactJson.BytesOf(import.Write));
             ImportText.Print(call.Io.Out, report.RootElement);
+        }
+        else if (!_back.Get(call.Flags))
+        {
+            // The report of an import has these lines, too.
+            foreach (var alike in UnsupportedExtensions.In(plan.Source.State.Root).GroupBy(static use => use.Consequence))
+                List(call.Io.Out, $"Needs attention: {alike.Key}:", [.. alike.Select(static use => GoQuote.Printable(use.Place))]);
         }
 
         List(call.Io.Out, "Changes:", plan.Changes, LinesOf(call));

@@ -69,6 +69,17 @@ public sealed class CompiledChain : IEquatable<CompiledChain>
     /// <summary>The entries that the chain was compiled from.</summary>
     public IEnumerable<ConfigEntry> Entries => _reads.Select(static read => read.Entry).OfType<ConfigEntry>();
 
+    /// <summary>Returns the chain as a reader may see it: it ends at each service that the reader may not read.</summary>
+    internal CompiledChain VisibleTo(Func<string, bool> mayRead, IConfigEntries entries, ChainRequest request)
+    {
+        bool IsVisible(EntryRead read) => read.Entry is null or ProxyDefaults || mayRead(read.Name);
+        if (_reads.All(IsVisible))
+            return this;
+        var reads = new EntryReads(entries);
+        DiscoveryChain? chain = ChainCompiler.Compile(reads, request, out string refusal, mayRead);
+        return new CompiledChain(chain, refusal, [.. reads.All.Where(IsVisible)], _version);
+    }
+
     /// <inheritdoc/>
     public bool Equals(CompiledChain? other) => other is not null && (ReferenceEquals(this, other) || (Refusal == other.Refusal && Equals(Chain, other.Chain)));
 

@@ -15,9 +15,9 @@ public sealed class ChainCompiler
     private readonly SortedList<string, ChainNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ChainNode> _splitters = new(StringComparer.Ordinal);
 
-    private ChainCompiler(IConfigEntries entries, ChainRequest request)
+    private ChainCompiler(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead)
     {
-        _context = new ChainContext(entries, request);
+        _context = new ChainContext(entries, request, mayRead);
         _resolver = new TargetResolver(_context);
     }
 
@@ -25,10 +25,12 @@ public sealed class ChainCompiler
     /// <param name="entries">All entries. Only single ones are looked up.</param>
     /// <param name="request">The service, the caller's place and its overrides.</param>
     /// <param name="refusal">The text for clients if the entries contradict each other; empty otherwise.</param>
+    /// <param name="mayRead">Selects the services whose entries are followed. Optional.</param>
     /// <returns>The chain, or null with a refusal.</returns>
-    public static DiscoveryChain? Compile(IConfigEntries entries, ChainRequest request, out string refusal)
+    public static DiscoveryChain? Compile(
+        IConfigEntries entries, ChainRequest request, out string refusal, Func<string, bool>? mayRead = null)
     {
-        var compiler = new ChainCompiler(entries, request);
+        var compiler = new ChainCompiler(entries, request, mayRead);
         DiscoveryChain? chain = compiler.Compile();
         refusal = compiler._context.Refusal ?? "";
         return refusal.Length == 0 ? chain : null;
@@ -42,7 +44,7 @@ public sealed class ChainCompiler
         ChainRequest request = _context.Request;
         string wanted = request.Overrides.Protocol;
         bool hasRequests = wanted.Length == 0 || DiscoveryChain.HasRequests(wanted);
-        ServiceRouter? router = hasRequests ? _context.Entries.Find(ServiceRouter.Description, request.Service) : null;
+        ServiceRouter? router = hasRequests ? _context.Find(ServiceRouter.Description, request.Service) : null;
         ChainNode? start = router is not null ? Router(router) : hasRequests ? SplitterOrResolver(request.Service) : Keep(_resolver.Resolve(Named(request.Service, "")));
         if (start is null)
             return null;
@@ -60,7 +62,7 @@ public sealed class ChainCompiler
             effective = effective with { Protocol = wanted };
         }
 
-        ServiceDefaults? defaults = _context.Entries.Find(ServiceDefaults.Description, request.Service);
+        ServiceDefaults? defaults = _context.Find(ServiceDefaults.Description, request.Service);
         return new DiscoveryChain
         {
             Service = request.Service,
@@ -116,7 +118,9 @@ public sealed class ChainCompiler
     };
 
     private ChainNode? SplitterOrResolver(string service) =>
-        Keep(_context.Entries.Find(ServiceSplitter.Description, service) is { } entry ? Splitter(service, entry, []) : _resolver.Resolve(Named(service, "")));
+        Keep(_context.Find(ServiceSplitter.Description, service) is { } entry
+            ? Splitter(service, entry, [])
+            : _resolver.Resolve(Named(service, "")));
 
     /// <summary>Builds a splitter whose splits all lead to resolvers: the splits of a splitter below take the place of the one that leads to it.</summary>
     /// <param name="service">The service.</param>
@@ -138,7 +142,8 @@ public sealed class ChainCompiler
         foreach (ServiceSplit split in entry.Splits ?? [])
         {
             string to = split.Service.Length > 0 ? split.Service : service;
-            ServiceSplitter? below = split.ServiceSubset.Length == 0 && to != service ? _context.Entries.Find(ServiceSplitter.Description, to) : null;
+            bool leadsToOther = split.ServiceSubset.Length == 0 && to != service;
+            ServiceSplitter? below = leadsToOther ? _context.Find(ServiceSplitter.Description, to) : null;
             ChainNode? next = below is not null ? Splitter(to, below, above) : Keep(_resolver.Resolve(Named(to, split.ServiceSubset)));
             if (next is null || !Add(splits, split, next))
                 return null;

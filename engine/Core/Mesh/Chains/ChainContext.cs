@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Entries;
 namespace Praetor.Core.Mesh.Chains;
 
 /// <summary>What the parts of one compilation share: the entries, the protocol that all services must agree on, the first refusal, and the limits. Use once.</summary>
-internal sealed class ChainContext(IConfigEntries entries, ChainRequest request)
+internal sealed class ChainContext(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead)
 {
     /// <summary>Maximum number of routes, splits and targets. It bounds the time of a compilation, whatever the entries say.</summary>
     public const int MaxParts = 10_000;
@@ -22,8 +22,6 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request)
     private int _parts;
     private long _headers;
 
-    public IConfigEntries Entries { get; } = entries;
-
     public ChainRequest Request { get; } = request;
 
     /// <summary>Settings of all services. Optional.</summary>
@@ -34,6 +32,13 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request)
 
     /// <summary>The protocol of all services that were visited; empty before the first one.</summary>
     public string Protocol { get; private set; } = "";
+
+    /// <summary>True for a service that the reader of the chain may not read. It is a target, and only its protocol counts.</summary>
+    public bool IsHidden(string service) => mayRead?.Invoke(service) == false;
+
+    /// <summary>Returns an entry of a service; null if there is none, or if the service is hidden.</summary>
+    public T? Find<T>(EntryKind<T> kind, string service) where T : ConfigEntry, new() =>
+        IsHidden(service) ? null : entries.Find(kind, service);
 
     /// <summary>Ends the compilation. Returns false, so that callers can pass it on.</summary>
     public bool Refuse(string text)
@@ -58,7 +63,7 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request)
     /// <summary>Checks that a service has the protocol of those before it.</summary>
     public bool Visit(string service)
     {
-        string protocol = ProtocolOf(Entries, service);
+        string protocol = ProtocolOf(entries, service);
         if (Protocol.Length == 0)
             Protocol = protocol;
         return protocol == Protocol || Refuse(

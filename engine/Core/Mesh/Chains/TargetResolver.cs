@@ -40,7 +40,7 @@ internal sealed class TargetResolver(ChainContext context)
         return node;
     }
 
-    private ServiceResolver? EntryOf(TargetName name) => context.Entries.Find(ServiceResolver.Description, name.Service);
+    private ServiceResolver? EntryOf(TargetName name) => context.Find(ServiceResolver.Description, name.Service);
 
     /// <summary>Follows redirects and default subsets to the group of instances that answers. The service of a peer is always the last one.</summary>
     private TargetName? Follow(TargetName name)
@@ -56,7 +56,7 @@ internal sealed class TargetResolver(ChainContext context)
             if (isCircle)
                 return Refuse($"detected circular resolver redirect: [{string.Join(" -> ", way)}]");
             if (EntryOf(name) is not { } entry)
-                return name.Subset.Length == 0 ? name : RefuseSubset(name);
+                return name.Subset.Length == 0 || context.IsHidden(name.Service) ? name : RefuseSubset(name);
             if (!IsAllowed(name.Service, entry))
                 return null;
             TargetName next = entry.Redirect is { } to ? name.With(to.Service, to.ServiceSubset, to.Datacenter, to.Peer) : name;
@@ -79,7 +79,7 @@ internal sealed class TargetResolver(ChainContext context)
         return wrong is null || context.Refuse($"service {GoQuote.Quote(service)} has an external SNI set; cannot define {wrong} for external services");
     }
 
-    private string ExternalSniOf(string service) => context.Entries.Find(ServiceDefaults.Description, service)?.ExternalSni ?? "";
+    private string ExternalSniOf(string service) => context.Find(ServiceDefaults.Description, service)?.ExternalSni ?? "";
 
     /// <summary>Returns the ids of all other targets. Their own failover has no effect.</summary>
     private List<string>? FailoverOf(TargetName name, ResolverFailover failover)
@@ -103,7 +103,7 @@ internal sealed class TargetResolver(ChainContext context)
     {
         if (_targets.TryGetValue(name.Id, out ChainTarget? known))
             return known;
-        ServiceDefaults? defaults = context.Entries.Find(ServiceDefaults.Description, name.Service);
+        ServiceDefaults? defaults = context.Find(ServiceDefaults.Description, name.Service);
         string sni = name.SniIn(context.Request.TrustDomain);
         string externalSni = name.Peer.Length == 0 ? ExternalSniOf(name.Service) : "";
         var target = new ChainTarget(name)

@@ -102,11 +102,15 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
             plans.AddClusters();
             PlanRoute below = plans.RouteBelowRouter();
             balancer ??= below.HashBalancer;
+            // Changes of headers can hold the credentials for the service.
+            bool hasHeaders = builder.MayRead(service.Name);
             shares.AddRange(below.Shares.Select(share => share with
             {
                 Weight = (int)Math.Max(1, share.Weight * service.Weight / sum),
-                RequestHeaders = HeadersOf(share.RequestHeaders, rule.Filters?.Headers, service.Filters?.Headers),
-                ResponseHeaders = HeadersOf(share.ResponseHeaders, rule.ResponseFilters?.Headers, service.ResponseFilters?.Headers),
+                RequestHeaders = hasHeaders ? HeadersOf(share.RequestHeaders, rule.Filters?.Headers, service.Filters?.Headers) : null,
+                ResponseHeaders = hasHeaders
+                    ? HeadersOf(share.ResponseHeaders, rule.ResponseFilters?.Headers, service.ResponseFilters?.Headers)
+                    : null,
             }));
         }
 

@@ -59,13 +59,20 @@ public sealed class CallExplainer
         }
 
         var request = new ChainRequest(_call.Destination, _call.Datacenter, _root.CertificateAuthority.TrustDomain);
-        CompiledChain compiled = _root.ConfigEntries.Compile(request);
+        CompiledChain compiled = _root.ConfigEntries.Compile(request).VisibleTo(MayRead, _root.ConfigEntries, request);
         foreach (ConfigEntry entry in compiled.Entries)
             Note(entry);
         if (compiled.Chain is not { } chain)
         {
             Hinder(compiled.Refusal);
             return new CallExplanation(_call, false, "", "", [], [.. _entries], _obstacles);
+        }
+
+        List<string> problems = [];
+        if (UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, problems.Add))
+        {
+            problems.ForEach(Hinder);
+            canCall = false;
         }
 
         (string route, ChainNode next) = RouteOf(chain);
@@ -77,6 +84,21 @@ public sealed class CallExplainer
 
     /// <summary>What is hidden from the caller seems to be missing.</summary>
     private string AsFarAsVisible => _root.Viewer is { HasHidden: true } ? " that the token may read" : "";
+
+    private bool MayRead(string service) => _root.Viewer?.Rights.ServiceRead(service) != false;
+
+    /// <summary>True if required extensions have closed all sidecars of a service, or all instances of a gateway.</summary>
+    private bool IsClosed(string service)
+    {
+        List<string> problems = [];
+        ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(service).Instances,
+            .. _root.Catalog.Service(service).Instances.Where(static instance => ServiceKinds.IsGateway(instance.Service.Kind))];
+        bool isClosed = proxies.Length > 0 && Array.TrueForAll(proxies, proxy =>
+            UnsupportedExtensions.CloseProxy(new CentralConfig(proxy.Service, _root.ConfigEntries), proxy.Service.Kind, problems.Add));
+        foreach (string problem in isClosed ? problems : [])
+            Hinder($"proxies of {service}: {problem}");
+        return isClosed;
+    }
 
     private void Note(ConfigEntry entry) => _entries.Add($"{entry.Kind.Name}/{entry.Name}");
 
@@ -104,7 +126,7 @@ public sealed class CallExplainer
             Hinder($"{_call.Source} has no proxy in the mesh{AsFarAsVisible}");
         else if (!Array.Exists(proxies, proxy => Leads(proxy.Service)))
             Hinder($"no proxy of {_call.Source} has an upstream {_call.FullDestination}, and none is in transparent mode");
-        return _obstacles.Count == 0;
+        return (_call.SourcePeer.Length > 0 || !IsClosed(_call.Source)) && _obstacles.Count == 0;
     }
 
     /// <summary>The proxies of a peer are not known here, only what this cluster must do for them.</summary>
@@ -154,6 +176,13 @@ public sealed class CallExplainer
         ChainTarget target = (node.Resolver.Failover ?? []).Select(id => chain.Targets[id]).Prepend(primary).FirstOrDefault(each => InstancesOf(each).Any(static instance => instance.IsHealthy)) ?? primary;
         if (IsInPeer(target))
             return PartOf(Imported(target.Name), percent, target != primary);
+        if (!MayRead(target.Name.Service))
+        {
+            Hinder($"the way ends at {target.Name.Service}, which the token may not read");
+            return new CallPart(target.Id, percent, target != primary, false, "", []);
+        }
+
+        bool isClosed = target.Name.Datacenter == _call.Datacenter && IsClosed(target.Name.Service);
         CallInstance[] instances = [.. InstancesOf(target)];
         bool isHealthy = Array.Exists(instances, static instance => instance.IsHealthy);
         if (!isHealthy)
@@ -162,7 +191,7 @@ public sealed class CallExplainer
         (bool isAllowed, string reason) = Access(target.Name.Service, chain.Protocol);
         if (!isAllowed)
             Hinder(reason.Length > 0 ? $"{target.Name.Service} does not allow {_call.FullSource}: {reason}" : $"whether {target.Name.Service} allows {_call.FullSource} is not known, because the token may not read its intentions");
-        return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed, reason, instances);
+        return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed && !isClosed, reason, instances);
     }
 
     private CallPart PartOf(PeerService service, double percent, bool isFailover)
@@ -180,7 +209,7 @@ public sealed class CallExplainer
     private bool IsInPeer(ChainTarget target) => target.Name.Peer.Length > 0 && _call.SourcePeer.Length == 0;
 
     private IEnumerable<CallInstance> InstancesOf(ChainTarget target) => IsInPeer(target) ? Shown(Imported(target.Name).Instances, null)
-        : target.Name.Datacenter != _call.Datacenter ? []
+        : target.Name.Datacenter != _call.Datacenter || !MayRead(target.Name.Service) ? []
         : Shown(EndpointPlans.Select(MeshView.Endpoints(_root, target.Name.Service).View, target.Subset, _regexes), target.Subset);
 
     private static IEnumerable<CallInstance> Shown(IEnumerable<ServiceInstance> instances, ResolverSubset? subset) => instances.Select(instance =>

@@ -100,6 +100,10 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         var cluster = new PlanCluster(name) { Protocol = chain.Protocol, ConnectTimeoutNs = target.ConnectTimeoutNs, LoadBalancer = balancer, Limits = limits, PassiveHealthCheck = healthCheck };
         if (IsExported && target.Name.Datacenter != builder.Request.Datacenter)
             return cluster;
+        // The cluster stays, without endpoints. Without it, its requests would take the route to another service.
+        bool isHidden = target.Name.Peer.Length == 0 && !builder.MayLeadTo(target.Name.Service);
+        if (isHidden || UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, builder.AddProblem))
+            return cluster;
         if (target.Name.Peer.Length > 0)
             return builder.Peers.Lead(cluster, builder.Peers.Find(target.Name), caller, target.MeshGatewayMode);
         PlanClientTls? tls = builder.TlsIntoMesh(target.Sni, caller, builder.IdentityOf(target.Name.Service, target.Name.Datacenter));

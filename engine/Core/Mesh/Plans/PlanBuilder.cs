@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
@@ -15,6 +16,7 @@ namespace Praetor.Core.Mesh.Plans;
 internal sealed class PlanBuilder : IConfigEntries
 {
     private readonly StateRoot _root;
+    private readonly Authorizer _rights;
     private readonly List<PlanAnswer> _answers = [];
     private readonly Dictionary<(EntryKind Kind, string Name), ConfigEntry?> _entries = [];
     private readonly SortedList<string, PlanCluster> _clusters = new(StringComparer.Ordinal);
@@ -24,8 +26,8 @@ internal sealed class PlanBuilder : IConfigEntries
 
     public PlanBuilder(StateRoot root, PlanRequest request)
     {
-        (_root, Request) = (root, request);
-        Registration = request.Unregistered ?? (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id));
+        (_root, Request, _rights) = (root, request, root.Viewer?.Rights ?? Authorizer.Everything);
+        Registration = request.Unregistered ?? (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id, _rights));
         Ask(new AuthorityRead());
         TrustDomain = root.CertificateAuthority.TrustDomain;
         Mesh = this.Find(MeshSettings.Description, MeshSettings.Mesh);
@@ -64,6 +66,24 @@ internal sealed class PlanBuilder : IConfigEntries
         return _root.ConfigEntries.AllOf(kind);
     }
 
+    /// <summary>True if the caller may read a service. Of others, a plan has at most the name and the protocol.</summary>
+    public bool MayRead(string service) => _rights.ServiceRead(service);
+
+    /// <summary>The same for a service that the registration or a visible entry names. A missing right becomes a problem.</summary>
+    public bool MayLeadTo(string service) => Has(new AclRight(AclResource.Service, AclLevel.Read, service));
+
+    /// <summary>True if the caller may see who can call a service. A missing right becomes a problem.</summary>
+    public bool MayGuard(string service) =>
+        _rights.Allows(ProxyRights.Needed(service)) || Has(new AclRight(AclResource.Intention, AclLevel.Read, service));
+
+    private bool Has(AclRight right)
+    {
+        if (_rights.Allows(right))
+            return true;
+        AddProblem($"calls to {Codec.GoQuote.Quote(right.Name)} fail: the proxy's token lacks permission {right}");
+        return false;
+    }
+
     /// <summary>Returns the instances of a service, or its endpoints in the mesh. Null if there are none.</summary>
     public ServiceView? Instances(string service, bool inMesh) => (ServiceView?)Ask(new InstancesRead(service, inMesh));
 
@@ -85,7 +105,8 @@ internal sealed class PlanBuilder : IConfigEntries
     }
 
     /// <summary>Returns what <c>*</c> stands for in a terminating gateway.</summary>
-    public IEnumerable<string> OutsideMesh() => ServicesWith("outside the mesh", GatewayServices.IsOutsideMesh).Union(GatewayServices.Destinations(this), StringComparer.OrdinalIgnoreCase);
+    public IEnumerable<string> OutsideMesh() => ServicesWith("outside the mesh", GatewayServices.IsOutsideMesh)
+        .Union(GatewayServices.Destinations(this).Where(MayRead), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Visits the other datacenters with their mesh gateways.</summary>
     public void ForEachDatacenter(Action<string, ServiceInstance[]> visit)
@@ -138,7 +159,7 @@ internal sealed class PlanBuilder : IConfigEntries
                 .Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]);
     }
 
-    /// <summary>Compiles a discovery chain. A refusal becomes a problem of the plan.</summary>
+    /// <summary>Compiles a discovery chain, as far as the caller may read it. A refusal becomes a problem of the plan.</summary>
     public DiscoveryChain? Compile(string service, string datacenter = "", ChainOverrides? overrides = null)
     {
         // Callers that want what the entries say anyway share one chain.
@@ -146,6 +167,8 @@ internal sealed class PlanBuilder : IConfigEntries
             overrides = overrides with { Protocol = "" };
         var request = new ChainRequest(service, datacenter.Length > 0 ? datacenter : Request.Datacenter, TrustDomain) { Overrides = overrides ?? ChainOverrides.None };
         var compiled = (CompiledChain)Ask(new ChainRead(request))!;
+        if (!_rights.ServiceReadAll)
+            compiled = compiled.VisibleTo(MayRead, this, request);
         if (compiled.Chain is null)
             AddProblem(compiled.Refusal);
         return compiled.Chain;

@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Exports;
@@ -19,14 +20,16 @@ internal abstract class PlanRead
     public abstract long IndexOf(StateRoot root);
 }
 
-/// <summary>The registration of the proxy. The right to the service that it stands for is enough to see it.</summary>
-internal sealed class RegistrationRead(string node, string id) : PlanRead
+/// <summary>The registration of the proxy. One that the caller may not know of is missing, with the index of a missing one.</summary>
+internal sealed class RegistrationRead(string node, string id, Authorizer rights) : PlanRead
 {
     public override WatchTopic Topic => WatchTopic.Named(WatchKind.NodeWithoutChecks, node);
 
-    public override object? Ask(StateRoot root) => root.Catalog.Complete.FindService(node, id);
+    public override object? Ask(StateRoot root) => Find(root);
 
-    public override long IndexOf(StateRoot root) => root.Catalog.Complete.FindService(node, id)?.ModifyIndex ?? root.Catalog.NodeIndexWithoutChecks(node);
+    public override long IndexOf(StateRoot root) => Find(root)?.ModifyIndex ?? root.Catalog.NodeIndexWithoutChecks(node);
+
+    private ServiceRecord? Find(StateRoot root) => ProxyRights.Known(root.Catalog.Complete.FindService(node, id), rights);
 }
 
 /// <summary>The instances of a service, or its endpoints in the mesh, with their checks. Null if there are none.</summary>

@@ -57,7 +57,14 @@ public static class ProxyPlanner
                 return null;
         }
 
-        return builder.Build(proxy with { Proxy = central.Proxy }, service, identity) with { PrometheusAddress = ProxyConfig.Of(central.Config).PrometheusAddress };
+        bool isClosed = UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.AddProblem);
+        ProxyPlan plan = builder.Build(proxy with { Proxy = central.Proxy }, service, identity);
+        // The listeners are left out here, and not by the proxy, so that proxies of older releases close them, too.
+        return plan with
+        {
+            Listeners = isClosed ? [] : plan.Listeners,
+            PrometheusAddress = ProxyConfig.Of(central.Config).PrometheusAddress,
+        };
     }
 }
 

@@ -32,10 +32,15 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
 
     private void AddService(string name, LinkedService link)
     {
+        if (!builder.MayLeadTo(name) || !builder.MayGuard(name))
+            return;
+        ServiceDefaults? defaults = builder.Find(ServiceDefaults.Description, name);
+        if (UnsupportedExtensions.CloseCalls(name, defaults?.EnvoyExtensions, builder.AddProblem))
+            return;
         ServiceResolver? resolver = builder.Find(ServiceResolver.Description, name);
         string protocol = Texts.FirstOf(CentralConfig.ProtocolOf(builder, name), "tcp");
         PlanAccess access = builder.AccessTo(name);
-        if (builder.Find(ServiceDefaults.Description, name)?.Destination is { } destination)
+        if (defaults?.Destination is { } destination)
         {
             foreach (string address in destination.Addresses ?? [])
                 Add([NameOf(builder, name, address)], [new PlanEndpoint(address, (int)destination.Port, true, 1)]);

@@ -33,7 +33,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             if (!explicitly.Contains(address.Service))
                 _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = [address.Address] });
         });
-        AddDestinations(mayCall);
+        AddDestinations(name => builder.MayRead(name) && mayCall(name));
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
         {
             builder.Add(new PlanCluster(OriginalDestination) { IsOriginalDestination = true, ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs });
@@ -64,7 +64,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     private void AddDirect(ChainTarget target)
     {
         string[] addresses = [.. EndpointPlans.Of(builder.Instances(target.Name.Service, inMesh: true), target.Subset).Select(static endpoint => endpoint.Address).Distinct(StringComparer.Ordinal)];
-        if (addresses.Length == 0)
+        if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;
         string cluster = $"passthrough~{target.ClusterName}";
         builder.Add(new PlanCluster(cluster)

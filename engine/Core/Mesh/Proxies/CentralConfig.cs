@@ -52,6 +52,9 @@ public sealed class CentralConfig
     /// <summary>Empty, strict or permissive. It cannot be registered.</summary>
     internal string MutualTlsMode => Texts.FirstOf(_service?.MutualTlsMode, _all?.MutualTlsMode);
 
+    /// <summary>The extensions of the entries and of the registration. A registration cannot remove one that an entry requires.</summary>
+    internal EnvoyExtension[] AllExtensions => [.. Extensions() ?? [], .. _own.EnvoyExtensions ?? []];
+
     /// <summary>True for proxies and gateways.</summary>
     public static bool Concerns(ServiceRecord service) => service.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(service.Kind);
 
@@ -104,12 +107,14 @@ public sealed class CentralConfig
         return new TransparentProxy(port, _own.TransparentProxy?.DialedDirectly == true || central.Any(static settings => settings?.DialedDirectly == true));
     }
 
-    private EnvoyExtension[]? Extensions()
-    {
-        EnvoyExtension[] extensions = [.. (_all?.EnvoyExtensions ?? []).Concat(_service?.EnvoyExtensions ?? [])
-            .Select(static extension => new EnvoyExtension(extension.Name, extension.Required, extension.Arguments, extension.ConsulVersion, extension.EnvoyVersion))];
-        return extensions.Length == 0 ? null : extensions;
-    }
+    private EnvoyExtension[]? Extensions() =>
+        _all?.EnvoyExtensions?.Count > 0 || _service?.EnvoyExtensions?.Count > 0
+            ? [.. ExtensionsOf(_all?.EnvoyExtensions), .. ExtensionsOf(_service?.EnvoyExtensions)]
+            : null;
+
+    /// <summary>Returns the extensions of an entry in the form of a registration.</summary>
+    internal static IEnumerable<EnvoyExtension> ExtensionsOf(IReadOnlyList<EnvoyExtensionSettings>? extensions) => (extensions ?? [])
+        .Select(static each => new EnvoyExtension(each.Name, each.Required, each.Arguments, each.ConsulVersion, each.EnvoyVersion));
 
     /// <summary>A transparent proxy can call all services, so it also gets the upstreams that only the entries name.</summary>
     private ServiceUpstream[]? Upstreams()
@@ -148,7 +153,7 @@ public sealed class CentralConfig
         return joined;
     }
 
-    private static SortedList<string, object?> MembersOf(string? document) =>
+    internal static SortedList<string, object?> MembersOf(string? document) =>
         document is null ? [] : Documents.Members(new GoJsonReader(Encoding.UTF8.GetBytes(document)).ReadAny()) ?? [];
 
     private static string? TextOf(SortedList<string, object?> config) => config.Count == 0 ? null : CompactJson.Of(json => json.Any(config));
