@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -8,38 +7,51 @@ namespace Praetor.Api.CloudJoin;
 /// <summary>Signs requests to AWS (Signature Version 4).</summary>
 internal static class AwsSignature
 {
-    private const string FormType = "application/x-www-form-urlencoded";
+    /// <summary>The type of a body, unless another is given.</summary>
+    public const string FormType = "application/x-www-form-urlencoded";
 
-    /// <summary>Adds the headers that prove who posts a form. The URL must have no query.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="form">Its body.</param>
-    /// <param name="credentials">Who posts it.</param>
+    /// <summary>The body that asks STS who has signed it.</summary>
+    public const string GetCallerIdentity = "Action=GetCallerIdentity&Version=2011-06-15";
+
+    /// <summary>Returns a POST with the headers that prove who sends it.</summary>
+    /// <param name="url">Its URL. A query must be encoded and sorted already.</param>
+    /// <param name="body">Its body.</param>
+    /// <param name="key">Who sends it.</param>
     /// <param name="region">Region of the service.</param>
     /// <param name="service">Name of the service.</param>
     /// <param name="now">The time of the signature.</param>
-    /// <param name="more">Further headers that are signed and added: names in lower case, sorted, after <c>x-amz</c>.</param>
-    public static void Sign(HttpRequestMessage request, string form, AwsCredentials credentials, string region, string service, DateTimeOffset now, params ReadOnlySpan<(string Name, string Value)> more)
+    /// <param name="more">Further headers that are signed and added.</param>
+    public static AwsPost Sign(Uri url, string body, AwsCredentials key, string region, string service, DateTimeOffset now,
+        params ReadOnlySpan<(string Name, string Value)> more)
     {
         var time = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         var scope = $"{time[..8]}/{region}/{service}/aws4_request";
-        var uri = request.RequestUri!;
-        var headers = new List<(string Name, string Value)> { ("content-type", FormType), ("host", uri.Authority), ("x-amz-date", time) };
-        if (credentials.SessionToken.Length > 0)
-            headers.Add(("x-amz-security-token", credentials.SessionToken));
-        headers.AddRange(more);
-        var names = string.Join(';', headers.Select(static header => header.Name));
-        var canonical = $"POST\n{uri.AbsolutePath}\n\n{string.Concat(headers.Select(static header => $"{header.Name}:{header.Value}\n"))}\n{names}\n{Hash(form)}";
+        var headers = new SortedList<string, string>(StringComparer.Ordinal) { ["host"] = url.Authority, ["x-amz-date"] = time };
+        if (body.Length > 0)
+            headers["content-type"] = FormType;
+        if (key.SessionToken.Length > 0)
+            headers["x-amz-security-token"] = key.SessionToken;
+        foreach (var (name, value) in more)
+            headers[name.ToLowerInvariant()] = value;
+        var names = string.Join(';', headers.Keys);
+        var lines = string.Concat(headers.Keys.Select(name => $"{name}:{WithSingleSpaces(headers[name])}\n"));
+        var canonical = $"POST\n{url.AbsolutePath}\n{url.Query.TrimStart('?')}\n{lines}\n{names}\n{Hash(body)}";
 
-        var key = Encoding.UTF8.GetBytes($"AWS4{credentials.SecretAccessKey}");
+        var secret = Encoding.UTF8.GetBytes($"AWS4{key.SecretAccessKey}");
         foreach (var part in scope.Split('/'))
-            key = HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part));
-        var signature = Convert.ToHexStringLower(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}")));
+            secret = HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes(part));
+        var signature = HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}"));
 
-        request.Content!.Headers.ContentType = new MediaTypeHeaderValue(FormType);
-        foreach (var (name, value) in headers.Skip(2))
-            request.Headers.TryAddWithoutValidation(name, value);
-        request.Headers.TryAddWithoutValidation("Authorization", $"AWS4-HMAC-SHA256 Credential={credentials.AccessKeyId}/{scope}, SignedHeaders={names}, Signature={signature}");
+        headers.Remove("host");
+        headers["authorization"] = $"AWS4-HMAC-SHA256 Credential={key.AccessKeyId}/{scope}, SignedHeaders={names}, "
+            + $"Signature={Convert.ToHexStringLower(signature)}";
+        var all = new List<(string Name, string Value)>();
+        foreach (var (name, value) in headers)
+            all.Add((name, value));
+        return new AwsPost(url, body, all);
     }
+
+    private static string WithSingleSpaces(string value) => string.Join(' ', value.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

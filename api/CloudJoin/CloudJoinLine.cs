@@ -63,6 +63,15 @@ public sealed class CloudJoinLine
         return true;
     }
 
+    /// <summary>A warning if the line has keys that its provider does not read; else null. Such a key may be a piece of a secret.</summary>
+    public string? Warning()
+    {
+        var known = CloudProviders.Find(Provider)!.Keys;
+        return _values.Keys.All(key => key == "provider" || known.Contains(key))
+            ? null
+            : $"cloud auto-join with {this} has a key that has no effect; it reads {string.Join(", ", known)}";
+    }
+
     /// <summary>The value of a key; empty if it is not given.</summary>
     public string Get(string key) => _values.GetValueOrDefault(key, "");
 

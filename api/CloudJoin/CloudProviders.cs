@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text.Json;
-using System.Xml;
 using Praetor.Runtime.Gossip;
 
 namespace Praetor.Api.CloudJoin;
@@ -8,6 +5,9 @@ namespace Praetor.Api.CloudJoin;
 /// <summary>Asks one cloud for the addresses of members.</summary>
 internal interface ICloudProvider
 {
+    /// <summary>The keys of a line that it reads.</summary>
+    string[] Keys { get; }
+
     /// <summary>The addresses that a line stands for, with a port where the cloud knows one.</summary>
     /// <exception cref="IOException">It could not be asked; the message holds no value of the line.</exception>
     Task<IReadOnlyList<string>> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation);
@@ -38,16 +38,6 @@ internal sealed class CloudSeeds(CloudJoinLine line, CloudClient client) : ISeed
     public string Name => line.ToString();
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            return await CloudProviders.Find(line.Provider)!.FindAsync(line, client, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception odd) when (odd is JsonException or XmlException or InvalidOperationException or KeyNotFoundException or IndexOutOfRangeException or FormatException or ArgumentException or CryptographicException)
-        {
-            // Their messages quote what they could not read.
-            throw new IOException($"a setting, a file or an answer is not of the documented form ({odd.GetType().Name})");
-        }
-    }
+    public Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellation) =>
+        CloudClient.GuardAsync(() => CloudProviders.Find(line.Provider)!.FindAsync(line, client, cancellation));
 }

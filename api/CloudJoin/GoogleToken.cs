@@ -1,26 +1,33 @@
-using System.Buffers.Text;
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Core.Json;
 
 namespace Praetor.Api.CloudJoin;
 
-/// <summary>Access tokens of Google, in the documented order: the line's file, the environment's, that of gcloud, the instance's service account.</summary>
+/// <summary>Access tokens of Google. Every failure is an <see cref="IOException"/> without secrets.</summary>
 internal static class GoogleToken
 {
-    private const string Scope = "https://www.googleapis.com/auth/compute.readonly";
+    /// <summary>The scope that leaves all limits to IAM. Calls of the IAM Credentials API need it.</summary>
+    public const string CloudPlatform = "https://www.googleapis.com/auth/cloud-platform";
 
-    /// <summary>A token that may list instances.</summary>
-    public static async Task<string> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation)
-    {
-        var named = CloudClient.First(line.Get("credentials_file"), client.Variable("GOOGLE_APPLICATION_CREDENTIALS"));
-        var path = CloudClient.First(named, $"{client.Variable("HOME")}/.config/gcloud/application_default_credentials.json");
-        if (await client.ReadFileAsync(path, "credentials_file", cancellation).ConfigureAwait(false) is { } text)
-            return await FromFileAsync(CloudClient.Json(text), client, cancellation).ConfigureAwait(false);
-        if (named.Length > 0)
-            throw new IOException("credentials_file does not exist");
-        return TokenOf(CloudClient.Json(await AskMetadataAsync(client, "instance/service-accounts/default/token", cancellation).ConfigureAwait(false)));
-    }
+    /// <summary>A token from the first of: the given file, the environment's, that of gcloud, the instance's service account.</summary>
+    public static Task<string> FindAsync(string file, string scope, CloudClient client, CancellationToken cancellation) =>
+        CloudClient.GuardAsync(async () =>
+        {
+            var named = CloudClient.First(file, client.Variable("GOOGLE_APPLICATION_CREDENTIALS"));
+            var path = CloudClient.First(named, $"{client.Variable("HOME")}/.config/gcloud/application_default_credentials.json");
+            if (await client.ReadFileAsync(path, "credentials_file", cancellation).ConfigureAwait(false) is { } text)
+                return await FromCredentialsAsync(text, scope, client, cancellation).ConfigureAwait(false);
+            if (named.Length > 0)
+                throw new IOException("credentials_file does not exist");
+            var answer = await AskMetadataAsync(client, "instance/service-accounts/default/token", cancellation).ConfigureAwait(false);
+            return TokenOf(CloudClient.Json(answer));
+        });
+
+    /// <summary>A token for the JSON of a credentials file.</summary>
+    public static Task<string> FromCredentialsAsync(string json, string scope, CloudClient client, CancellationToken cancellation) =>
+        CloudClient.GuardAsync(() => FromFileAsync(CloudClient.Json(json), scope, client, cancellation));
 
     /// <summary>What an instance can ask about itself.</summary>
     public static async Task<string> AskMetadataAsync(CloudClient client, string path, CancellationToken cancellation)
@@ -29,15 +36,38 @@ internal static class GoogleToken
         return (await client.AskLocallyAsync(HttpMethod.Get, $"http://{host}/computeMetadata/v1/{path}", "Metadata-Flavor", "Google", cancellation).ConfigureAwait(false)).Trim();
     }
 
-    private static async Task<string> FromFileAsync(JsonElement file, CloudClient client, CancellationToken cancellation)
+    /// <summary>The token of the file's own identity, or that of the service account which this identity impersonates.</summary>
+    private static async Task<string> FromFileAsync(JsonElement file, string scope, CloudClient client, CancellationToken cancellation)
     {
-        var server = file.TryGetProperty("token_uri", out var uri) ? uri.GetString()! : "https://oauth2.googleapis.com/token";
-        var form = file.GetProperty("type").GetString() switch
+        if (file.Text("service_account_impersonation_url") is not { Length: > 0 } url)
+            return await OwnTokenAsync(file, scope, client, cancellation).ConfigureAwait(false);
+        var source = file.Text("type") == "impersonated_service_account"
+            ? FromFileAsync(file.Field("source_credentials"), CloudPlatform, client, cancellation)
+            : OwnTokenAsync(file, CloudPlatform, client, cancellation);
+        var token = await source.ConfigureAwait(false);
+        var body = CompactJson.Of(json =>
+        {
+            json.BeginObject();
+            json.Name("scope"u8);
+            json.StringList([scope]);
+            json.Name("delegates"u8);
+            json.StringList([.. file.Field("delegates").Elements().Select(static each => each.AsText())]);
+            json.EndObject();
+        });
+        return TokenOf(await client.PostJsonAsync(new Uri(url), token, body, cancellation).ConfigureAwait(false), "accessToken");
+    }
+
+    private static async Task<string> OwnTokenAsync(JsonElement file, string scope, CloudClient client, CancellationToken cancellation)
+    {
+        if (file.Text("type") == "external_account")
+            return TokenOf(await new GoogleFederation(file, client).ExchangeAsync(scope, cancellation).ConfigureAwait(false));
+        var server = CloudClient.First(file.Text("token_uri"), "https://oauth2.googleapis.com/token");
+        var form = file.Text("type") switch
         {
             "service_account" => new Dictionary<string, string>
             {
                 ["grant_type"] = "urn:ietf:params:oauth:grant-type:jwt-bearer",
-                ["assertion"] = Assertion(file, server, client.Time.GetUtcNow()),
+                ["assertion"] = Assertion(file, scope, server, client.Time.GetUtcNow()),
             },
             "authorized_user" => new Dictionary<string, string>
             {
@@ -46,31 +76,24 @@ internal static class GoogleToken
                 ["client_secret"] = file.GetProperty("client_secret").GetString()!,
                 ["refresh_token"] = file.GetProperty("refresh_token").GetString()!,
             },
-            _ => throw new IOException("credentials_file must be of type service_account or authorized_user"),
+            _ => throw new IOException(
+                "credentials_file must be of type service_account, authorized_user, external_account or impersonated_service_account"),
         };
         return TokenOf(await client.PostFormAsync(new Uri(server), form, cancellation).ConfigureAwait(false));
     }
 
-    private static string TokenOf(JsonElement answer) => answer.GetProperty("access_token").GetString()!;
+    private static string TokenOf(JsonElement answer, string name = "access_token") =>
+        answer.Text(name) is { Length: > 0 } token ? token : throw new IOException("the answer has no access token");
 
-    /// <summary>A JSON web token that the service account's key has signed (RFC 7523).</summary>
-    private static string Assertion(JsonElement file, string server, DateTimeOffset now)
+    private static string Assertion(JsonElement file, string scope, string server, DateTimeOffset now)
     {
-        using var claims = new MemoryStream();
-        using (var json = new Utf8JsonWriter(claims))
-        {
-            json.WriteStartObject();
-            json.WriteString("iss", file.GetProperty("client_email").GetString());
-            json.WriteString("scope", Scope);
-            json.WriteString("aud", server);
-            json.WriteNumber("iat", now.ToUnixTimeSeconds());
-            json.WriteNumber("exp", now.ToUnixTimeSeconds() + 3600);
-            json.WriteEndObject();
-        }
-
-        var content = $"{Base64Url.EncodeToString("""{"alg":"RS256","typ":"JWT"}"""u8)}.{Base64Url.EncodeToString(claims.ToArray())}";
         using var key = RSA.Create();
-        key.ImportFromPem(file.GetProperty("private_key").GetString());
-        return $"{content}.{Base64Url.EncodeToString(key.SignData(Encoding.ASCII.GetBytes(content), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
+        key.ImportFromPem(file.Text("private_key"));
+        return JwtAssertion.Sign(key, thumbprint: "", now, TimeSpan.FromHours(1), json =>
+        {
+            json.Member("iss"u8, file.Text("client_email"));
+            json.Member("scope"u8, scope);
+            json.Member("aud"u8, server);
+        });
     }
 }

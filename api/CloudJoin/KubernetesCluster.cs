@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Praetor.Api.Client;
 using Praetor.Core;
 using Praetor.Runtime.Processes;
 
@@ -12,7 +13,6 @@ internal sealed class KubernetesCluster
 {
     private const string ServiceAccount = "/var/run/secrets/kubernetes.io/serviceaccount";
     private const string WhatFile = "kubeconfig";
-    private const int MaxPrinted = 1024 * 1024;
 
     private KubernetesCluster(string server, string? token, SslClientAuthenticationOptions tls) => (Server, Token, Tls) = (server.TrimEnd('/'), token, tls);
 
@@ -36,71 +36,73 @@ internal sealed class KubernetesCluster
             return new KubernetesCluster(server, token.Trim(), TlsOf(authority, null, null, skipsVerify: false));
         }
 
-        var path = CloudClient.First(kubeconfig, client.Variable("KUBECONFIG"), $"{client.Variable("HOME")}/.kube/config");
-        var text = await client.ReadFileAsync(path, WhatFile, cancellation).ConfigureAwait(false) ?? throw new IOException($"{WhatFile} does not exist, and this is no pod");
-        return await FromFileAsync(YamlText.Parse(text), Path.GetDirectoryName(path) ?? "", client, cancellation).ConfigureAwait(false);
+        // KUBECONFIG may list several files, of which some do not exist.
+        var listed = CloudClient.First(client.Variable("KUBECONFIG"), $"{client.Variable("HOME")}/.kube/config");
+        var files = new List<Entry>();
+        foreach (var path in kubeconfig.Length > 0 ? [kubeconfig] : listed.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (await client.ReadFileAsync(path, WhatFile, cancellation).ConfigureAwait(false) is { } text)
+                files.Add(new Entry(YamlText.Parse(text, WhatFile) as JsonObject, Path.GetDirectoryName(path) ?? ""));
+        }
+
+        return files.Count > 0
+            ? await FromFilesAsync(files, client, cancellation).ConfigureAwait(false)
+            : throw new IOException($"{WhatFile} does not exist, and this is no pod");
     }
 
-    private static async Task<KubernetesCluster> FromFileAsync(JsonNode? file, string directory, CloudClient client, CancellationToken cancellation)
+    private static async Task<KubernetesCluster> FromFilesAsync(List<Entry> files, CloudClient client, CancellationToken cancellation)
     {
-        var context = Named(file, "contexts", Text(file, "current-context"))?["context"];
-        var cluster = Named(file, "clusters", Text(context, "cluster"))?["cluster"];
-        var user = Named(file, "users", Text(context, "user"))?["user"];
-        var server = Text(cluster, "server") ?? throw new IOException($"{WhatFile}: the current context names no cluster with a server");
-        if (user?["exec"] is { } plugin)
-            user = await RunAsync(plugin, client.Time, cancellation).ConfigureAwait(false);
+        var current = files.Select(static file => Text(file.Node, "current-context")).FirstOrDefault(static name => name is not null);
+        var context = Named(files, "context", current).Node;
+        var (cluster, user) = (Named(files, "cluster", Text(context, "cluster")), Named(files, "user", Text(context, "user")));
+        var server = Text(cluster.Node, "server")
+            ?? throw new IOException($"{WhatFile}: the current context names no cluster with a server");
+        if (user.Node?["exec"] is { } plugin)
+            user = user with { Node = await RunAsync(plugin, user.Directory, client, cancellation).ConfigureAwait(false) };
 
-        var token = Text(user, "token") ?? (Text(user, "tokenFile") is { } tokenFile ? await ReadAsync(tokenFile).ConfigureAwait(false) : null);
-        var tls = TlsOf(await DataAsync(cluster, "certificate-authority").ConfigureAwait(false), await DataAsync(user, "client-certificate").ConfigureAwait(false),
-            await DataAsync(user, "client-key").ConfigureAwait(false), Text(cluster, "insecure-skip-tls-verify") == "true");
+        var token = Text(user.Node, "token") ?? await ReadAsync(user, "tokenFile").ConfigureAwait(false);
+        var skipsVerify = Text(cluster.Node, "insecure-skip-tls-verify")?.ToUpperInvariant() is "TRUE" or "YES" or "ON";
+        var tls = TlsOf(await DataAsync(cluster, "certificate-authority").ConfigureAwait(false),
+            await DataAsync(user, "client-certificate").ConfigureAwait(false), await DataAsync(user, "client-key").ConfigureAwait(false),
+            skipsVerify);
         return new KubernetesCluster(server, token?.Trim(), tls);
 
         // Each may stand in the file itself, or name another one.
-        async Task<string?> DataAsync(JsonNode? of, string name) =>
-            Text(of, $"{name}-data") is { } data ? Encoding.UTF8.GetString(Convert.FromBase64String(data)) : Text(of, name) is { } path ? await ReadAsync(path).ConfigureAwait(false) : null;
+        async Task<string?> DataAsync(Entry of, string name) => Text(of.Node, $"{name}-data") is { } data
+            ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
+            : await ReadAsync(of, name).ConfigureAwait(false);
 
-        async Task<string> ReadAsync(string path) =>
-            await client.ReadFileAsync(Path.Combine(directory, path), $"a file that {WhatFile} names", cancellation).ConfigureAwait(false) ?? throw new IOException($"a file that {WhatFile} names does not exist");
+        async Task<string?> ReadAsync(Entry of, string name) => Text(of.Node, name) is { } path
+            ? await client.NeedFileAsync(Path.Combine(of.Directory, path), $"the {name} of {WhatFile}", cancellation).ConfigureAwait(false)
+            : null;
     }
 
     /// <summary>Runs the command that makes credentials (client.authentication.k8s.io); the answer has the form of a user.</summary>
-    private static async Task<JsonNode> RunAsync(JsonNode plugin, TimeProvider time, CancellationToken cancellation)
+    private static async Task<JsonNode> RunAsync(JsonNode plugin, string directory, CloudClient client, CancellationToken cancellation)
     {
         var version = Text(plugin, "apiVersion") ?? "client.authentication.k8s.io/v1";
+        var info = $$$"""{"apiVersion":"{{{version}}}","kind":"ExecCredential","spec":{"interactive":false}}""";
         var variables = (plugin["env"] as JsonArray ?? []).Select(static each => KeyValuePair.Create(Text(each, "name") ?? "", Text(each, "value") ?? ""));
-        // What it warns of on standard error is not part of the answer.
-        string[] args = ["/bin/sh", "-c", "exec \"$0\" \"$@\" 2>/dev/null", Text(plugin, "command") ?? "", .. (plugin["args"] as JsonArray ?? []).Select(static each => each?.ToString() ?? "")];
-        using var late = new CancellationTokenSource(CloudClient.Limit, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
+        var program = Text(plugin, "command") ?? "";
+        // A relative path counts from the kubeconfig, as with kubectl, if the program is there.
+        if (program.Contains('/', StringComparison.Ordinal) && File.Exists(Path.Combine(directory, program)))
+            program = Path.Combine(directory, program);
+        var command = new ChildCommand([program, .. (plugin["args"] as JsonArray ?? []).Select(static each => each?.ToString() ?? "")])
         {
-            await using var child = ChildProcess.Start(new ChildCommand(args)
-            {
-                Environment = [.. variables, KeyValuePair.Create("KUBERNETES_EXEC_INFO", $$$"""{"apiVersion":"{{{version}}}","kind":"ExecCredential","spec":{"interactive":false}}""")],
-            });
-            var printed = new byte[MaxPrinted];
-            var length = await child.Output.ReadAtLeastAsync(printed, printed.Length, throwOnEndOfStream: false, either.Token).ConfigureAwait(false);
-            if (await child.WaitForExitAsync(either.Token).ConfigureAwait(false) != 0)
-                throw new IOException($"the command that {WhatFile} names for credentials failed");
-            var status = JsonNode.Parse(printed.AsSpan(0, length))?["status"];
-            return new JsonObject
-            {
-                ["token"] = Text(status, "token"),
-                ["client-certificate-data"] = Base64(Text(status, "clientCertificateData")),
-                ["client-key-data"] = Base64(Text(status, "clientKeyData")),
-            };
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            Environment = [.. variables, KeyValuePair.Create("KUBERNETES_EXEC_INFO", info)],
+        };
+        var printed = await client.RunAsync(command, $"the command that {WhatFile} names for credentials", cancellation)
+            .ConfigureAwait(false);
+        var status = printed.Field("status");
+        return new JsonObject
         {
-            throw new IOException($"the command that {WhatFile} names for credentials does not end");
-        }
-        catch (ChildStartException)
-        {
-            throw new IOException($"the command that {WhatFile} names for credentials cannot be started");
-        }
+            ["token"] = status.Text("token"),
+            ["client-certificate-data"] = Base64(status.Text("clientCertificateData")),
+            ["client-key-data"] = Base64(status.Text("clientKeyData")),
+        };
     }
 
-    private static string? Base64(string? text) => text is null ? null : Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
     private static SslClientAuthenticationOptions TlsOf(string? authorityPem, string? certificatePem, string? keyPem, bool skipsVerify)
     {
@@ -118,7 +120,20 @@ internal sealed class KubernetesCluster
         return tls;
     }
 
-    private static JsonNode? Named(JsonNode? file, string list, string? name) => (file?[list] as JsonArray)?.FirstOrDefault(each => name is not null && Text(each, "name") == name);
+    /// <summary>The context, cluster or user of that name in the first file that has it.</summary>
+    private static Entry Named(List<Entry> files, string kind, string? name)
+    {
+        foreach (var file in files)
+        {
+            if (name is not null && (file.Node?[$"{kind}s"] as JsonArray)?.FirstOrDefault(each => Text(each, "name") == name) is { } found)
+                return file with { Node = found[kind] };
+        }
+
+        return new Entry(null, "");
+    }
 
     private static string? Text(JsonNode? of, string name) => of is JsonObject && of[name] is JsonValue value && value.ToString() is { Length: > 0 } text ? text : null;
+
+    /// <summary>A part of a kubeconfig, and the directory from which its paths count.</summary>
+    private sealed record Entry(JsonNode? Node, string Directory);
 }

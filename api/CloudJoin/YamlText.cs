@@ -1,125 +1,124 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 
 namespace Praetor.Api.CloudJoin;
 
-/// <summary>
-/// Reads the YAML that tools write into a kubeconfig: mappings and lists by indentation, plain and quoted texts; also JSON. No anchors, tags, texts of several lines.
-/// All scalars are strings.
-/// </summary>
+/// <summary>Turns the first document of a YAML text into JSON nodes, with the parser of YamlDotNet. All scalars are strings.</summary>
 internal sealed class YamlText
 {
-    private readonly List<(int Indent, string Text)> _lines = [];
-    private int _at;
+    private const int MaxDepth = 64;
 
-    private YamlText(string text)
+    /// <summary>Aliases of aliases grow exponentially, so their copies are counted.</summary>
+    private const int MaxNodes = 1_000_000;
+
+    private readonly Parser _parser;
+    private readonly Dictionary<string, (JsonNode? Node, int Count)> _anchors = new(StringComparer.Ordinal);
+    private int _nodes;
+
+    private YamlText(string text) => _parser = new Parser(new StringReader(text));
+
+    /// <summary>The document; null if the text has none.</summary>
+    /// <exception cref="IOException">It is malformed. The message names <paramref name="what"/> and the line, but no content.</exception>
+    public static JsonNode? Parse(string text, string what)
     {
-        foreach (var line in text.Split('\n'))
+        if (AsJson(text) is { } json)
+            return json;
+        var reader = new YamlText(text);
+        try
         {
-            var content = line.Trim();
-            if (content.Length > 0 && content[0] != '#' && content != "---")
-                _lines.Add((line.Length - line.TrimStart(' ').Length, content));
+            reader._parser.Consume<StreamStart>();
+            while (reader._parser.TryConsume<DocumentStart>(out _))
+            {
+                var root = reader.Read(depth: 0);
+                reader._parser.Consume<DocumentEnd>();
+                if (root is not null)
+                    return root;
+            }
+
+            return null;
+        }
+        catch (Exception odd) when (odd is YamlException or InvalidOperationException or ArgumentException)
+        {
+            var at = (odd as YamlException)?.Start ?? reader._parser.Current?.End ?? Mark.Empty;
+            throw new IOException($"{what} is not valid YAML at line {at.Line}, column {at.Column}");
         }
     }
 
-    /// <summary>The document.</summary>
-    /// <exception cref="FormatException">It has what is not understood.</exception>
-    public static JsonNode? Parse(string text)
+    /// <summary>JSON allows a few things that YAML does not, such as escaped surrogate pairs.</summary>
+    private static JsonNode? AsJson(string text)
     {
-        if (text.TrimStart().StartsWith('{'))
-            return JsonNode.Parse(text);
-        var reader = new YamlText(text);
-        var root = reader._lines.Count == 0 ? null : reader.ReadBlock();
-        return reader._at == reader._lines.Count ? root : throw Odd();
+        try
+        {
+            return text.AsSpan().TrimStart() is ['{', ..] ? JsonNode.Parse(text) : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
     }
 
-    private static bool IsItem(string text) => text == "-" || text.StartsWith("- ", StringComparison.Ordinal);
+    private JsonNode? Read(int depth)
+    {
+        if (depth > MaxDepth || ++_nodes > MaxNodes)
+            throw Refusal("too large");
+        if (_parser.TryConsume<AnchorAlias>(out var alias))
+        {
+            if (!_anchors.TryGetValue(alias.Value.Value, out var known) || (_nodes += known.Count) > MaxNodes)
+                throw new YamlException(alias.Start, alias.End, "unknown or too large an alias");
+            return known.Node?.DeepClone();
+        }
 
-    private JsonNode? ReadBlock() => IsItem(_lines[_at].Text) ? ReadList(_lines[_at].Indent) : ReadMapping(_lines[_at].Indent);
+        var before = _nodes;
+        var start = _parser.Consume<NodeEvent>();
+        JsonNode? node = start switch
+        {
+            Scalar { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" } => null,
+            Scalar scalar => JsonValue.Create(scalar.Value),
+            SequenceStart => ReadList(depth + 1),
+            _ => ReadMapping(depth + 1),
+        };
+        if (!start.Anchor.IsEmpty)
+            _anchors[start.Anchor.Value] = (node, _nodes - before);
+        return node;
+    }
 
-    private JsonArray ReadList(int indent)
+    private JsonArray ReadList(int depth)
     {
         var list = new JsonArray();
-        while (_at < _lines.Count && _lines[_at].Indent == indent && IsItem(_lines[_at].Text))
-        {
-            var content = _lines[_at].Text[1..].TrimStart();
-            if (content.Length == 0)
-            {
-                _at++;
-                list.Add(ReadNested(indent, canBeLevel: false));
-            }
-            else if (IsItem(content))
-            {
-                throw Odd();
-            }
-            else if (ColonOf(content) > 0)
-            {
-                // The item's first key stands beside the dash; the others stand below that key.
-                _lines[_at] = (indent + _lines[_at].Text.Length - content.Length, content);
-                list.Add((JsonNode)ReadMapping(_lines[_at].Indent));
-            }
-            else
-            {
-                _at++;
-                list.Add(Scalar(content));
-            }
-        }
-
+        while (!_parser.TryConsume<SequenceEnd>(out _))
+            list.Add(Read(depth));
         return list;
     }
 
-    private JsonObject ReadMapping(int indent)
+    private JsonObject ReadMapping(int depth)
     {
         var mapping = new JsonObject();
-        while (_at < _lines.Count && _lines[_at].Indent == indent && !IsItem(_lines[_at].Text))
+        while (!_parser.TryConsume<MappingEnd>(out _))
         {
-            var text = _lines[_at++].Text;
-            var colon = ColonOf(text);
-            if (colon <= 0)
-                throw Odd();
-            var value = text[(colon + 1)..].Trim();
-            mapping[Scalar(text[..colon])?.ToString() ?? ""] = value.Length == 0 || value[0] == '#' ? ReadNested(indent, canBeLevel: true) : Scalar(value);
+            var key = _parser.Consume<Scalar>();
+            var value = Read(depth);
+            if (key is not { Value: "<<", Style: ScalarStyle.Plain })
+            {
+                mapping[key.Value] = value;
+                continue;
+            }
+
+            // A merge adds the keys that the mapping does not have itself.
+            JsonNode?[] sources = value is JsonArray several ? [.. several] : [value];
+            foreach (var source in sources)
+            {
+                foreach (var (name, merged) in source as JsonObject ?? throw Refusal("no mapping to merge"))
+                {
+                    if (!mapping.ContainsKey(name))
+                        mapping[name] = merged?.DeepClone();
+                }
+            }
         }
 
         return mapping;
     }
 
-    /// <summary>What stands below a line. A list below a key may stand at the key's own level.</summary>
-    private JsonNode? ReadNested(int indent, bool canBeLevel)
-    {
-        if (_at == _lines.Count || _lines[_at].Indent < indent)
-            return null;
-        return _lines[_at].Indent > indent || (canBeLevel && IsItem(_lines[_at].Text)) ? ReadBlock() : null;
-    }
-
-    /// <summary>Where a key ends; -1 without one.</summary>
-    private static int ColonOf(string text)
-    {
-        var from = text[0] is '"' or '\'' ? text.IndexOf(text[0], 1) : 0;
-        var colon = from < 0 ? -1 : text.IndexOf(": ", from, StringComparison.Ordinal);
-        return colon < 0 && from >= 0 && text.EndsWith(':') ? text.Length - 1 : colon;
-    }
-
-    private static JsonNode? Scalar(string text)
-    {
-        if (text[0] is '"' or '\'')
-        {
-            var end = text.LastIndexOf(text[0]);
-            if (end == 0)
-                throw Odd();
-            return text[0] == '"' ? JsonNode.Parse(text[..(end + 1)]) : JsonValue.Create(text[1..end].Replace("''", "'", StringComparison.Ordinal));
-        }
-
-        var comment = text.IndexOf(" #", StringComparison.Ordinal);
-        var plain = comment < 0 ? text : text[..comment].TrimEnd();
-        return plain switch
-        {
-            "{}" => new JsonObject(),
-            "[]" => new JsonArray(),
-            "null" or "~" => null,
-            _ when plain[0] is '{' or '[' or '|' or '>' or '&' or '*' or '!' => throw Odd(),
-            _ => JsonValue.Create(plain),
-        };
-    }
-
-    private static FormatException Odd() => new("unknown YAML");
+    private YamlException Refusal(string why) => new(_parser.Current!.Start, _parser.Current.End, why);
 }

@@ -30,7 +30,6 @@ public class AwsTests
     public async Task Running_instances_with_the_tag_are_found_by_the_kind_of_their_address(string kind, string expected)
     {
         await using var cloud = new Cloud(static _ => Cloud.Ok(Instances));
-        cloud.Variables["AWS_ENDPOINT_URL"] = cloud.Server.Url;
 
         Assert.Equal(expected.Split(' '), await cloud.FindAsync($"{Line}{Keys} addr_type={kind}"));
 
@@ -55,59 +54,88 @@ public class AwsTests
     [Fact]
     public void Requests_are_signed_as_AWS_does()
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "https://example.amazonaws.com/") { Content = new StringContent("Param1=value1") };
-        AwsSignature.Sign(request, "Param1=value1", new AwsCredentials("AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", ""), "us-east-1", "service", new DateTimeOffset(2015, 8, 30, 12, 36, 0, TimeSpan.Zero));
+        var key = new AwsCredentials("AKIDEXAMPLE", "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", "");
+        var now = new DateTimeOffset(2015, 8, 30, 12, 36, 0, TimeSpan.Zero);
+        using HttpRequestMessage request =
+            AwsSignature.Sign(new Uri("https://example.amazonaws.com/"), "Param1=value1", key, "us-east-1", "service", now).ToMessage();
         Assert.EndsWith("Signature=ff11897932ad3f4e8b18135d722051e5ac45fc38421b1da7b9d196a0fe09473a", request.Headers.GetValues("Authorization").Single(), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("environment")]
-    [InlineData("file")]
-    [InlineData("container")]
-    [InlineData("instance")]
-    public async Task Without_a_key_in_the_line_credentials_come_from_where_AWS_keeps_them(string source)
+    [InlineData("AWS_REGION=eu-west-2", true, "eu-west-2")]
+    [InlineData("AWS_DEFAULT_REGION=us-east-2", true, "eu-north-1")]
+    [InlineData("ECS_CONTAINER_METADATA_URI_V4=$URL/v4/id", true, "ap-south-1")]
+    [InlineData("AWS_DEFAULT_REGION=us-east-2", false, "us-east-2")]
+    [InlineData("", false, "sa-east-1")]
+    public async Task The_region_of_the_machine_precedes_the_default_of_the_user(string variables, bool isInstance, string expected)
     {
-        const string answer = """{"AccessKeyId":"AKID","SecretAccessKey":"TOPSECRET","Token":"session"}""";
-        await using var cloud = new Cloud(static request => request.Split(' ') switch
+        await using var cloud = new Cloud(request => request.Split(' ')[1] switch
         {
-            ["POST", ..] => Cloud.Ok(Instances),
-            ["PUT", "/latest/api/token", ..] => Cloud.Ok("metadata-token"),
-            ["GET", "/creds", ..] when request.Contains("\r\nAuthorization: container-token\r\n", StringComparison.Ordinal) => Cloud.Ok(answer),
-            ["GET", var path, ..] when request.Contains("\r\nX-aws-ec2-metadata-token: metadata-token\r\n", StringComparison.Ordinal) => path switch
-            {
-                "/latest/meta-data/placement/region" => Cloud.Ok("eu-north-1"),
-                "/latest/meta-data/iam/security-credentials/" => Cloud.Ok("my-role"),
-                "/latest/meta-data/iam/security-credentials/my-role" => Cloud.Ok(answer),
-                _ => Cloud.NotFound,
-            },
+            "/" => Cloud.Ok(Instances),
+            "/v4/id/task" => Cloud.Ok("""{"TaskARN":"arn:aws:ecs:ap-south-1:1:task/c/1"}"""),
+            "/latest/meta-data/placement/region" when isInstance => Cloud.Ok("eu-north-1"),
             _ => Cloud.NotFound,
         });
-        cloud.Variables["AWS_ENDPOINT_URL"] = cloud.Variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] = cloud.Server.Url;
-        if (source == "environment")
-            (cloud.Variables["AWS_ACCESS_KEY_ID"], cloud.Variables["AWS_SECRET_ACCESS_KEY"], cloud.Variables["AWS_SESSION_TOKEN"]) = ("AKID", "TOPSECRET", "session");
-        else if (source == "file")
-            cloud.Files["/home/me/.aws/credentials"] = "[other]\naws_access_key_id = NO\n[default]\naws_access_key_id = AKID\naws_secret_access_key=TOPSECRET\naws_session_token = session\n";
-        else if (source == "container")
-            (cloud.Variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"], cloud.Variables["AWS_CONTAINER_AUTHORIZATION_TOKEN"]) = (cloud.Server.Url + "/creds", "container-token");
+        cloud.Set(variables);
+        cloud.Files["/home/me/.aws/config"] = "[default]\nregion = sa-east-1\n";
 
-        Assert.Equal(3, (await cloud.FindAsync("provider=aws tag_key=Role tag_value=x")).Count);
+        await cloud.FindAsync("provider=aws tag_key=Role tag_value=x" + Keys);
 
-        string request = cloud.Server.Requests.Last();
-        Assert.Contains("Credential=AKID/20260102/eu-north-1/ec2/", request, StringComparison.Ordinal);
-        Assert.Contains("\r\nx-amz-security-token: session\r\n", request, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains($"Credential=AKID/20260102/{expected}/ec2/", cloud.Server.Requests.Last(), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("", "10.0.0.1 10.0.0.4")]
+    [InlineData(" ecs_cluster=b", "10.0.0.4")]
+    [InlineData(" ecs_cluster=a ecs_family=none", "")]
+    public async Task Tasks_of_ECS_with_the_tag_are_found_in_all_clusters_or_in_one(string more, string expected)
+    {
+        static string Described(string address, string tag = "my servers", string status = "RUNNING") => $$"""
+            {"desiredStatus":"{{status}}","tags":[{"key":"Role","value":"{{tag}}"}],
+             "attachments":[{"details":[{"name":"subnetId","value":"s"},{"name":"privateIPv4Address","value":"{{address}}"}]}]}
+            """;
+        await using var cloud = new Cloud(static request => Cloud.BodyOf(request).Replace('"', '\'') switch
+        {
+            "{}" => Cloud.Ok("""{"clusterArns":["a"],"nextToken":"n"}"""),
+            "{'nextToken':'n'}" => Cloud.Ok("""{"clusterArns":["b"]}"""),
+            "{'cluster':'a','desiredStatus':'RUNNING','family':'none'}" => Cloud.Ok("""{"taskArns":[]}"""),
+            "{'cluster':'a','desiredStatus':'RUNNING'}" => Cloud.Ok("""{"taskArns":["1","2","3","5"]}"""),
+            "{'cluster':'b','desiredStatus':'RUNNING'}" => Cloud.Ok("""{"taskArns":["4"]}"""),
+            "{'cluster':'a','include':['TAGS'],'tasks':['1','2','3','5']}" => Cloud.Ok($$"""
+                {"tasks":[{{Described("10.0.0.1")}},{{Described("10.0.0.2", tag: "web")}},
+                          {{Described("10.0.0.3", status: "STOPPED")}},{{Described("")}}]}
+                """),
+            "{'cluster':'b','include':['TAGS'],'tasks':['4']}" => Cloud.Ok($$"""{"tasks":[{{Described("10.0.0.4")}}]}"""),
+            _ => Cloud.NotFound,
+        });
+
+        Assert.Equal(expected, string.Join(' ', await cloud.FindAsync($"{Line}{Keys} service=ecs{more}")));
+
+        Assert.Contains("/eu-west-1/ecs/aws4_request, SignedHeaders=content-type;host;x-amz-date;x-amz-target,",
+            cloud.Server.Requests.Last(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("eu-west-1", "sts.eu-west-1.amazonaws.com", "iam.amazonaws.com", "us-east-1")]
+    [InlineData("us-gov-east-1", "sts.us-gov-east-1.amazonaws.com", "iam.us-gov.amazonaws.com", "us-gov-west-1")]
+    [InlineData("cn-northwest-1", "sts.cn-northwest-1.amazonaws.com.cn", "iam.cn-north-1.amazonaws.com.cn", "cn-north-1")]
+    [InlineData("eusc-de-east-1", "sts.eusc-de-east-1.amazonaws.eu", "iam.eusc-de-east-1.amazonaws.eu", "eusc-de-east-1")]
+    [InlineData("us-isob-east-1", "sts.us-isob-east-1.sc2s.sgov.gov", "iam.us-isob-east-1.sc2s.sgov.gov", "us-isob-east-1")]
+    public void Each_partition_has_its_own_hosts(string region, string sts, string iam, string iamRegion) =>
+        Assert.Equal((sts, iam, iamRegion),
+            (new Uri(AwsPartition.UrlOf("sts", region)).Host, AwsPartition.Of(region).IamUrl.Host, AwsPartition.Of(region).IamRegion));
 
     [Fact]
     public async Task A_refusal_is_told_by_its_code_alone()
     {
         await using var cloud = new Cloud(static _ => CannedServer.Answer("401 Unauthorized", "<Response><Errors><Error><Code>AuthFailure</Code><Message>key AKID TOPSECRET</Message></Error></Errors></Response>"));
-        cloud.Variables["AWS_ENDPOINT_URL"] = cloud.Server.Url;
         Assert.Equal("127.0.0.1 answered 401 AuthFailure", await cloud.ErrorAsync(Line + Keys));
     }
 
     [Theory]
     [InlineData("provider=aws tag_value=x", "tag_key is missing")]
-    [InlineData("provider=aws tag_key=x tag_value=x service=ecs", "only service=ec2 is supported")]
+    [InlineData("provider=aws tag_key=x tag_value=x service=eks", "service must be ec2 or ecs")]
+    [InlineData("provider=aws tag_key=x tag_value=x service=ecs addr_type=public_v4", "addr_type must be private_v4 with service=ecs")]
     [InlineData("provider=aws tag_key=x tag_value=x addr_type=TOPSECRET", "addr_type must be private_v4, public_v4 or public_v6")]
     public async Task What_cannot_be_asked_is_told(string line, string expected)
     {
@@ -122,7 +150,6 @@ public class AwsTests
     public async Task An_answer_that_is_no_list_is_an_error_without_its_text(string answer)
     {
         await using var cloud = new Cloud(_ => Cloud.Ok(answer));
-        cloud.Variables["AWS_ENDPOINT_URL"] = cloud.Server.Url;
         Assert.Equal("a setting, a file or an answer is not of the documented form (XmlException)", await cloud.ErrorAsync(Line + Keys));
     }
 }

@@ -19,7 +19,7 @@ public class KubernetesTests
         """;
 
     [Theory]
-    [InlineData("", "/api/v1/pods?", "10.0.0.1 [2001:db8::2]:8301 10.0.0.3:9301")]
+    [InlineData("", "/api/v1/namespaces/default/pods?", "10.0.0.1 [2001:db8::2]:8301 10.0.0.3:9301")]
     [InlineData(" namespace=prod host_network=true", "/api/v1/namespaces/prod/pods?", "192.0.2.1 192.0.2.2:18301 192.0.2.3:9301")]
     public async Task Running_pods_are_found_with_a_kubeconfig(string more, string path, string expected)
     {
@@ -80,19 +80,104 @@ public class KubernetesTests
     [InlineData("a: 1\nb:\n  c: 'it''s'\n  d: \"x\\ty: z\" # comment\n", """{"a":"1","b":{"c":"it's","d":"x\ty: z"}}""")]
     [InlineData("---\nlist:\n- a: b\n  c:\n  - d\n- plain # no\nlast: null\n", """{"list":[{"a":"b","c":["d"]},"plain"],"last":null}""")]
     [InlineData("a:\n    - {}\n    -\n      b: http://x:1\nc: []\n", """{"a":[{},{"b":"http://x:1"}],"c":[]}""")]
+    [InlineData("hint: Install the plugin by\n  following this\nb: |\n  x\n",
+        """{"hint":"Install the plugin by following this","b":"x\n"}""")]
+    [InlineData("a: &x {b: [1, '~'], c: 2}\nd: *x\ne: {c: 3, <<: *x}", """
+        {"a":{"b":["1","~"],"c":"2"},"d":{"b":["1","~"],"c":"2"},"e":{"b":["1","~"],"c":"3"}}
+        """)]
+    [InlineData("# comment\r\n---\r\n{a: \"b\",}\r\n---\r\nc: d\r\n", """{"a":"b"}""")]
     [InlineData("{\"a\": 1}", """{"a":1}""")]
-    [InlineData("", null)]
-    public void The_YAML_of_a_kubeconfig_is_read(string text, string? expected) =>
-        Assert.True(JsonNode.DeepEquals(expected is null ? null : JsonNode.Parse(expected), YamlText.Parse(text)), YamlText.Parse(text)?.ToJsonString());
+    [InlineData("", "null")]
+    public void The_YAML_of_a_kubeconfig_is_read(string text, string expected) =>
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(expected), YamlText.Parse(text, "file")));
 
     [Theory]
-    [InlineData("a: |\n  text\n")]
-    [InlineData("a: &anchor b\n")]
-    [InlineData("a: 1\n   b: 2\n")]
-    [InlineData("no mapping\n")]
-    [InlineData("a:\n- - b\n")]
-    [InlineData("a: \"open\n")]
-    public void Other_YAML_is_an_error_and_not_misread(string text) => Assert.ThrowsAny<Exception>(() => YamlText.Parse(text));
+    [InlineData("a: 1\nb: TOPSECRET: c\n", 2)]
+    [InlineData("a: 1\nb: *TOPSECRET\n", 2)]
+    [InlineData("a: \"TOPSECRET", 1)]
+    [InlineData("a: &x [*x]", 1)]
+    public void Malformed_YAML_is_an_error_with_its_line_and_without_its_text(string text, int line) =>
+        Assert.Matches($@"^file is not valid YAML at line {line}, column \d+$", YamlError(text));
+
+    [Fact]
+    public void YAML_that_is_too_deep_or_expands_too_much_is_an_error()
+    {
+        string aliases = string.Concat(Enumerable.Range(0, 30).Select(static at => $"a{at + 1}: &a{at + 1} [*a{at}, *a{at}]\n"));
+
+        Assert.StartsWith("file is not valid YAML", YamlError(new string('[', 100) + new string(']', 100)), StringComparison.Ordinal);
+        Assert.StartsWith("file is not valid YAML", YamlError($"a0: &a0 x\n{aliases}"), StringComparison.Ordinal);
+    }
+
+    /// <summary>The answers for the namespace default and for all are the phase of one pod, no pod, or a refusal.</summary>
+    [Theory]
+    [InlineData("Running", "Running", "10.0.0.1")]
+    [InlineData("Running", "403", "10.0.0.1")]
+    [InlineData("Pending", "Running", "")]
+    [InlineData("none", "Running", "10.0.0.2")]
+    [InlineData("Failed", "Running", "10.0.0.2")]
+    [InlineData("403", "Running", "10.0.0.2")]
+    [InlineData("none", "403", "")]
+    public async Task Without_a_namespace_default_is_tried_and_then_all(string inDefault, string inAll, string expected)
+    {
+        static string Answer(string what, string address) => what == "403"
+            ? CannedServer.Answer("403 Forbidden")
+            : PodList(what == "none" ? [] : [Pod(address, phase: what)]);
+        await using Cloud cloud = Cluster(request => request.StartsWith("GET /api/v1/pods?", StringComparison.Ordinal)
+            ? Answer(inAll, "10.0.0.2")
+            : Answer(inDefault, "10.0.0.1"));
+
+        Assert.Equal(expected, string.Join(' ', await cloud.FindAsync("provider=k8s")));
+    }
+
+    [Theory]
+    [InlineData("True", "10.0.0.2")]
+    [InlineData("Unknown", "10.0.0.1 10.0.0.2")]
+    public async Task Pods_that_are_not_ready_count_only_if_none_is(string second, string expected)
+    {
+        await using Cloud cloud = Cluster(_ => PodList(Pod("10.0.0.1", ready: "False"), Pod("10.0.0.2", ready: second)));
+        Assert.Equal(expected.Split(' '), await cloud.FindAsync("provider=k8s"));
+    }
+
+    [Fact]
+    public async Task A_pod_with_an_unusable_port_is_skipped()
+    {
+        await using Cloud cloud = Cluster(static _ => PodList(Pod("10.0.0.1", port: "x"), Pod("10.0.0.2", port: "70000"), Pod("10.0.0.3")));
+        Assert.Equal(["10.0.0.3"], await cloud.FindAsync("provider=k8s"));
+    }
+
+    [Fact]
+    public async Task An_unusable_port_is_an_error_if_no_other_pod_is_found()
+    {
+        await using Cloud cloud = Cluster(static _ => PodList(Pod("10.0.0.1", port: "x")));
+        Assert.Equal("a pod's annotation consul.hashicorp.com/auto-join-port names no port of it", await cloud.ErrorAsync("provider=k8s"));
+    }
+
+    [Fact]
+    public async Task The_files_that_KUBECONFIG_lists_are_merged()
+    {
+        await using Cloud cloud = Cluster(static request => Cloud.Ok(Cloud.Has(request, "Authorization: Bearer first") ? Pods : ""));
+        cloud.Set("KUBECONFIG=/none:/users/config:/home/me/.kube/config");
+        cloud.Files["/users/config"] = "users: [{name: u1, user: {tokenFile: token}}]";
+        cloud.Files["/users/token"] = "first\n";
+
+        Assert.Equal(3, (await cloud.FindAsync("provider=k8s")).Count);
+    }
+
+    private static string YamlError(string text) => Assert.Throws<IOException>(() => YamlText.Parse(text, "file")).Message;
+
+    private static Cloud Cluster(Func<string, string> answer)
+    {
+        var cloud = new Cloud(answer);
+        cloud.Files["/home/me/.kube/config"] = Kubeconfig(cloud.Server.Url, "    token: T0KEN");
+        return cloud;
+    }
+
+    private static string PodList(params string[] pods) => Cloud.Ok($$"""{"items":[{{string.Join(',', pods)}}]}""");
+
+    private static string Pod(string address, string phase = "Running", string ready = "True", string port = "") => $$"""
+        {"metadata": {"annotations": {"consul.hashicorp.com/auto-join-port": "{{port}}"} },
+         "status": {"phase": "{{phase}}", "podIP": "{{address}}", "conditions": [{"type": "Ready", "status": "{{ready}}"}]} }
+        """;
 
     private static string Kubeconfig(string server, string user) => $"""
         apiVersion: v1

@@ -169,14 +169,17 @@ public sealed class LoginCommandTests : AclCommandTests, IDisposable
     }
 
     /// <summary>What the server of an aws-iam method reads (acl 5.5).</summary>
-    [Fact]
-    public async Task Login_with_an_AWS_identity_sends_signed_requests()
+    [Theory]
+    [InlineData("eu-north-1", "https://iam.amazonaws.com/", "us-east-1")]
+    [InlineData("us-gov-east-1", "https://iam.us-gov.amazonaws.com/", "us-gov-west-1")]
+    public async Task Login_with_an_AWS_identity_sends_signed_requests(string region, string iam, string iamRegion)
     {
         await using var sts = new CannedServer(static _ => CannedServer.Answer("200 OK",
             "<GetCallerIdentityResponse><GetCallerIdentityResult><Arn>arn:aws:sts::1234:assumed-role/web/i-0a1b</Arn></GetCallerIdentityResult></GetCallerIdentityResponse>"));
 
         var (code, console, agent) = await RunAsync("POST /v1/acl/login", PlainToken, "login", "-method=aws", "-token-sink-file", Path.Combine(_directory.Path, "token"), "-aws-auto-bearer-token",
-            "-aws-include-entity", "-aws-region=eu-north-1", "-aws-sts-endpoint", sts.Url, "-aws-access-key-id=AKID", "-aws-secret-access-key=TOPSECRET", "-aws-server-id-header-value=consul.example");
+            "-aws-include-entity", $"-aws-region={region}", "-aws-sts-endpoint", sts.Url,
+            "-aws-access-key-id=AKID", "-aws-secret-access-key=TOPSECRET", "-aws-server-id-header-value=consul.example");
 
         Assert.Equal((0, ""), (code, console.Error));
         Assert.DoesNotContain("TOPSECRET", agent.Bodies[0], StringComparison.Ordinal);
@@ -187,11 +190,11 @@ public sealed class LoginCommandTests : AclCommandTests, IDisposable
             (bearer.RootElement.GetProperty("iam_http_request_method").GetString(), Part("iam_request_url"), Part("iam_request_body")));
         using JsonDocument headers = JsonDocument.Parse(Part("iam_request_headers"));
         string? Header(string name) => headers.RootElement.GetProperty(name)[0].GetString();
-        Assert.Equal(("consul.example", "Action=GetRole&RoleName=web&Version=2010-05-08", "POST", "https://iam.amazonaws.com/"),
+        Assert.Equal(("consul.example", "Action=GetRole&RoleName=web&Version=2010-05-08", "POST", iam),
             (Header("X-Consul-Iam-Serverid"), Header("X-Consul-Iam-Getentity-Body"), Header("X-Consul-Iam-Getentity-Method"), Header("X-Consul-Iam-Getentity-Url")));
         Assert.Contains("SignedHeaders=content-type;host;x-amz-date;x-consul-iam-getentity-body;x-consul-iam-getentity-headers;x-consul-iam-getentity-method;x-consul-iam-getentity-url;x-consul-iam-serverid,",
             Header("Authorization"), StringComparison.Ordinal);
-        Assert.Contains("Credential=AKID/", Header("X-Consul-Iam-Getentity-Headers"), StringComparison.Ordinal);
+        Assert.Matches($@"Credential=AKID/\d+/{iamRegion}/iam/", Header("X-Consul-Iam-Getentity-Headers"));
     }
 
     [Fact]
