@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.CloudJoin;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.AuthMethods;
@@ -20,7 +21,12 @@ internal sealed partial class AwsRequest
     private static readonly string[] s_signatureHeaders =
         ["X-Amz-Algorithm", "X-Amz-Content-Sha256", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Security-Token", "X-Amz-Signature", "X-Amz-SignedHeaders"];
 
-    private static readonly string[] s_otherHeaders = ["Accept", "Authorization", "Content-Type", "User-Agent"];
+    /// <summary>What SDKs add and sign. Each also adds its own headers that begin with <c>Amz-Sdk-</c>.</summary>
+    private static readonly string[] s_otherHeaders =
+        ["Accept", "Authorization", "Content-Type", "Date", "User-Agent", "X-Amz-User-Agent", "X-Amzn-Trace-Id"];
+
+    /// <summary>Headers that may be signed, and that the message gets from its URL and body.</summary>
+    private static readonly string[] s_derivedHeaders = ["Content-Length", "Host"];
 
     private readonly Dictionary<string, string[]> _headers;
     private readonly string _body;
@@ -35,7 +41,7 @@ internal sealed partial class AwsRequest
             throw new LoginRefusedException($"invalid {service} URL");
         _endpoint = endpoint.Length > 0 ? LoginHttp.Url($"{service}Endpoint", endpoint) : parsed;
         // The signature contains the host, so it cannot be changed. The server behind an endpoint may serve hosts of other customers, too, so the host must be known.
-        bool isAws = parsed.Scheme == Uri.UriSchemeHttps && parsed.IsDefaultPort && AwsHost().Match(parsed.Host) is { Success: true } host && host.Groups["service"].ValueSpan.Equals(service, StringComparison.OrdinalIgnoreCase);
+        bool isAws = parsed.Scheme == Uri.UriSchemeHttps && parsed.IsDefaultPort && IsHostOf(service, parsed.Host);
         if (!isAws && (endpoint.Length == 0 || parsed.Authority != _endpoint.Authority))
             throw new LoginRefusedException($"not a host of {service}: {GoQuote.Quote(parsed.Host)}");
         (_url, _headers, _body) = (parsed, headers, body);
@@ -56,7 +62,7 @@ internal sealed partial class AwsRequest
             throw new LoginRefusedException("iam_request_body: it must hold Action=GetCallerIdentity and Version alone");
         foreach (string name in request._headers.Keys)
         {
-            if (name.StartsWith("X-Amz-", StringComparison.OrdinalIgnoreCase) && !Contains(s_signatureHeaders, name) && !Contains(allowedHeaders, name))
+            if (name.StartsWith("X-Amz-", StringComparison.OrdinalIgnoreCase) && !IsSentOn(name, allowedHeaders))
                 throw new LoginRefusedException($"a header that the token may not have: {GoQuote.Quote(name)}");
         }
 
@@ -80,20 +86,22 @@ internal sealed partial class AwsRequest
     {
         if (Header(ServerIdHeader) != serverId)
             throw new LoginRefusedException($"another server is named by the header \"{ServerIdHeader}\"");
-        string signed = SignedHeaders().Match(Header("Authorization")).Groups["names"].Value;
-        if (!Contains(signed.Split(';'), ServerIdHeader))
+        if (!Contains(SignedNames(), ServerIdHeader))
             throw new LoginRefusedException($"header \"{ServerIdHeader}\" is not part of the signature");
     }
 
     /// <summary>Creates the HTTP message.</summary>
     /// <param name="allowedHeaders">Additional allowed headers.</param>
+    /// <exception cref="LoginRefusedException">The signature covers a header that is not sent on, so AWS would refuse it.</exception>
     public HttpRequestMessage ToMessage(string[] allowedHeaders)
     {
+        if (SignedNames().FirstOrDefault(name => !IsSentOn(name, allowedHeaders) && !Contains(s_derivedHeaders, name)) is { } dropped)
+            throw new LoginRefusedException($"the signed header {GoQuote.Quote(dropped)} is not in AllowedSTSHeaderValues");
         var message = new HttpRequestMessage(HttpMethod.Post, _endpoint) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(_body)) };
         message.Headers.Host = _url.Authority;
         foreach ((string name, string[] values) in _headers)
         {
-            if (!Contains(s_signatureHeaders, name) && !Contains(s_otherHeaders, name) && !Contains(allowedHeaders, name) && !name.StartsWith("X-Consul-IAM-", StringComparison.OrdinalIgnoreCase))
+            if (!IsSentOn(name, allowedHeaders))
                 continue;
             HttpHeaders to = name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase) ? message.Content.Headers : message.Headers;
             to.TryAddWithoutValidation(name, values);
@@ -101,6 +109,20 @@ internal sealed partial class AwsRequest
 
         return message;
     }
+
+    private static bool IsSentOn(string name, string[] allowedHeaders) =>
+        Contains(s_signatureHeaders, name) || Contains(s_otherHeaders, name) || Contains(allowedHeaders, name)
+        || name.StartsWith("Amz-Sdk-", StringComparison.OrdinalIgnoreCase)
+        || name.StartsWith("X-Consul-IAM-", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>True for hosts of AWS itself, such as <c>sts.eu-west-1.amazonaws.com</c>. Other names may belong to customers.</summary>
+    private static bool IsHostOf(string service, string host) =>
+        AwsHost().Match(host) is { Success: true, Groups: var parts }
+        && parts["service"].Value.Equals(service, StringComparison.OrdinalIgnoreCase)
+        && parts["domain"].Value == AwsPartition.Of(parts["region"].Value).Domain;
+
+    private string[] SignedNames() =>
+        SignedHeaders().Match(Header("Authorization")).Groups["names"].Value.Split(';', StringSplitOptions.RemoveEmptyEntries);
 
     private static bool Contains(string[] names, string name) => names.Contains(name, StringComparer.OrdinalIgnoreCase);
 
@@ -153,8 +175,7 @@ internal sealed partial class AwsRequest
 
     private string Header(string name) => _headers.GetValueOrDefault(name) is [var value] ? value : throw new LoginRefusedException($"missing header \"{name}\"");
 
-    /// <summary>Hosts of AWS itself, for example <c>sts.eu-west-1.amazonaws.com</c>. Other names below amazonaws.com may belong to customers.</summary>
-    [GeneratedRegex(@"^(?<service>sts|iam)(-fips)?(\.[a-z]{2,4}(-[a-z]{2,12}){1,3}-\d{1,2})?\.amazonaws\.com(\.cn)?\z")]
+    [GeneratedRegex(@"^(?<service>sts|iam)(-fips)?(\.(?<region>[a-z]{2,4}(-[a-z]{2,12}){1,3}-\d{1,2}|us-gov))?\.(?<domain>[a-z0-9.-]+)\z")]
     private static partial Regex AwsHost();
 
     [GeneratedRegex(@"SignedHeaders=(?<names>[^,\s]+)")]

@@ -53,12 +53,12 @@ public class AwsLoginTests
         });
     }
 
-    private static Task<LoginAnswer> LoginAsync(string token, CannedServer? aws, string more = "{}", ManualTime? time = null)
+    private static Task<LoginAnswer> LoginAsync(string token, CannedServer aws, string more = "{}", ManualTime? time = null)
     {
         JsonObject config = JsonNode.Parse(more)!.AsObject();
         config.TryAdd("BoundIAMPrincipalARNs", Role);
-        foreach (string endpoint in aws is null ? [] : new[] { "STSEndpoint", "IAMEndpoint" })
-            config[endpoint] = aws!.Url;
+        foreach (string endpoint in new[] { "STSEndpoint", "IAMEndpoint" })
+            config[endpoint] = aws.Url;
         return new LoginMethods(time ?? new ManualTime()).LoginAsync("aws-iam", config.ToJsonString(), token, TestContext.Current.CancellationToken);
     }
 
@@ -115,7 +115,8 @@ public class AwsLoginTests
         { "https://iam.amazonaws.com/", "not a host of STS: \"iam.amazonaws.com\"" },
         { "http://sts.amazonaws.com/", "not a host of STS: \"sts.amazonaws.com\"" },
         { "https://sts.amazonaws.com:8443/", "not a host of STS: \"sts.amazonaws.com\"" },
-        { "https://169.254.169.254/", "not a host of STS: \"169.254.169.254\"" },
+        { "https://127.0.0.2/", "not a host of STS: \"127.0.0.2\"" },
+        { "https://sts.eu-west-1.amazonaws.eu/", "not a host of STS: \"sts.eu-west-1.amazonaws.eu\"" },
         { "https://sts.amazonaws.com@evil.com/", "invalid STS URL" },
         { "https://sts.amazonaws.com/?Action=AssumeRole", "invalid STS URL" },
         { "https://sts.amazonaws.com/latest/meta-data", "invalid STS URL" },
@@ -131,7 +132,9 @@ public class AwsLoginTests
         await using CannedServer aws = Aws();
 
         Assert.Equal(expected, Show(await LoginAsync(Token(request => request.Url = url), aws)));
-        Assert.Equal(expected, Show(await LoginAsync(Token(request => request.Url = url), null)));
+        // Without an endpoint the token is only parsed, so that a fault in the check cannot make this test call that host.
+        string token = Token(request => request.Url = url);
+        Assert.Equal(expected, Assert.Throws<LoginRefusedException>(() => AwsRequest.GetCallerIdentity(token, "", [])).Message);
         Assert.Empty(aws.Requests);
     }
 
@@ -171,6 +174,46 @@ public class AwsLoginTests
     }
 
     [Theory]
+    [InlineData("Amz-Sdk-Invocation-Id", "{}")]
+    [InlineData("Amz-Sdk-Request", "{}")]
+    [InlineData("X-Amz-User-Agent", "{}")]
+    [InlineData("X-Own", """{"AllowedSTSHeaderValues":["X-Own"]}""")]
+    public async Task Headers_that_current_SDKs_sign_are_sent_on(string name, string config)
+    {
+        await using CannedServer aws = Aws();
+
+        Assert.Equal("", (await LoginAsync(Token(request => request.Sign(name, "attempt=1; max=3")), aws, config)).Refusal);
+        Assert.Contains($"\r\n{name}: attempt=1; max=3\r\n", Assert.Single(aws.Requests), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_signed_header_that_is_not_sent_on_is_named()
+    {
+        await using CannedServer aws = Aws();
+
+        Assert.Equal("the signed header \"x-own\" is not in AllowedSTSHeaderValues",
+            Show(await LoginAsync(Token(request => request.Sign("X-Own", "1")), aws)));
+        Assert.Empty(aws.Requests);
+    }
+
+    [Theory]
+    [InlineData("sts.us-gov-east-1.amazonaws.com", "iam.us-gov.amazonaws.com")]
+    [InlineData("sts.cn-north-1.amazonaws.com.cn", "iam.cn-north-1.amazonaws.com.cn")]
+    [InlineData("sts.eusc-de-east-1.amazonaws.eu", "iam.eusc-de-east-1.amazonaws.eu")]
+    public async Task Requests_may_be_signed_for_other_partitions(string sts, string iam)
+    {
+        await using CannedServer aws = Aws();
+        string token = Token(request =>
+        {
+            request.Url = $"https://{sts}/";
+            request.Headers["X-Consul-Iam-Getentity-Url"] = [$"https://{iam}/"];
+        }, hasDetails: true);
+        const string Config = """{"EnableIAMEntityDetails":true,"BoundIAMPrincipalARNs":"arn:aws:iam::123456789012:role/*"}""";
+
+        Assert.Equal("", (await LoginAsync(token, aws, Config)).Refusal);
+    }
+
+    [Theory]
     [InlineData("secret")]
     [InlineData("null")]
     [InlineData("[]")]
@@ -178,7 +221,9 @@ public class AwsLoginTests
     [InlineData("""{"iam_http_request_method":"POST","iam_request_headers":"bnVsbA=="}""")]
     public async Task Malformed_tokens_are_refused_without_being_shown(string token)
     {
-        string refusal = (await LoginAsync(token, null)).Refusal;
+        await using CannedServer aws = Aws();
+
+        string refusal = (await LoginAsync(token, aws)).Refusal;
 
         Assert.StartsWith("invalid token: ", refusal, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", refusal, StringComparison.Ordinal);
@@ -226,5 +271,12 @@ public class AwsLoginTests
             ["X-Amz-Date"] = ["20260102T000000Z"],
             ["X-Consul-Iam-Serverid"] = ["here"],
         };
+
+        public void Sign(string name, string value)
+        {
+            Headers[name] = [value];
+            string signed = $"SignedHeaders={name.ToLowerInvariant()};content-length;";
+            Headers["Authorization"] = [Signature.Replace("SignedHeaders=", signed, StringComparison.Ordinal)];
+        }
     }
 }
