@@ -26,17 +26,30 @@ public sealed partial class ApiRequest
         {
             if (RawTarget.StartsWith(JoinPath, StringComparison.Ordinal) && CloudJoinLine.Is(Uri.UnescapeDataString(RawTarget)))
                 return JoinPath + Hidden;
+            string? path = PathWithoutSecret;
             if (PathLength == RawTarget.Length)
-                return RawTarget;
-            IEnumerable<string> shown = RawTarget[(PathLength + 1)..].Split('&').Select(static pair =>
+                return path ?? RawTarget;
+            // Users search for tokens by their secrets, too.
+            bool isSearch = EncodedPath is "/v1/internal/ui/search";
+            IEnumerable<string> shown = RawTarget[(PathLength + 1)..].Split('&').Select(pair =>
             {
                 string name = pair.Split('=')[0];
                 // Clients may write any letter of the name as an escape, or split pairs by ';' (which is refused, and logged).
-                return Uri.UnescapeDataString(pair).Contains("token=", StringComparison.OrdinalIgnoreCase) ? $"{name}={Hidden}" : pair;
+                bool hasToken = Uri.UnescapeDataString(pair).Contains("token=", StringComparison.OrdinalIgnoreCase);
+                return hasToken || (isSearch && name == "q") ? $"{name}={Hidden}" : pair;
             });
-            return $"{EncodedPath}?{string.Join('&', shown)}";
+            return $"{path ?? EncodedPath}?{string.Join('&', shown)}";
         }
     }
+
+    /// <summary>The decoded path for the log.</summary>
+    internal string LoggedPath => PathWithoutSecret ?? Path;
+
+    /// <summary>Null if the path has no secret. Only a successful answer shows that the id of a token in it is an accessor.</summary>
+    private string? PathWithoutSecret =>
+        AccessorPaths.IdIn(Path) is { } id && !(HasResponseStarted && AnsweredStatus == 200 && Method is "GET" or "PUT" or "DELETE")
+            ? GoQuote.Printable(Path.Replace($"/{id}", $"/{Hidden}", StringComparison.Ordinal))
+            : null;
 
     /// <summary>Address and port of the client; <c>@</c> on a Unix socket. Requests that another agent has forwarded have no port.</summary>
     internal string LoggedClient
@@ -58,6 +71,8 @@ public sealed partial class ApiRequest
     {
         if (IsOfAgent)
             return;
+        if (AccessorPaths.IdIn(Path) is { } id)
+            error = error.Replace($"\"{id}\"", $"\"{Hidden}\"", StringComparison.Ordinal);
         if (status == StatusCodes.Status404NotFound)
             HttpLog.NotFound(Services.Log, Method, LoggedUrl, LoggedClient, error);
         else

@@ -142,7 +142,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         SetConventionHeaders(request);
         if (!request.TryParseQuery())
         {
-            HttpLog.BadQuery(services.Log, request.Method, request.Path);
+            HttpLog.BadQuery(services.Log, request.Method, request.LoggedPath);
             return request.RespondStatusAsync(StatusCodes.Status500InternalServerError);
         }
         if (_options.BlockEndpoints.Count > 0 && IsBlocked(request.Path))
@@ -161,7 +161,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         if (IsCrossSiteWrite(request))
             return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Cross-site request refused");
         if (method == HttpMethods.Get && request.ContentLength > 0)
-            HttpLog.BodyIgnored(services.Log, request.Path);
+            HttpLog.BodyIgnored(services.Log, request.LoggedPath);
         return services.Meters is { WantsRequests: true } meters ? MeasureAsync(request, route, meters) : route.AnswerAsync(request);
     }
 

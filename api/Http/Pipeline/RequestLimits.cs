@@ -70,7 +70,7 @@ public sealed class RequestLimits
     private void Report(ApiRequest request)
     {
         if (_pace.MayWrite(0, Environment.TickCount64, out _))
-            HttpLog.RateExceeded(_log, request.Method, request.Path, _mode == RequestLimitMode.Enforcing);
+            HttpLog.RateExceeded(_log, request.Method, request.LoggedPath, _mode == RequestLimitMode.Enforcing);
         else
             Unlogged?.Add(1);
     }

@@ -11,13 +11,14 @@ namespace Praetor.Tests.Http.Acl;
 public sealed class AuditLogTests : IAsyncLifetime
 {
     private readonly TemporaryDirectory _directory = new();
+    private readonly LogLines _log = new();
     private RealCallers _callers = null!;
 
     private string FilePath => Path.Combine(_directory.Path, "audit.json");
 
     public async ValueTask InitializeAsync()
     {
-        _callers = await RealCallers.StartAsync();
+        _callers = await RealCallers.StartAsync(_log);
         await _callers.AddPolicyAsync("readers", """key_prefix "app/" { policy = "read" }""");
         await _callers.AddTokenAsync("alice", ["readers"]);
     }
@@ -84,4 +85,45 @@ public sealed class AuditLogTests : IAsyncLifetime
         JsonElement request = payload.GetProperty("request");
         return $"{payload.GetProperty("auth").GetProperty("accessor_id")} {request.GetProperty("operation")} {request.GetProperty("endpoint")} {payload.GetProperty("response").GetProperty("status")} {payload.GetProperty("decision")}";
     }
+
+    [Theory]
+    [InlineData("GET", "/v1/acl/token/{0}?expanded")]
+    [InlineData("PUT", "/v1/acl/token/{0}")]
+    [InlineData("PUT", "/v1/acl/token/{0}/clone")]
+    [InlineData("DELETE", "/v1/acl/token/{0}")]
+    [InlineData("OPTIONS", "/v1/acl/token/{0}")]
+    [InlineData("GET", "/v1/acl/token/{0}?a;b")]
+    [InlineData("GET", "/v1/acl//token/{0}")]
+    [InlineData("GET", "/v1/acl/info/{0}")]
+    [InlineData("GET", "/v1/internal/ui/search?q={0}&in=tokens")]
+    public async Task A_secret_in_place_of_an_accessor_reaches_no_log(string method, string target)
+    {
+        const string Secret = "5ec2e700-0000-4000-8000-000000000001";
+        await AddOperatorAsync();
+        using (Open())
+            await _callers.SendAsync("root", method, target.Replace("{0}", Secret, StringComparison.Ordinal), "{}");
+
+        Assert.Contains("<hidden>", Summary(await LineAsync()), StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, string.Join('\n', _log.All.Append(await LineAsync())), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_line_of_a_deleted_token_has_its_accessor()
+    {
+        await AddOperatorAsync();
+        Reply created = await _callers.SendAsync("root", "PUT", "/v1/acl/token", "{}");
+        string path = $"/v1/acl/token/{JsonDocument.Parse(created.Body).RootElement.GetProperty("AccessorID")}";
+        using (Open())
+            await _callers.SendAsync("root", "DELETE", path);
+
+        Assert.Equal($"accessor-of-root DELETE {path} 200 allowed", Summary(await LineAsync()));
+    }
+
+    private async Task AddOperatorAsync()
+    {
+        await _callers.AddPolicyAsync("operators", "acl = \"write\"");
+        await _callers.AddTokenAsync("root", ["operators"]);
+    }
+
+    private async Task<string> LineAsync() => (await File.ReadAllLinesAsync(FilePath))[0];
 }
