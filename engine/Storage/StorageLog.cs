@@ -16,4 +16,13 @@ internal static partial class StorageLog
 
     [LoggerMessage(203, LogLevel.Information, "the heap's scratch file is written again: path={Path}")]
     public static partial void HeapWrittenAgain(ILogger logger, string path);
+
+    [LoggerMessage(204, LogLevel.Error, "the heap's scratch file cannot be read, trying again: path={Path}")]
+    public static partial void HeapNotRead(ILogger logger, string path);
+
+    [LoggerMessage(205, LogLevel.Warning, "a part of the heap's scratch file cannot be deleted and stays until the restart: path={Path}")]
+    public static partial void HeapNotRemoved(ILogger logger, string path);
+
+    [LoggerMessage(206, LogLevel.Warning, "old snapshot cannot be removed: path={Path} error={Error}")]
+    public static partial void SnapshotNotRemoved(ILogger logger, string path, string error);
 }

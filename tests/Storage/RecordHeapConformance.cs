@@ -118,8 +118,10 @@ public abstract class RecordHeapConformance : IDisposable
         Assert.True(Heap.Holds(3000, Bytes(1000, 3000)));
         Assert.False(Heap.Holds(3, Bytes(1000, 4)));
         Assert.False(Heap.Holds(3000, Bytes(999, 3000)));
-        Assert.False(Heap.Holds(9999, Bytes(1, 1)));
     }
+
+    [Fact]
+    public void Comparing_a_missing_record_is_an_error() => Assert.Throws<InvalidDataException>(() => Heap.Holds(9999, Bytes(1, 1)));
 
     [Fact]
     public async Task Readers_see_complete_records_while_another_thread_writes_and_frees()

@@ -22,7 +22,8 @@ public enum RecordRead
 
 /// <summary>
 /// Immutable records by version id. Not durable: it is rebuilt from snapshot and log at every start. Version ids are never reused. One
-/// thread writes and frees; any number of threads read at the same time.
+/// thread writes and frees; any number of threads read at the same time. A read that the disk fails throws an <see cref="IOException"/>,
+/// and never reports the record as missing.
 /// </summary>
 public interface IRecordHeap : IDisposable
 {
@@ -54,7 +55,13 @@ public interface IRecordHeap : IDisposable
     /// True if the version has exactly these bytes. Called only by the apply loop. It may wait for the disk, because all servers must get
     /// the same result wherever the record is stored.
     /// </summary>
+    /// <exception cref="InvalidDataException">The record is missing. No answer would be that of the other servers.</exception>
     bool Holds(long version, ReadOnlySpan<byte> bytes) => RecordComparison.Holds(this, version, bytes);
+
+    /// <summary>Reads a record that the state refers to. It blocks for the disk, which the apply loop may do.</summary>
+    /// <exception cref="InvalidDataException">The record is missing or damaged.</exception>
+    byte[] ReadLive(long version) => ReadAsync(version, CancellationToken.None).AsTask().GetAwaiter().GetResult()
+        ?? throw new InvalidDataException($"record {version} of a live key is missing from the heap");
 
     /// <summary>Number of records.</summary>
     long Count { get; }
@@ -78,12 +85,9 @@ internal unsafe struct RecordComparison : IRecordReader
         fixed (byte* expected = bytes)
         {
             RecordComparison comparison = new() { _expected = expected, _length = bytes.Length };
-            return heap.TryRead(version, ref comparison) switch
-            {
-                RecordRead.Found => comparison._same,
-                RecordRead.Missing => false,
-                _ => heap.ReadAsync(version, CancellationToken.None).AsTask().GetAwaiter().GetResult().AsSpan().SequenceEqual(bytes),
-            };
+            return heap.TryRead(version, ref comparison) == RecordRead.Found
+                ? comparison._same
+                : heap.ReadLive(version).AsSpan().SequenceEqual(bytes);
         }
     }
 }

@@ -75,7 +75,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             MutableFraction = 0.1,
         });
         _memory = new HeapMemory(_store, options);
-        _compaction = new HeapCompaction(_store, options, NewSession);
+        _compaction = new HeapCompaction(_store, _device, options, NewSession);
         _writer = NewSession();
     }
 
@@ -92,8 +92,8 @@ public sealed class FasterRecordHeap : IRecordHeap
     public long MemoryBytes => _store.Log.MemorySizeBytes;
 
     /// <summary>
-    /// Opens an empty heap and deletes the files of an earlier process. If a write waits too long for a full or broken disk,
-    /// <paramref name="onStuck"/> receives the cause.
+    /// Opens an empty heap and deletes the files of an earlier process. If a write waits too long for a full or broken disk, or a
+    /// read keeps failing, <paramref name="onStuck"/> receives the cause.
     /// </summary>
     public static FasterRecordHeap Open(string directory, RecordHeapOptions options, ILogger? logger = null, Action<IOException>? onStuck = null)
     {
@@ -213,7 +213,15 @@ public sealed class FasterRecordHeap : IRecordHeap
     {
         Session session = Rent();
         HeapOutput output = default;
-        Status status = HeapDelivery.Run(session, key, ref reader, ref output);
+        Status status;
+        long begin;
+        do
+        {
+            begin = _store.Log.BeginAddress;
+            status = HeapDelivery.Run(session, key, ref reader, ref output);
+        }
+        while (status.NotFound && WasCompactedSince(begin));
+
         piecesTotal = output.PiecesTotal;
         if (status.IsPending)
         {
@@ -222,7 +230,19 @@ public sealed class FasterRecordHeap : IRecordHeap
         }
 
         Return(session);
-        return status.Found ? RecordRead.Found : RecordRead.Missing;
+        if (status.Found)
+            return RecordRead.Found;
+        ThrowIfBroken();
+        return RecordRead.Missing;
+    }
+
+    /// <summary>FASTER does not find a record that compaction moves during the read. Such a read must be repeated.</summary>
+    private bool WasCompactedSince(long beginAddress) => _store.Log.BeginAddress != beginAddress;
+
+    private void ThrowIfBroken()
+    {
+        if (_device.Failure is { } failure)
+            throw new IOException(failure.Message, failure);
     }
 
     private RecordRead ReadPieces<TReader>(long version, int total, ref TReader reader) where TReader : struct, IRecordReader
@@ -251,11 +271,24 @@ public sealed class FasterRecordHeap : IRecordHeap
     private async ValueTask<HeapOutput> ReadOneAsync(long key, CancellationToken cancellation)
     {
         Session session = Rent();
-        (Status status, HeapOutput output) = (await session.ReadAsync(key, 0, token: cancellation).ConfigureAwait(false)).Complete();
+        Status status;
+        HeapOutput output;
+        long begin;
+        do
+        {
+            begin = _store.Log.BeginAddress;
+            (status, output) = (await session.ReadAsync(key, 0, token: cancellation).ConfigureAwait(false)).Complete();
+        }
+        while (!status.Found && WasCompactedSince(begin));
+
         Return(session);
         if (!status.Found)
+        {
+            ThrowIfBroken();
             return default;
-        return output.IsIntact ? output : throw new InvalidDataException($"record {key} in the heap file does not match its checksum");
+        }
+
+        return output.IsIntact ? output : throw new InvalidDataException($"record {key} in {_device.FileName} does not match its checksum");
     }
 
     /// <summary>Waits for a read from disk, because its session cannot be reused before.</summary>

@@ -7,7 +7,8 @@ namespace Praetor.Storage.Heap;
 /// Reclaims the memory and disk space of freed records. When the log is much larger than its live records, the oldest part is scanned, live
 /// records move to the tail, and the part is dropped. Runs on its own thread, which starts when it is first needed.
 /// </summary>
-internal sealed class HeapCompaction(FasterKV<long, SpanByte> store, RecordHeapOptions options, Func<Session> newSession) : IDisposable
+internal sealed class HeapCompaction(
+    FasterKV<long, SpanByte> store, RetryingDevice device, RecordHeapOptions options, Func<Session> newSession) : IDisposable
 {
     /// <summary>
     /// Number of pages per step. Live records move to the tail at once, and writers wait if the tail runs ahead of the disk. Steps are
@@ -57,7 +58,7 @@ internal sealed class HeapCompaction(FasterKV<long, SpanByte> store, RecordHeapO
                 _due.Wait(_stopping.Token);
                 // Reset before checking, so that work that becomes due during the check is not missed.
                 _due.Reset();
-                while (IsDue(Volatile.Read(ref _liveBytes)))
+                while (device.Failure is null && IsDue(Volatile.Read(ref _liveBytes)))
                 {
                     session.Compact(Math.Min(store.Log.BeginAddress + ((long)StepPages * options.PageBytes), store.Log.SafeReadOnlyAddress), CompactionType.Lookup);
                     store.Log.Truncate();
@@ -66,9 +67,14 @@ internal sealed class HeapCompaction(FasterKV<long, SpanByte> store, RecordHeapO
                 }
             }
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             // The heap is closed.
+        }
+        catch (Exception cause)
+        {
+            // Without compaction the file would grow until the disk is full.
+            device.Fail(new IOException($"the heap's scratch file {device.FileName} cannot be compacted: {cause.Message}", cause));
         }
     }
 }

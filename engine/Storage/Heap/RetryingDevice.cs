@@ -1,24 +1,41 @@
+using System.Runtime.InteropServices;
 using FASTER.core;
 using Microsoft.Extensions.Logging;
 
 namespace Praetor.Storage.Heap;
 
 /// <summary>
-/// The heap's scratch file on a disk that may be full for some time. FASTER never repeats a failed page write and would wait for it
-/// forever. This device therefore repeats it until it succeeds. The page stays in memory, and the heap's writer only blocks when memory is
-/// used up. If it blocks too long, <paramref name="onStuck"/> receives the cause.
+/// The heap's scratch file on a disk that may be full or fail. FASTER never repeats a failed page write and would wait for it forever. This
+/// device therefore repeats it until it succeeds. The page stays in memory, and the heap's writer only blocks when memory is used up.
+/// FASTER takes a failed read for a missing record, so the device repeats that, too. If the writer blocks too long, or a read keeps
+/// failing, <paramref name="onStuck"/> receives the cause.
 /// </summary>
 internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger logger, Action<IOException> onStuck) : StorageDeviceBase(file.FileName, file.SectorSize, file.Capacity)
 {
-    /// <summary>Pause before a failed write is repeated.</summary>
+    /// <summary>Pause before a failed write or read is repeated.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum number of such pauses for which the heap's writer may wait with the same record.</summary>
     public const int MaxPauses = 10;
 
+    /// <summary>Maximum number of such pauses for a read. The apply loop may be waiting for it.</summary>
+    public const int MaxReadPauses = 3;
+
+    private readonly CancellationTokenSource _closed = new();
     private long _writerSteps;
     private int _isFailing;
-    private volatile bool _isClosed;
+    private int _isReadFailing;
+    private IOException? _failure;
+
+    /// <summary>Why the heap is broken; null while it works. From then on, a record that is not found may exist.</summary>
+    public IOException? Failure => Volatile.Read(ref _failure);
+
+    /// <summary>Marks the heap as broken for good, and reports the first cause.</summary>
+    public void Fail(IOException cause)
+    {
+        if (Interlocked.CompareExchange(ref _failure, cause, null) is null && !_closed.IsCancellationRequested)
+            onStuck(cause);
+    }
 
     /// <summary>
     /// Called by the heap's writer before and after each change. While the count is odd, the writer is working or waiting for memory.
@@ -35,12 +52,19 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         _ = WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context);
 
     public override void ReadAsync(int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context) =>
-        file.ReadAsync(segmentId, sourceAddress, destinationAddress, readLength, callback, context);
+        Read(new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context), pauses: 0);
 
-    public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) => file.RemoveSegmentAsync(segment, callback, result);
+    public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
+        file.RemoveSegmentAsync(segment, removed =>
+        {
+            // The file's device hides this error.
+            if (File.Exists(PathOf(segment)))
+                StorageLog.HeapNotRemoved(logger, PathOf(segment));
+            callback(removed);
+        }, result);
 
-    /// <summary>Stops repeating failed writes, because their memory is about to be released.</summary>
-    public void Close() => _isClosed = true;
+    /// <summary>Stops repeating failed writes and reads, because their memory is about to be released.</summary>
+    public void Close() => _closed.Cancel();
 
     public override void Dispose()
     {
@@ -48,13 +72,58 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         file.Dispose();
     }
 
+    private string PathOf(int segment) => GetSegmentFilename(FileName, segment);
+
+    private void Read(PendingRead read, int pauses) =>
+        file.ReadAsync(read.Segment, read.Source, read.Target, read.Length, (errorCode, bytes, context) =>
+        {
+            // A read may end early at the end of the file, but never begins there.
+            if (errorCode != 0 || bytes == 0)
+            {
+                _ = RepeatAsync(read, pauses);
+                return;
+            }
+
+            if (pauses > 0)
+                Volatile.Write(ref _isReadFailing, 0);
+            read.Callback(0, bytes, context);
+        }, read.Context);
+
+    private async Task RepeatAsync(PendingRead read, int pauses)
+    {
+        if (IsWanted(read) && pauses < MaxReadPauses)
+        {
+            if (Interlocked.Exchange(ref _isReadFailing, 1) == 0)
+                StorageLog.HeapNotRead(logger, PathOf(read.Segment));
+            await Task.Delay(RetryPause, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (IsWanted(read))
+            {
+                Read(read, pauses + 1);
+                return;
+            }
+        }
+
+        if (read.Segment >= StartSegment)
+            Fail(new IOException($"the heap's scratch file {PathOf(read.Segment)} cannot be read: check its disk; a restart rebuilds it"));
+        // FASTER ignores an error code and parses the buffer. Zeros are an empty part of the log, so whatever waits finds no record.
+        unsafe
+        {
+            NativeMemory.Clear((void*)read.Target, read.Length);
+        }
+
+        read.Callback(0, read.Length, read.Context);
+    }
+
+    /// <summary>False if the heap is broken or closed, or if compaction has removed the segment in the meantime.</summary>
+    private bool IsWanted(PendingRead read) => Failure is null && !_closed.IsCancellationRequested && read.Segment >= StartSegment;
+
     private async Task WriteUntilDoneAsync(IntPtr source, int segment, ulong target, uint length, DeviceIOCompletionCallback callback, object context)
     {
         long step = 0;
         for (int pauses = 0; !await TryWriteAsync(source, segment, target, length, context).ConfigureAwait(false); pauses++)
         {
             if (Interlocked.Exchange(ref _isFailing, 1) == 0)
-                StorageLog.HeapNotWritten(logger, FileName);
+                StorageLog.HeapNotWritten(logger, PathOf(segment));
             long before = step;
             step = Volatile.Read(ref _writerSteps);
             if (step != before || step % 2 == 0)
@@ -62,7 +131,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
             else if (pauses == MaxPauses)
                 onStuck(new IOException($"the heap's scratch file {FileName} cannot be written and memory for values is used up: free space on its disk"));
             await Task.Delay(RetryPause, time, CancellationToken.None).ConfigureAwait(false);
-            if (_isClosed)
+            if (_closed.IsCancellationRequested)
                 return;
         }
 
@@ -77,4 +146,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
         file.WriteAsync(source, segment, target, length, (errorCode, _, _) => written.SetResult(errorCode == 0), context);
         return written.Task;
     }
+
+    private readonly record struct PendingRead(
+        int Segment, ulong Source, IntPtr Target, uint Length, DeviceIOCompletionCallback Callback, object Context);
 }

@@ -214,9 +214,7 @@ internal sealed class TxnRun(StateBatch batch, long index, FetchedValues? fetche
         {
             RecordRead.Found => copy.Bytes,
             RecordRead.OnDisk when fetched is not null => fetched.Find(entry.Version),
-            // The apply loop may wait for the disk.
-            RecordRead.OnDisk => batch.Heap.ReadAsync(entry.Version, CancellationToken.None).AsTask().GetAwaiter().GetResult(),
-            _ => throw new InvalidDataException($"record {entry.Version} of a live key is missing from the heap"),
+            _ => batch.Heap.ReadLive(entry.Version),
         };
     }
 

@@ -1,0 +1,223 @@
+using FASTER.core;
+using Praetor.Core.Ports;
+using Praetor.Storage.Heap;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Storage;
+
+public sealed class RecordHeapOnFailingDiskTests : IDisposable
+{
+    private const int RecordBytes = 1000;
+    private const int CompactedBytes = 1200 << 10;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new();
+    private readonly TaskCompletionSource<IOException> _stuck = new();
+    private readonly FailingDevice _disk;
+    private readonly FasterRecordHeap _heap;
+
+    public RecordHeapOnFailingDiskTests()
+    {
+        _disk = new FailingDevice(Devices.CreateLogDevice(Path.Combine(_directory.Path, "records"), deleteOnClose: true));
+        var options = new RecordHeapOptions(LeastMemoryBytes: 1 << 20, MostMemoryBytes: 1 << 20, PageBytes: 64 << 10);
+        _heap = new FasterRecordHeap(_disk, options, _time, _log, cause => _stuck.TrySetResult(cause));
+    }
+
+    public void Dispose()
+    {
+        _heap.Dispose();
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task Writes_blocked_by_a_full_disk_continue_without_loss_when_space_is_free()
+    {
+        _disk.IsFull = true;
+        Task writes = Task.Run(() => Put(3000));
+        await _log.UntilAsync("cannot be written");
+        _disk.IsFull = false;
+        await PassTimeUntilAsync(() => writes.IsCompleted);
+        await writes;
+
+        Assert.True(_log.Contains("written again"));
+        for (int i = 1; i <= 3000; i++)
+            Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
+    }
+
+    [Fact]
+    public async Task A_write_blocked_too_long_by_a_full_disk_is_reported()
+    {
+        _disk.IsFull = true;
+        Task writes = Task.Run(() => Put(3000));
+        await PassTimeUntilAsync(() => _stuck.Task.IsCompleted);
+
+        Assert.False(writes.IsCompleted);
+        Assert.Contains("free space", (await _stuck.Task).Message, StringComparison.Ordinal);
+        _disk.IsFull = false;
+        await PassTimeUntilAsync(() => writes.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_full_disk_does_not_stop_writes_while_memory_is_available()
+    {
+        _disk.IsFull = true;
+        Put(500);
+        await PassTimeUntilAsync(() => _disk.Refused > 100 * RetryingDevice.MaxPauses);
+
+        Assert.False(_stuck.Task.IsCompleted);
+        Put(600, first: 501);
+    }
+
+    [Fact]
+    public async Task A_comparison_waits_for_a_read_that_fails_briefly_and_gives_the_true_answer()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+        Task<bool> holds = Task.Run(() => ((IRecordHeap)_heap).Holds(1, RecordHeapConformance.Bytes(RecordBytes, 1)));
+        await _log.UntilAsync($"cannot be read, trying again: path={_disk.FileName}.0");
+        _disk.IsUnreadable = false;
+        await PassTimeUntilAsync(() => holds.IsCompleted);
+
+        Assert.True(await holds);
+        Assert.False(_stuck.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_read_that_keeps_failing_is_an_error_and_is_reported()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+        Task read = _heap.ReadAsync(1, CancellationToken.None).AsTask();
+        await PassTimeUntilAsync(() => read.IsCompleted);
+
+        Assert.Contains(_disk.FileName, (await Assert.ThrowsAsync<IOException>(() => read)).Message, StringComparison.Ordinal);
+        Assert.Contains(_disk.FileName, (await _stuck.Task).Message, StringComparison.Ordinal);
+        Assert.Throws<IOException>(() => ((IRecordHeap)_heap).Holds(2, RecordHeapConformance.Bytes(RecordBytes, 2)));
+        await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadPartAsync(3, 0, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_file_that_was_cut_short_is_an_error()
+    {
+        Put(3000);
+        _disk.IsCutShort = true;
+        Task read = _heap.ReadAsync(1, CancellationToken.None).AsTask();
+        await PassTimeUntilAsync(() => read.IsCompleted);
+
+        await Assert.ThrowsAsync<IOException>(() => read);
+    }
+
+    [Fact]
+    public async Task Compaction_continues_without_loss_after_a_read_that_fails_briefly()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+        Free(11, 3000);
+        await _log.UntilAsync("cannot be read");
+        _disk.IsUnreadable = false;
+        await PassTimeUntilAsync(() => _heap.LogBytes < CompactedBytes);
+
+        for (int i = 1; i <= 10; i++)
+            Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, i), await RecordHeapConformance.ReadAsync(_heap, i));
+    }
+
+    [Fact]
+    public async Task A_compaction_that_cannot_read_is_reported_and_no_record_counts_as_missing()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+        Free(11, 3000);
+        await PassTimeUntilAsync(() => _stuck.Task.IsCompleted);
+
+        await Assert.ThrowsAsync<IOException>(async () => await _heap.ReadAsync(1, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task A_record_that_compaction_moves_during_its_read_is_found()
+    {
+        Put(3000);
+        _disk.IsUnreadable = true;
+        Task<byte[]?> read = _heap.ReadAsync(1, CancellationToken.None).AsTask();
+        _disk.IsUnreadable = false;
+        // The read waits for its next attempt, because the time stands still.
+        Free(11, 3000);
+        await PassTimeUntilAsync(() => _heap.LogBytes < CompactedBytes, step: TimeSpan.Zero);
+        await PassTimeUntilAsync(() => read.IsCompleted);
+
+        Assert.Equal(RecordHeapConformance.Bytes(RecordBytes, 1), await read);
+    }
+
+    private void Free(int first, int last)
+    {
+        for (int i = first; i <= last; i++)
+            _heap.Free(i);
+    }
+
+    private void Put(int last, int first = 1)
+    {
+        for (int i = first; i <= last; i++)
+            _heap.Put(i, RecordHeapConformance.Bytes(RecordBytes, i));
+    }
+
+    private async Task PassTimeUntilAsync(Func<bool> isDone, TimeSpan? step = null)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!isDone())
+        {
+            _time.Advance(step ?? RetryingDevice.RetryPause);
+            await Task.Delay(1, limit.Token);
+        }
+    }
+
+    /// <summary>A file on a disk that takes nothing while it is full, and gives nothing while it is unreadable.</summary>
+    private sealed class FailingDevice(IDevice file) : StorageDeviceBase(file.FileName, file.SectorSize, file.Capacity)
+    {
+        private const uint ReadError = 5;
+        private const uint NoSpace = 28;
+        private int _refused;
+
+        public volatile bool IsFull;
+        public volatile bool IsUnreadable;
+        public volatile bool IsCutShort;
+
+        public int Refused => Volatile.Read(ref _refused);
+
+        public override void Initialize(long segmentSize, LightEpoch? epoch = null, bool omitSegmentIdFromFilename = false)
+        {
+            base.Initialize(segmentSize, epoch, omitSegmentIdFromFilename);
+            file.Initialize(segmentSize, epoch, omitSegmentIdFromFilename);
+        }
+
+        public override void WriteAsync(
+            IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback,
+            object context)
+        {
+            if (!IsFull)
+            {
+                file.WriteAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context);
+                return;
+            }
+
+            Interlocked.Increment(ref _refused);
+            callback(NoSpace, 0, context);
+        }
+
+        public override void ReadAsync(
+            int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback,
+            object context)
+        {
+            if (IsUnreadable)
+                callback(ReadError, 0, context);
+            else if (IsCutShort)
+                callback(0, 0, context);
+            else
+                file.ReadAsync(segmentId, sourceAddress, destinationAddress, readLength, callback, context);
+        }
+
+        public override void RemoveSegmentAsync(int segment, AsyncCallback callback, IAsyncResult result) =>
+            file.RemoveSegmentAsync(segment, callback, result);
+
+        public override void Dispose() => file.Dispose();
+    }
+}
