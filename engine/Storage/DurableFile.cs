@@ -16,7 +16,19 @@ internal static partial class DurableFile
     /// <summary>Permissions of directories: owner only.</summary>
     public const UnixFileMode DirectoryRights = FileRights | UnixFileMode.UserExecute;
 
-    /// <summary>Creates a directory and its parents, accessible only to the owner. An existing directory keeps its permissions.</summary>
+    // Values of errno. Only the last one differs between Linux and macOS.
+    private const int Interrupted = 4;
+    private const int AccessDenied = 13;
+    private const int InvalidArgument = 22;
+    private const int WrongDevice = 25;
+    private static readonly int s_notSupported = OperatingSystem.IsLinux() ? 95 : 45;
+
+    /// <summary>F_FULLFSYNC of macOS, whose fsync leaves the data in the drive's cache.</summary>
+    private const int FullSync = 51;
+
+    /// <summary>
+    /// Creates a directory and its parents durably, accessible only to the owner. An existing directory keeps its permissions.
+    /// </summary>
     public static void CreateDirectory(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -25,10 +37,38 @@ internal static partial class DurableFile
             return;
         }
 
+        if (Directory.Exists(path) || Path.GetFullPath(path) == ParentOf(path))
+            return;
         // The runtime applies the permissions only to the last directory.
-        if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } parent && !Directory.Exists(parent))
-            CreateDirectory(parent);
+        CreateDirectory(ParentOf(path));
         Directory.CreateDirectory(path, DirectoryRights);
+        SyncDirectory(ParentOf(path));
+    }
+
+    /// <summary>
+    /// Creates a directory or takes it over from an earlier process. Deletes its incomplete files (<c>*.new</c>), and syncs it,
+    /// because that process may have ended between a rename and its sync.
+    /// </summary>
+    public static void RecoverDirectory(string path)
+    {
+        CreateDirectory(path);
+        foreach (string incomplete in Directory.EnumerateFiles(path, "*.new"))
+            File.Delete(incomplete);
+        SyncDirectory(path);
+        SyncDirectory(ParentOf(path));
+    }
+
+    /// <summary>True if a file exists. Throws if the disk cannot tell, where <see cref="File.Exists"/> answers false.</summary>
+    public static bool Exists(string path)
+    {
+        try
+        {
+            return !File.GetAttributes(path).HasFlag(FileAttributes.Directory);
+        }
+        catch (IOException absent) when (absent is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Restricts an open file to its owner.</summary>
@@ -44,10 +84,10 @@ internal static partial class DurableFile
     /// </summary>
     /// <param name="path">Path of the file.</param>
     /// <param name="content">The complete new content.</param>
-    /// <param name="isSynced">False if a power failure may lose the new content, but not tear it.</param>
+    /// <param name="isSynced">False if a power failure may lose or tear the content, so that its reader must expect damage.</param>
     public static void Replace(string path, ReadOnlySpan<byte> content, bool isSynced = true)
     {
-        string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        string directory = ParentOf(path);
         CreateDirectory(directory);
         string draft = path + ".tmp";
         try
@@ -57,7 +97,7 @@ internal static partial class DurableFile
                 MakePrivate(file);
                 RandomAccess.Write(file, content, 0);
                 if (isSynced)
-                    RandomAccess.FlushToDisk(file);
+                    Sync(file, draft);
             }
 
             File.Move(draft, path, overwrite: true);
@@ -65,7 +105,7 @@ internal static partial class DurableFile
         catch (IOException)
         {
             // On a full disk, the temporary file would take the remaining space.
-            File.Delete(draft);
+            Discard(draft);
             throw;
         }
 
@@ -73,59 +113,100 @@ internal static partial class DurableFile
             SyncDirectory(directory);
     }
 
-    /// <summary>
-    /// Syncs the file's data. Segments are pre-allocated, so fdatasync is sufficient and saves a journal write for timestamps.
-    /// </summary>
-    public static void SyncData(SafeFileHandle file, string path)
+    /// <summary>Renames a synced file durably within its directory, and replaces a file of that name.</summary>
+    public static void Rename(string from, string to)
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(file);
-            return;
-        }
+        File.Move(from, to, overwrite: true);
+        SyncDirectory(ParentOf(to));
+    }
 
-        bool added = false;
+    /// <summary>Deletes a file, if it exists, so that it stays deleted after a power loss.</summary>
+    public static void Delete(string path)
+    {
+        if (!Exists(path))
+            return;
+        File.Delete(path);
+        SyncDirectory(ParentOf(path));
+    }
+
+    /// <summary>Deletes the temporary file of a failed write, if the disk allows it.</summary>
+    public static void Discard(string path)
+    {
         try
         {
-            file.DangerousAddRef(ref added);
-            if (FDataSync((int)file.DangerousGetHandle()) != 0)
-                throw new IOException($"sync of {path} failed: {Marshal.GetLastPInvokeErrorMessage()}");
+            File.Delete(path);
         }
-        finally
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            if (added)
-                file.DangerousRelease();
+            // The caller reports the error of the write, and this one must not replace it. The file is never read.
         }
     }
 
-    /// <summary>Syncs a directory, which makes created, renamed and deleted files durable.</summary>
+    /// <summary>
+    /// Syncs a file. Every sync goes through this function, because the runtime's own calls report a failed one as a success.
+    /// </summary>
+    /// <param name="file">The file. Flush its stream first.</param>
+    /// <param name="path">Its path, for the error.</param>
+    /// <param name="isDataOnly">True for the pre-allocated files of Raft. It saves a journal write for timestamps.</param>
+    public static void Sync(SafeFileHandle file, string path, bool isDataOnly = false)
+    {
+        int error;
+        do
+            error = TrySync(file, isDataOnly);
+        while (error == Interrupted && !OperatingSystem.IsWindows());
+
+        // Some file systems have no sync, above all for directories. They can hold other files, but not those of Raft.
+        if (error != 0 && (isDataOnly || !IsUnsupported(error)))
+            throw new IOException($"sync of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}");
+    }
+
+    /// <summary>Syncs a directory, which makes created, renamed and deleted files durable. Windows has no such call.</summary>
     public static void SyncDirectory(string path)
     {
         if (OperatingSystem.IsWindows())
             return;
-        int directory = Open(path, 0);
-        if (directory < 0)
+        int descriptor = Open(path, 0);
+        if (descriptor < 0)
+        {
+            // A directory that takes files but cannot be listed, such as a drop box for archives, cannot be synced.
+            if (Marshal.GetLastPInvokeError() == AccessDenied)
+                return;
             throw new IOException($"open of {path} failed: {Marshal.GetLastPInvokeErrorMessage()}");
-        try
-        {
-            if (FSync(directory) != 0)
-                throw new IOException($"sync of {path} failed: {Marshal.GetLastPInvokeErrorMessage()}");
         }
-        finally
-        {
-            _ = Close(directory);
-        }
+
+        using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
+        Sync(directory, path);
     }
 
+    /// <summary>Returns the system's error code; 0 for success.</summary>
+    private static int TrySync(SafeFileHandle file, bool isDataOnly)
+    {
+        if (OperatingSystem.IsWindows())
+            return ErrorOf(FlushFileBuffers(file) != 0);
+        if (OperatingSystem.IsMacOS() && ErrorOf(Control(file, FullSync) != -1) is var error && !IsUnsupported(error))
+            return error;
+        return ErrorOf((isDataOnly && OperatingSystem.IsLinux() ? FDataSync(file) : FSync(file)) == 0);
+    }
+
+    private static int ErrorOf(bool hasSucceeded) => hasSucceeded ? 0 : Marshal.GetLastPInvokeError();
+
+    private static bool IsUnsupported(int error) =>
+        !OperatingSystem.IsWindows() && (error is InvalidArgument or WrongDevice || error == s_notSupported);
+
+    private static string ParentOf(string path) => Path.GetFullPath(Path.Join(path, ".."));
+
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int FDataSync(int file);
+    private static partial int FDataSync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FSync(int file);
+    private static partial int FSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int Control(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);
 
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int Close(int file);
+    [LibraryImport("kernel32", SetLastError = true)]
+    private static partial int FlushFileBuffers(SafeFileHandle file);
 }

@@ -167,6 +167,41 @@ public sealed class WriteAheadLogCrashTests : IDisposable
         Assert.Equal(4, again.Read(1, int.MaxValue).Count);
     }
 
+    [Fact]
+    public void A_truncation_survives_a_crash_while_the_old_entries_are_cleared()
+    {
+        long[] ends = ThreeBatches();
+        byte[] partlyCleared = File.ReadAllBytes(Segments()[0]);
+        partlyCleared.AsSpan((int)ends[1]..(int)ends[2]).Clear();
+        using (WriteAheadLog log = Open())
+            log.TruncateSuffix(5);
+        File.WriteAllBytes(Segments()[0], partlyCleared);
+        using WriteAheadLog again = Open();
+        Assert.Equal([1L, 2, 3, 4], again.Read(1, int.MaxValue).Select(static entry => entry.Index));
+    }
+
+    [Fact]
+    public void Segments_that_a_truncation_deleted_stay_deleted_after_a_power_loss()
+    {
+        Dictionary<string, byte[]> durable = [];
+        void Remember(string directory) => durable = Segments().ToDictionary(static path => path, File.ReadAllBytes);
+        using (WriteAheadLog log = WriteAheadLog.Open(_directory.Path, new WriteAheadLogOptions(512) { SyncDeletions = Remember }, _logger))
+        {
+            // The first segment keeps room for the later entry, so that no new segment syncs the directory.
+            log.Append(RaftLogConformance.Entries(1, 1, 10));
+            log.Append(RaftLogConformance.Entries(2, 1, 600));
+            log.Append(RaftLogConformance.Entries(3, 1, 600));
+            Remember(_directory.Path);
+            log.TruncateSuffix(2);
+            log.Append([new LogEntry(2, 2, LogEntryKind.Command, "newer"u8.ToArray())]);
+        }
+
+        foreach (string returned in durable.Keys.Except(Segments()))
+            File.WriteAllBytes(returned, durable[returned]);
+        using WriteAheadLog again = Open(512);
+        Assert.Equal("newer"u8.ToArray(), Assert.Single(again.Read(2, int.MaxValue)).Payload.ToArray());
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(512)]

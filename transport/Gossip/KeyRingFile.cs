@@ -14,7 +14,7 @@ public static class KeyRingFile
     /// <exception cref="InvalidDataException">The file does not contain a valid key ring.</exception>
     public static bool TryLoad(string path, IKeyRing ring)
     {
-        if (!File.Exists(path))
+        if (!DurableFile.Exists(path))
             return false;
         if (new FileInfo(path).Length > MaxFileBytes)
             throw new InvalidDataException($"{path} is no keyring: it is too long");

@@ -32,7 +32,7 @@ public static class NodeIdFile
         try
         {
             var path = Path.Join(dataDirectory, FileName);
-            if (nodeId.Length == 0 && File.Exists(path))
+            if (nodeId.Length == 0 && DurableFile.Exists(path))
             {
                 nodeId = File.ReadAllText(path).Trim().ToLowerInvariant();
                 return NodeIds.Error(nodeId) is { } storedError ? $"failed to setup node ID: NodeID file {path} is invalid: {storedError}. {WayOut}" : null;

@@ -36,18 +36,18 @@ internal static class PeersFile
     {
         string path = PathIn(directory);
         string info = Path.Join(directory, "peers.info");
-        if (!File.Exists(info))
+        if (!DurableFile.Exists(info))
         {
-            File.Delete(path);
+            DurableFile.Delete(path);
             DurableFile.Replace(info, System.Text.Encoding.ASCII.GetBytes(Explanation));
             return null;
         }
 
-        return File.Exists(path) ? Parse(File.ReadAllBytes(path)) : null;
+        return DurableFile.Exists(path) ? Parse(File.ReadAllBytes(path)) : null;
     }
 
     /// <summary>Deletes the file, so that it applies only once.</summary>
-    public static void Forget(string directory) => File.Delete(PathIn(directory));
+    public static void Forget(string directory) => DurableFile.Delete(PathIn(directory));
 
     private static string PathIn(string directory) => Path.Join(directory, "peers.json");
 

@@ -36,6 +36,7 @@ public sealed class AgentTokens
     private readonly Lock _gate = new();
     private readonly string _path;
     private readonly ILogger _log;
+    private bool _isUnread;
     private ImmutableDictionary<string, string> _changed = ImmutableDictionary<string, string>.Empty;
     private volatile ImmutableDictionary<string, string> _tokens = ImmutableDictionary<string, string>.Empty;
 
@@ -73,7 +74,15 @@ public sealed class AgentTokens
         ImmutableDictionary<string, string> before = _tokens;
         lock (_gate)
         {
-            _changed = ReadFile();
+            try
+            {
+                ReadFile();
+            }
+            catch (IOException failure)
+            {
+                AclLog.TokensUnreadable(_log, _path, failure.Message);
+            }
+
             var tokens = _changed.ToBuilder();
             foreach (string name in Names)
             {
@@ -92,12 +101,15 @@ public sealed class AgentTokens
     }
 
     /// <summary>Sets a token; an empty one clears it.</summary>
-    /// <exception cref="IOException">The file cannot be written. Nothing has changed.</exception>
+    /// <exception cref="IOException">The file cannot be read or written. The tokens in use are unchanged.</exception>
     public void Set(string name, string secret)
     {
         ImmutableDictionary<string, string> before = _tokens;
         lock (_gate)
         {
+            // The file may hold other tokens, which must not be overwritten.
+            if (_isUnread)
+                ReadFile();
             ImmutableDictionary<string, string> changed = secret.Length > 0 ? _changed.SetItem(name, secret) : _changed.Remove(name);
             if (_path.Length > 0)
                 DurableFile.Replace(_path, Encode(changed));
@@ -117,12 +129,19 @@ public sealed class AgentTokens
             Changed?.Invoke();
     }
 
-    private ImmutableDictionary<string, string> ReadFile()
+    private void ReadFile()
+    {
+        _isUnread = true;
+        _changed = TokensInFile();
+        _isUnread = false;
+    }
+
+    private ImmutableDictionary<string, string> TokensInFile()
     {
         var tokens = ImmutableDictionary.CreateBuilder<string, string>();
         try
         {
-            if (_path.Length == 0 || !File.Exists(_path))
+            if (_path.Length == 0 || !DurableFile.Exists(_path))
                 return tokens.ToImmutable();
             using JsonDocument json = JsonDocument.Parse(File.ReadAllBytes(_path));
             foreach (JsonProperty member in json.RootElement.EnumerateObject())
@@ -133,7 +152,7 @@ public sealed class AgentTokens
                     tokens[name] = secret;
             }
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException or InvalidOperationException)
+        catch (Exception unreadable) when (unreadable is UnauthorizedAccessException or JsonException or InvalidOperationException)
         {
             AclLog.TokensUnreadable(_log, _path, unreadable.Message);
         }

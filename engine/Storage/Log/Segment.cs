@@ -32,6 +32,7 @@ internal sealed class Segment : IDisposable
 
     private readonly List<(long Index, long Offset)> _marks = [];
     private long _writtenBytes;
+    private long _lastBatchAt;
 
     private Segment(string path, SafeFileHandle file, long firstIndex, long sizeBytes)
     {
@@ -69,40 +70,33 @@ internal sealed class Segment : IDisposable
         string path = System.IO.Path.Combine(directory, NameOf(firstIndex));
         string temporary = path + ".new";
         System.IO.File.Delete(temporary);
-        SafeFileHandle file = System.IO.File.OpenHandle(temporary, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete,
-            FileOptions.None, preallocationSize: Math.Max(sizeBytes, HeaderBytes + frame.Length));
-        var segment = new Segment(path, file, firstIndex, Math.Max(sizeBytes, HeaderBytes + frame.Length));
-        try
+        sizeBytes = Math.Max(sizeBytes, HeaderBytes + frame.Length);
+        using (SafeFileHandle file = System.IO.File.OpenHandle(temporary, FileMode.CreateNew, FileAccess.Write, FileShare.None,
+            FileOptions.None, preallocationSize: sizeBytes))
         {
             DurableFile.MakePrivate(file);
             // Blocks and length are fixed from now on. ZeroAhead explains the remaining metadata.
-            RandomAccess.SetLength(file, segment.SizeBytes);
+            RandomAccess.SetLength(file, sizeBytes);
             Span<byte> header = stackalloc byte[HeaderBytes];
             WriteHeader(header, firstIndex);
             RandomAccess.Write(file, header, 0);
-            if (!frame.IsEmpty)
-            {
-                RandomAccess.Write(file, frame, HeaderBytes);
-                segment.Appended(firstIndex, lastIndex, frame.Length);
-            }
-
+            RandomAccess.Write(file, frame, HeaderBytes);
             // The allocation must be durable, because later batches only sync data.
-            RandomAccess.FlushToDisk(file);
-            System.IO.File.Move(temporary, path, overwrite: true);
-            DurableFile.SyncDirectory(directory);
-            return segment;
+            DurableFile.Sync(file, temporary);
         }
-        catch
-        {
-            segment.Dispose();
-            throw;
-        }
+
+        DurableFile.Rename(temporary, path);
+        // The file is opened again, because errors name the path of their handle.
+        var segment = new Segment(path, OpenFile(path), firstIndex, sizeBytes);
+        if (!frame.IsEmpty)
+            segment.Appended(firstIndex, lastIndex, frame.Length);
+        return segment;
     }
 
     /// <summary>Opens a segment and checks its header. <see cref="SegmentScan"/> finds its batches.</summary>
     public static Segment Open(string path)
     {
-        SafeFileHandle file = System.IO.File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete);
+        SafeFileHandle file = OpenFile(path);
         try
         {
             Span<byte> header = stackalloc byte[HeaderBytes];
@@ -127,8 +121,22 @@ internal sealed class Segment : IDisposable
         if (_marks.Count == 0 || UsedBytes - _marks[^1].Offset >= MarkEveryBytes)
             _marks.Add((firstIndex, UsedBytes));
         LastIndex = lastIndex;
+        _lastBatchAt = UsedBytes;
         UsedBytes += frameBytes;
         SizeBytes = Math.Max(SizeBytes, UsedBytes);
+    }
+
+    /// <summary>
+    /// Makes the last batch of an earlier process durable. If its sync failed or never ran, it may be only in the kernel's cache. After a
+    /// failed sync the kernel takes those pages for written, so another sync alone would do nothing.
+    /// </summary>
+    public void RewriteLastBatch()
+    {
+        if (LastIndex < FirstIndex)
+            return;
+        using var window = new FrameWindow(File);
+        RandomAccess.Write(File, window.At(_lastBatchAt, (int)(UsedBytes - _lastBatchAt)).Span, _lastBatchAt);
+        DurableFile.Sync(File, Path);
     }
 
     /// <summary>
@@ -186,9 +194,12 @@ internal sealed class Segment : IDisposable
         long end = RandomAccess.GetLength(File);
         for (long at = from; at < end; at += s_zeros.Length)
             RandomAccess.Write(File, s_zeros.AsSpan(0, (int)Math.Min(s_zeros.Length, end - at)), at);
-        DurableFile.SyncData(File, Path);
+        DurableFile.Sync(File, Path, isDataOnly: true);
         _writtenBytes = end;
     }
+
+    private static SafeFileHandle OpenFile(string path) =>
+        System.IO.File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete);
 
     private static void WriteHeader(Span<byte> header, long firstIndex)
     {

@@ -26,12 +26,13 @@ internal static class SegmentScan
             long at = segment.UsedBytes;
             if (window.At(at, BatchFrame.HeaderBytes).Span.IndexOfAnyExcept((byte)0) < 0 && IsZeroFrom(segment, at))
                 return new Result(-1);
+            // The rest was truncated. It may be cleared in part.
+            if (segment.LastIndex + 1 == supersededFrom)
+                return new Result(at);
             if (!TryIntactFrameAt(window, at, out BatchFrame.Header header))
                 return Torn(segment, at, isLast);
             if (header.FirstIndex != segment.LastIndex + 1)
                 throw Damage(segment, at);
-            if (header.FirstIndex >= supersededFrom)
-                return new Result(at);
             if (header.LastIndex >= supersededFrom)
                 throw Damage(segment, at);
             segment.Appended(header.FirstIndex, header.LastIndex, header.FrameBytes);

@@ -35,13 +35,12 @@ internal sealed class VoteFile : IDisposable
 
     public static VoteFile Open(string path)
     {
-        bool isNew = !File.Exists(path);
         SafeFileHandle file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         var vote = new VoteFile(path, file);
         try
         {
             DurableFile.MakePrivate(file);
-            if (isNew)
+            if (RandomAccess.GetLength(file) == 0)
                 vote.Create();
             else
                 vote.Load();
@@ -71,7 +70,7 @@ internal sealed class VoteFile : IDisposable
         BinaryPrimitives.WriteInt32LittleEndian(slot.AsSpan(24), length);
         BinaryPrimitives.WriteUInt32LittleEndian(slot.AsSpan(4), Crc32C.Of(slot.AsSpan(8)));
         RandomAccess.Write(_file, slot, (long)((_sequence + 1) % 2) * SlotBytes);
-        DurableFile.SyncData(_file, _path);
+        DurableFile.Sync(_file, _path, isDataOnly: true);
         _sequence++;
         State = state;
     }
@@ -81,7 +80,7 @@ internal sealed class VoteFile : IDisposable
     private void Create()
     {
         RandomAccess.Write(_file, new byte[2 * SlotBytes], 0);
-        RandomAccess.FlushToDisk(_file);
+        DurableFile.Sync(_file, _path);
         DurableFile.SyncDirectory(Path.GetDirectoryName(_path)!);
     }
 
@@ -95,6 +94,9 @@ internal sealed class VoteFile : IDisposable
         bool firstWriteTorn = bytes.AsSpan(0, SlotBytes).IndexOfAnyExcept((byte)0) < 0;
         if (!any && !firstWriteTorn)
             throw new InvalidDataException($"vote file {_path} is damaged: neither of its copies matches its checksum");
+        // As the last batch of the log, the last vote may be only in the kernel's cache.
+        RandomAccess.Write(_file, bytes, 0);
+        DurableFile.Sync(_file, _path);
     }
 
     private bool TryTake(ReadOnlySpan<byte> slot)

@@ -10,9 +10,7 @@ public sealed partial class WriteAheadLog
     /// <exception cref="InvalidDataException">A file has damage that no crash explains; the message names it.</exception>
     public static WriteAheadLog Open(string directory, WriteAheadLogOptions options, ILogger logger)
     {
-        DurableFile.CreateDirectory(directory);
-        foreach (string halfMade in Directory.EnumerateFiles(directory, "*.new"))
-            File.Delete(halfMade);
+        DurableFile.RecoverDirectory(directory);
         VoteFile vote = VoteFile.Open(Path.Combine(directory, VoteFile.Name));
         var segments = new List<Segment>();
         try
@@ -22,6 +20,7 @@ public sealed partial class WriteAheadLog
             Recover(segments, logger);
             if (segments.Count == 0)
                 segments.Add(Segment.Create(directory, 1, options.SegmentBytes, [], 0));
+            segments[^1].RewriteLastBatch();
             return new WriteAheadLog(directory, options, vote, segments);
         }
         catch
@@ -51,10 +50,10 @@ public sealed partial class WriteAheadLog
         ThrowIfFailed();
         lock (_files)
         {
-            // Delete the oldest first. If a crash or an error interrupts this, the remaining log has no gap.
+            // Delete the oldest first. If a crash or an error interrupts this, the remaining log has no gap. The last sync may have failed.
+            _options.SyncDeletions(_directory);
             while (_segments.Count > 1 && _segments[0].LastIndex <= throughIndex)
                 Drop(0);
-            DurableFile.SyncDirectory(_directory);
         }
     }
 
@@ -131,11 +130,16 @@ public sealed partial class WriteAheadLog
         }
     }
 
+    /// <summary>
+    /// Deletes a segment durably, before anything else changes. One that a power loss brings back would override newer entries, or stand
+    /// behind a gap.
+    /// </summary>
     private void Drop(int at)
     {
         _segments[at].Delete();
         lock (_gate)
             _segments.RemoveAt(at);
+        _options.SyncDeletions(_directory);
     }
 
     private static void Recover(List<Segment> segments, ILogger logger)

@@ -4,7 +4,11 @@ namespace Praetor.Storage.Log;
 
 /// <summary>Settings of the write-ahead log.</summary>
 /// <param name="SegmentBytes">Pre-allocated size of a segment file.</param>
-public sealed record WriteAheadLogOptions(long SegmentBytes = 64L * 1024 * 1024);
+public sealed record WriteAheadLogOptions(long SegmentBytes = 64L * 1024 * 1024)
+{
+    /// <summary>Makes the deletion of a segment durable. Tests watch it, to know what a power loss would undo.</summary>
+    internal Action<string> SyncDeletions { get; init; } = DurableFile.SyncDirectory;
+}
 
 /// <summary>
 /// The durable log: pre-allocated segments, one write and one sync per batch. Opening it removes an incomplete last batch with a warning.
@@ -172,10 +176,7 @@ public sealed partial class WriteAheadLog : IRaftLog
 
         active.ZeroAhead(frame.Length);
         RandomAccess.Write(active.File, frame, active.UsedBytes);
-        if (active.UsedBytes + frame.Length > active.SizeBytes)
-            RandomAccess.FlushToDisk(active.File);
-        else
-            DurableFile.SyncData(active.File, active.Path);
+        DurableFile.Sync(active.File, active.Path, isDataOnly: active.UsedBytes + frame.Length <= active.SizeBytes);
         lock (_gate)
             active.Appended(firstIndex, lastIndex, frame.Length);
     }

@@ -23,9 +23,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         _directory = directory;
         _compression = compression;
         _logger = logger;
-        DurableFile.CreateDirectory(directory);
-        foreach (string halfMade in Directory.EnumerateFiles(directory, "*.new"))
-            File.Delete(halfMade);
+        DurableFile.RecoverDirectory(directory);
     }
 
     /// <inheritdoc/>
@@ -37,12 +35,22 @@ public sealed class FileSnapshotStore : ISnapshotStore
     /// <summary>Renames a finished file and makes it the newest snapshot.</summary>
     internal void Adopt(string temporary, string path)
     {
-        File.Move(temporary, path, overwrite: true);
-        DurableFile.SyncDirectory(_directory);
+        DurableFile.Rename(temporary, path);
         foreach (string old in Paths().Skip(Kept))
+            Remove(old);
+    }
+
+    /// <summary>An old snapshot that stays, or that a power loss brings back, is never used. The next snapshot removes it.</summary>
+    private void Remove(string old)
+    {
+        try
         {
             File.Delete(old);
             StorageLog.SnapshotRemoved(_logger, old);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            StorageLog.SnapshotNotRemoved(_logger, old, failure.Message);
         }
     }
 

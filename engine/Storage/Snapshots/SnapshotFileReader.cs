@@ -38,6 +38,11 @@ internal sealed class SnapshotFileReader : ISnapshotSource
             file.Dispose();
             throw new InvalidDataException($"snapshot {path} is damaged: {cause.Message}", cause);
         }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
     public void Dispose()

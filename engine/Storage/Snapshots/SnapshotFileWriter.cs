@@ -56,7 +56,8 @@ internal sealed class SnapshotFileWriter : ISnapshotSink
     public void Commit()
     {
         Body.Dispose();
-        _file.Flush(flushToDisk: true);
+        _file.Flush();
+        DurableFile.Sync(_file.SafeFileHandle, _temporary);
         _file.Dispose();
         _store.Adopt(_temporary, _path);
         _done = true;
@@ -76,6 +77,6 @@ internal sealed class SnapshotFileWriter : ISnapshotSink
             // The disk was also too full for the rest of the buffer. The file is discarded anyway.
         }
 
-        File.Delete(_temporary);
+        DurableFile.Discard(_temporary);
     }
 }

@@ -2,6 +2,7 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
 using Praetor.Runtime.Archives;
+using Praetor.Storage;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 
@@ -85,11 +86,12 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             await using (saved.ConfigureAwait(false))
             {
                 await archive.CopyToAsync(saved, cancellation).ConfigureAwait(false);
-                saved.Flush(flushToDisk: true);
+                await saved.FlushAsync(cancellation).ConfigureAwait(false);
+                DurableFile.Sync(saved.SafeFileHandle, unverified);
                 ArchiveReader.Check(saved, cancellation);
             }
 
-            File.Move(unverified, file, overwrite: true);
+            DurableFile.Rename(unverified, file);
             return null;
         }
         catch (ArchiveException broken)

@@ -50,7 +50,7 @@ public sealed class FileAgentStore : IAgentStore
         {
             if (file.Name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
                 TryDelete(file.FullName);
-            else if (TryRead(file) is { } document)
+            else if (TryRead(file, kind) is { } document)
                 documents.Add(new StoredDocument(file.FullName, document));
         }
 
@@ -102,9 +102,10 @@ public sealed class FileAgentStore : IAgentStore
         bool durable = kind != AgentFileKind.CheckState;
         lock (_gate)
         {
-            if (durable && json is not null && !_pending.ContainsKey(path)
-                && _written.TryGetValue(path, out byte[]? hash) && hash.AsSpan().SequenceEqual(SHA256.HashData(json)))
+            if (json is not null && _written.TryGetValue(path, out byte[]? hash) && hash.AsSpan().SequenceEqual(SHA256.HashData(json)))
                 return;
+            // The content is unknown until this change succeeds: one that fails at its last sync has replaced or deleted the file.
+            _written.Remove(path);
             _pending[path] = new Change(json, durable);
             Monitor.Pulse(_gate);
         }
@@ -154,16 +155,16 @@ public sealed class FileAgentStore : IAgentStore
     {
         try
         {
-            if (change.Json is null)
-                File.Delete(path);
-            else
+            if (change.Json is not null)
                 DurableFile.Replace(path, change.Json, change.Durable);
+            else if (change.Durable)
+                DurableFile.Delete(path);
+            else
+                File.Delete(path);
             lock (_gate)
             {
-                if (change is { Json: { } json, Durable: true })
+                if (change is { Json: { } json, Durable: true } && !_pending.ContainsKey(path))
                     _written[path] = SHA256.HashData(json);
-                else
-                    _written.Remove(path);
             }
 
             return null;
@@ -175,15 +176,17 @@ public sealed class FileAgentStore : IAgentStore
         }
     }
 
-    private byte[]? TryRead(FileInfo file)
+    /// <summary>An I/O error at a registration ends the start. Without its service, the agent would delete a check's file.</summary>
+    private byte[]? TryRead(FileInfo file, AgentFileKind kind)
     {
         try
         {
             if (file.Length > MaxFileBytes)
-                throw new IOException($"larger than {MaxFileBytes} bytes");
+                throw new InvalidDataException($"larger than {MaxFileBytes} bytes");
             return File.ReadAllBytes(file.FullName);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is InvalidDataException or FileNotFoundException or UnauthorizedAccessException
+            || (failure is IOException && kind == AgentFileKind.CheckState))
         {
             AgentLog.FileUnreadable(_logger, file.FullName, GoQuote.Quote(failure.Message));
             return null;

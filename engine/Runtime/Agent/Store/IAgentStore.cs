@@ -28,6 +28,7 @@ public interface IAgentStore : IAsyncDisposable
     bool IsPersistent { get; }
 
     /// <summary>All documents of a kind; blocks, for use at start only. Unreadable ones are left out and logged.</summary>
+    /// <exception cref="IOException">The disk failed to read a service or check.</exception>
     IReadOnlyList<StoredDocument> Load(AgentFileKind kind);
 
     /// <summary>Queues a document.</summary>

@@ -1,6 +1,7 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Config;
+using Praetor.Storage;
 
 namespace Praetor.Api.Cli.Commands.Acl.Logins;
 
@@ -92,9 +93,14 @@ internal sealed class LoginCommand : AclCommand
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
             // A draft that was left behind could be readable by others.
             File.Delete(draft);
-            using (var writer = new StreamWriter(draft, options))
-                writer.Write(secret);
-            File.Move(draft, path, overwrite: true);
+            using (var file = new FileStream(draft, options))
+            {
+                file.Write(System.Text.Encoding.UTF8.GetBytes(secret));
+                file.Flush();
+                DurableFile.Sync(file.SafeFileHandle, draft);
+            }
+
+            DurableFile.Rename(draft, path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
