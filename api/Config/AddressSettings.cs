@@ -64,7 +64,8 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
     /// <summary>Where other servers reach this one.</summary>
     public IPEndPoint RpcAdvertise { get; } = new(advertise, ports.Server);
     /// <summary>DNS servers for all other domains: host:port or host.</summary>
-    public IReadOnlyList<string> Recursors { get; } = [.. keys.List("recursors").SelectMany(recursor => keys.Expand("recursors", recursor)).Distinct()];
+    public IReadOnlyList<string> Recursors { get; private set; } =
+        [.. keys.List("recursors").SelectMany(recursor => keys.Expand("recursors", recursor)).Distinct()];
     public string SocketUser { get; } = keys.Text("unix_sockets.user");
     public string SocketGroup { get; } = keys.Text("unix_sockets.group");
     public string SocketMode { get; } = keys.Text("unix_sockets.mode");
@@ -91,11 +92,29 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
         if (AddressKinds.IsAny(advertise) && Detect(keys.Host, ref advertise) is { } notFound)
             return ConfigRules.CheckDataDirectoryGiven(keys) ?? notFound;
         addresses = new AddressSettings(keys, ports, bind, advertise, keys.Address("advertise_addr_wan") ?? advertise, ReadClient(keys));
+        addresses.DropOwnRecursors(keys);
         return addresses.Recursors.FirstOrDefault(IsSocket) is { } socket ? $"DNS Recursors cannot be unix sockets: {socket}" : null;
     }
 
     /// <summary>True for the texts that name no specific address.</summary>
     internal static bool IsAnyText(string text) => text is "0.0.0.0" or "::" or "[::]";
+
+    /// <summary>An agent that is its own recursor would ask itself without end. Host names are not looked up.</summary>
+    private void DropOwnRecursors(ConfigReader reader)
+    {
+        const int DefaultPort = 53;
+        foreach (var own in Recursors.Where(IsOwnListener))
+            reader.Warn($"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
+        Recursors = [.. Recursors.Where(recursor => !IsOwnListener(recursor))];
+
+        bool IsOwnListener(string recursor) => IPEndPoint.TryParse(recursor, out var target) && Dns.Any(listener =>
+            listener.EndPoint is { } own && own.Port == (target.Port == 0 ? DefaultPort : target.Port)
+            && Reaches(target.Address, own.Address));
+
+        bool Reaches(IPAddress target, IPAddress bound) => AddressKinds.IsAny(bound)
+            ? IPAddress.IsLoopback(target) || reader.Host.Addresses().Any(own => own.Address.Equals(target))
+            : bound.Equals(target);
+    }
 
     private static bool IsSocket(string text) => text.StartsWith(ConfigReader.UnixPrefix, StringComparison.Ordinal);
 

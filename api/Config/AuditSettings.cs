@@ -1,4 +1,5 @@
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Config;
 
@@ -13,16 +14,24 @@ public sealed record LogFile(string Path, TimeSpan RotateDuration, long RotateBy
 /// <summary>The audit log, with the keys of Consul Enterprise. Off by default.</summary>
 public sealed class AuditSettings
 {
-    private const int DefaultMode = 0b110_000_000;
+    private const int DefaultMode = 0b110_000_000, MaxMode = 0b111_111_111;
 
-    /// <summary>Reads and checks the keys.</summary>
+    /// <summary>Reads the keys. Faults are warnings, because Consul without Enterprise starts with any sinks.</summary>
     public AuditSettings(ConfigReader keys)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        Enabled = keys.Flag("audit.enabled");
-        Sinks = [.. (keys.Root.FindPath("audit.sink")?.Members ?? []).Select(sink => Read(keys, $"audit.sink[{sink.Key}]", sink.Value))];
-        if (Enabled && Sinks.Count == 0)
-            keys.Report("audit.sink: the audit log needs a sink");
+        List<LogFile> sinks = [];
+        foreach ((string name, ConfigValue sink) in keys.Root.FindPath("audit.sink")?.Members ?? [])
+        {
+            if (Read(sink, out string problem) is { } file)
+                sinks.Add(file);
+            else
+                keys.Warn($"audit.sink[{name}] is ignored: {problem}");
+        }
+
+        (Sinks, Enabled) = (sinks, keys.Flag("audit.enabled") && sinks.Count > 0);
+        if (keys.Flag("audit.enabled") && !Enabled)
+            keys.Warn("audit.enabled has no effect: without a usable audit.sink no audit log is written");
     }
 
     /// <summary>Requests are logged.</summary>
@@ -31,33 +40,33 @@ public sealed class AuditSettings
     /// <summary>Files that get every line.</summary>
     public IReadOnlyList<LogFile> Sinks { get; }
 
-    private static LogFile Read(ConfigReader keys, string name, ConfigValue sink)
+    private static LogFile? Read(ConfigValue sink, out string problem)
     {
         string Text(string key, string unset = "") => sink.Find(key)?.AsString ?? unset;
         long Number(string key) => (long)(sink.Find(key)?.AsNumber ?? 0);
+        List<string> problems = [];
         foreach ((string key, string only) in new[] { ("type", "file"), ("format", "json"), ("delivery_guarantee", "best-effort") })
         {
             if (Text(key, only) != only)
-                keys.Report($"{name}.{key}: must be \"{only}\"");
+                problems.Add($"{key} must be \"{only}\"");
         }
 
-        TimeSpan duration = Text("rotate_duration") is { Length: > 0 } text ? keys.ParseDuration($"{name}.rotate_duration", text) : TimeSpan.Zero;
+        long nanoseconds = 0;
+        if (Text("rotate_duration") is { Length: > 0 } text && !GoDuration.TryParse(text, out nanoseconds, out _))
+            problems.Add("rotate_duration must be a duration such as \"24h\"");
+        else if (nanoseconds <= 0 && Number("rotate_bytes") <= 0)
+            problems.Add("rotate_duration or rotate_bytes must be set");
         if (Text("path").Length == 0)
-            keys.Report($"{name}.path: must be set");
-        if (duration <= TimeSpan.Zero && Number("rotate_bytes") <= 0)
-            keys.Report($"{name}: rotate_duration or rotate_bytes must be set");
-        return new LogFile(Text("path"), duration, Number("rotate_bytes"), (int)Math.Clamp(Number("rotate_max_files"), -1, int.MaxValue), ReadMode(keys, $"{name}.mode", Text("mode")));
-    }
-
-    /// <summary>Reads an octal number such as <c>0600</c>.</summary>
-    private static UnixFileMode ReadMode(ConfigReader keys, string name, string text)
-    {
-        int mode = text.Length == 0 ? DefaultMode : 0;
-        foreach (char digit in text)
-            mode = digit is >= '0' and <= '7' && mode <= 0x1ff ? (mode * 8) + digit - '0' : int.MaxValue;
-        if (mode <= 0x1ff)
-            return (UnixFileMode)mode;
-        keys.Report($"{name}: must be an octal number such as \"0600\"");
-        return default;
+            problems.Add("path must be set");
+        int mode = Text("mode").Length == 0 ? DefaultMode : 0;
+        foreach (char digit in Text("mode"))
+            mode = digit is >= '0' and <= '7' && mode <= MaxMode ? (mode * 8) + digit - '0' : int.MaxValue;
+        if (mode > MaxMode)
+            problems.Add("mode must be an octal number such as \"0600\"");
+        problem = string.Join("; ", problems);
+        int files = (int)Math.Clamp(Number("rotate_max_files"), -1, int.MaxValue);
+        return problems.Count > 0
+            ? null
+            : new LogFile(Text("path"), GoDuration.ToTimeSpan(nanoseconds), Number("rotate_bytes"), files, (UnixFileMode)mode);
     }
 }

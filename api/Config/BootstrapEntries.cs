@@ -9,22 +9,36 @@ internal static class BootstrapEntries
 {
     private const string Key = "config_entries.bootstrap";
 
-    /// <summary>The entries that a new leader writes where they do not exist yet.</summary>
-    public static IReadOnlyList<ConfigEntry> Of(ConfigReader keys) => [.. keys.Items(Key).Select(static item => Read(item, out _)).OfType<ConfigEntry>()];
+    /// <summary>Parts of the refusals of kinds and fields that only Consul Enterprise has.</summary>
+    private static readonly string[] s_enterprise =
+        ["consul enterprise", "enterprise-only", "partition\"", "invalid config entry kind: control-plane-request-limit"];
 
-    /// <summary>The first entry that cannot be written, with the reason.</summary>
+    /// <summary>The entries that a new leader writes where they do not exist yet.</summary>
+    public static IReadOnlyList<ConfigEntry> Of(ConfigReader keys) =>
+        [.. keys.Items(Key).Select(static item => Read(item, out _)).OfType<ConfigEntry>()];
+
+    /// <summary>The first entry that is wrong, with the reason. An entry that needs Consul Enterprise is only a warning.</summary>
     public static string? FindError(ConfigReader keys)
     {
         IReadOnlyList<ConfigValue> items = keys.Items(Key);
         for (int i = 0; i < items.Count; i++)
         {
-            if ((Read(items[i], out string refusal) is { } entry ? EntryKinds.Refusal(entry) : refusal) is { } reason)
+            if (Read(items[i], out string reason) is not null)
+                continue;
+            if (!Array.Exists(s_enterprise, part => reason.Contains(part, StringComparison.OrdinalIgnoreCase)))
                 return $"{Key}[{i}]: {reason}";
+            keys.Warn($"{Key}[{i}] is not written: {reason.ReplaceLineEndings(" ").Trim()}");
         }
 
         return null;
     }
 
-    /// <summary>Reads one entry, without validating it. Returns null with the reason if that is impossible.</summary>
-    private static ConfigEntry? Read(ConfigValue document, out string refusal) => EntryKinds.Read(ConfigBlockValues.ToJson(document), DocumentSource.File, out refusal);
+    /// <summary>Reads one entry. Returns null with the reason if it cannot be written.</summary>
+    private static ConfigEntry? Read(ConfigValue document, out string refusal)
+    {
+        if (EntryKinds.Read(ConfigBlockValues.ToJson(document), DocumentSource.File, out refusal) is not { } entry)
+            return null;
+        refusal = EntryKinds.Refusal(entry) ?? "";
+        return refusal.Length == 0 ? entry : null;
+    }
 }

@@ -49,7 +49,7 @@ public sealed class ClusterSettings(ConfigReader keys)
             if (CloudJoinLine.TryParse(entry, out var line, out var error))
                 lines.Add(line);
             else
-                keys.Report($"{path}: {error}");
+                keys.Warn($"{path}: an entry is ignored: {error}");
         }
 
         return lines;

@@ -75,7 +75,6 @@ internal sealed class ConfigRules(AgentConfig config)
                 yield return $"{path}: invalid CIDR address: {member}";
         }
 
-        yield return HttpSettings.CheckResponseHeaders(keys);
         yield return TlsSettings.CheckPlacement(keys);
         var rate = keys.Number("cache.entry_fetch_rate", double.PositiveInfinity);
         if (rate <= 0)
@@ -124,25 +123,10 @@ internal sealed class ConfigRules(AgentConfig config)
             yield return "DNS address cannot be a unix socket";
         if (config.Addresses.Recursors.Any(static recursor => AddressSettings.IsAnyText(HostOf(recursor))))
             yield return "DNS recursor address cannot be 0.0.0.0, :: or [::]";
-        if (config.Addresses.Recursors.FirstOrDefault(IsOwnListener) is { } own)
-            yield return $"DNS recursor {own} is this agent itself: it would ask itself without end. Name the DNS server that knows all other names";
         string[] reserved = ["service", "connect", "node", "query", "addr", config.Datacenter];
         if (reserved.Any(label => config.Dns.AltDomain.StartsWith(label + ".", StringComparison.OrdinalIgnoreCase)))
             yield return $"alt_domain cannot start with {{{string.Join(',', reserved)}}}";
     }
-
-    /// <summary>True if this agent's own DNS interface answers at the recursor's address. Host names are not looked up.</summary>
-    private bool IsOwnListener(string recursor)
-    {
-        const int DefaultPort = 53;
-        if (!IPEndPoint.TryParse(recursor, out var target))
-            return false;
-        var port = target.Port == 0 ? DefaultPort : target.Port;
-        return config.Addresses.Dns.Any(listener => listener.EndPoint is { } own && own.Port == port
-            && (own.Address.Equals(target.Address) || (AddressKinds.IsAny(own.Address) && IsOfThisMachine(target.Address))));
-    }
-
-    private bool IsOfThisMachine(IPAddress address) => IPAddress.IsLoopback(address) || _keys.Host.Addresses().Any(own => own.Address.Equals(address));
 
     /// <summary>Host part of host:port, [v6]:port or a bare host.</summary>
     private static string HostOf(string recursor)

@@ -13,7 +13,7 @@ public sealed class HttpSettings(ConfigReader keys)
 
     /// <summary>Paths that begin so are answered with 403.</summary>
     public IReadOnlyList<string> BlockEndpoints { get; } = keys.List("http_config.block_endpoints");
-    public IReadOnlyDictionary<string, string> ResponseHeaders { get; } = keys.Map("http_config.response_headers");
+    public IReadOnlyDictionary<string, string> ResponseHeaders { get; } = ReadResponseHeaders(keys);
     /// <summary>Networks that may change the agent; empty means all.</summary>
     public IReadOnlyList<IPNetwork> AllowWriteFrom { get; } = keys.Networks("http_config.allow_write_http_from");
     /// <summary>Host names that requests may use; empty means all. Consul has no such key.</summary>
@@ -37,19 +37,27 @@ public sealed class HttpSettings(ConfigReader keys)
     public MetricsProxySettings MetricsProxy { get; } = new(keys);
 
     /// <summary>A header that cannot be sent would make every answer fail. Line breaks are allowed and become spaces: a heredoc always ends in one.</summary>
-    internal static string? CheckResponseHeaders(ConfigReader keys)
+    private static SortedList<string, string> ReadResponseHeaders(ConfigReader keys)
     {
+        var headers = new SortedList<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in keys.Map("http_config.response_headers"))
         {
-            if (name.Length == 0 || name.AsSpan().ContainsAnyExcept(s_headerNameChars))
-                return $"http_config.response_headers: invalid header name: {GoQuote.Quote(name)}";
-            if (name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase) || name.Equals("Transfer-Encoding", StringComparison.OrdinalIgnoreCase))
-                return $"http_config.response_headers: {name} is different for each answer and cannot be set";
-            if (value.Any(static c => char.IsControl(c) && c is not ('\r' or '\n' or '\t')))
-                return $"http_config.response_headers: {name} has a control character: {GoQuote.Quote(value)}";
+            if (ProblemOf(name, value) is { } problem)
+                keys.Warn($"http_config.response_headers: {GoQuote.Quote(name)} is ignored: {problem}");
+            else
+                headers.Add(name, value);
         }
 
-        return null;
+        return headers;
+    }
+
+    private static string? ProblemOf(string name, string value)
+    {
+        if (name.Length == 0 || name.AsSpan().ContainsAnyExcept(s_headerNameChars))
+            return "invalid header name";
+        if (name.ToUpperInvariant() is "CONTENT-LENGTH" or "TRANSFER-ENCODING")
+            return "it is different for each answer";
+        return value.Any(static c => char.IsControl(c) && c is not ('\r' or '\n' or '\t')) ? "its value has a control character" : null;
     }
 }
 

@@ -33,13 +33,15 @@ public class CloudJoinLineTests
     [InlineData("tencentcloud")]
     [InlineData("triton")]
     [InlineData("vsphere")]
-    public void Other_providers_are_refused_by_name_when_the_configuration_is_read(string provider)
+    public void Other_providers_are_named_in_a_warning_when_the_configuration_is_read(string provider)
     {
         foreach (string key in new[] { "retry_join", "retry_join_wan", "start_join" })
         {
-            string error = ConfigHarness.Error($$"""{"server":true,"{{key}}":["10.0.0.1","provider={{provider}} api_token=TOPSECRET"]}""");
-            Assert.Contains($"cloud auto-join with provider={provider} is not supported; supported are aws, azure, gce, k8s", error, StringComparison.Ordinal);
-            Assert.DoesNotContain("TOPSECRET", error, StringComparison.Ordinal);
+            string warning = ConfigHarness.Warnings(
+                $$"""{"server":true,"{{key}}":["10.0.0.1","provider={{provider}} api_token=TOPSECRET"]}""");
+            string expected = $"cloud auto-join with provider={provider} is not supported; supported are aws, azure, gce, k8s";
+            Assert.Contains(expected, warning, StringComparison.Ordinal);
+            Assert.DoesNotContain("TOPSECRET", warning, StringComparison.Ordinal);
         }
     }
 
@@ -49,10 +51,10 @@ public class CloudJoinLineTests
     [InlineData("provider=aws a=TOPSECRET a=TOPSECRET", "a is given twice")]
     [InlineData("provider=TOPSECRET/x", "provider=... is not supported")]
     [InlineData("secret=TOPSECRETprovider=aws", "provider=... is not supported")]
-    public void A_line_that_cannot_be_read_is_refused_without_its_values(string entry, string expected)
+    public void A_line_that_cannot_be_read_is_warned_of_without_its_values(string entry, string expected)
     {
-        string error = ConfigHarness.Error($$"""{"retry_join":["{{entry}}"]}""");
-        Assert.Contains(expected, error, StringComparison.Ordinal);
-        Assert.DoesNotContain("TOPSECRET", error, StringComparison.Ordinal);
+        string warning = ConfigHarness.Warnings($$"""{"retry_join":["{{entry}}"]}""");
+        Assert.Contains(expected, warning, StringComparison.Ordinal);
+        Assert.DoesNotContain("TOPSECRET", warning, StringComparison.Ordinal);
     }
 }

@@ -28,8 +28,6 @@ public class AddressTests
     [InlineData("""{"advertise_addr":"0.0.0.0"}""", "Advertise address cannot be 0.0.0.0, :: or [::]")]
     [InlineData("""{"addresses":{"dns":"unix:///x"}}""", "DNS address cannot be a unix socket")]
     [InlineData("""{"recursors":["0.0.0.0"]}""", "DNS recursor address cannot be 0.0.0.0, :: or [::]")]
-    [InlineData("""{"recursors":["127.0.0.1:8600"]}""", "DNS recursor 127.0.0.1:8600 is this agent itself: it would ask itself without end. Name the DNS server that knows all other names")]
-    [InlineData("""{"recursors":["9.9.9.9","127.0.0.7"],"client_addr":"0.0.0.0","ports":{"dns":53}}""", "DNS recursor 127.0.0.7 is this agent itself: it would ask itself without end. Name the DNS server that knows all other names")]
     [InlineData("""{"ports":{"server":0}}""", "server-port must be greater than zero")]
     [InlineData("""{"ports":{"serf_lan":-1}}""", "serf-lan-port must be greater than zero")]
     [InlineData("""{"ports":{"sidecar_min_port":5,"sidecar_max_port":4}}""", "sidecar_min_port must be less than sidecar_max_port. To disable, set both to zero.")]

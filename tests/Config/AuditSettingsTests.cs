@@ -25,12 +25,16 @@ public class AuditSettingsTests
     }
 
     [Theory]
-    [InlineData("""{"audit":{"enabled":true}}""", "audit.sink: the audit log needs a sink")]
-    [InlineData("""{"audit":{"sink":{"a":{"path":"x","rotate_bytes":1,"type":"syslog"}}}}""", "audit.sink[a].type: must be \"file\"")]
-    [InlineData("""{"audit":{"sink":{"a":{"path":"x","rotate_bytes":1,"delivery_guarantee":"enforced"}}}}""", "audit.sink[a].delivery_guarantee: must be \"best-effort\"")]
-    [InlineData("""{"audit":{"sink":{"a":{"rotate_bytes":1}}}}""", "audit.sink[a].path: must be set")]
-    [InlineData("""{"audit":{"sink":{"a":{"path":"x"}}}}""", "audit.sink[a]: rotate_duration or rotate_bytes must be set")]
-    [InlineData("""{"audit":{"sink":{"a":{"path":"x","rotate_duration":"soon"}}}}""", "audit.sink[a].rotate_duration: invalid duration")]
-    [InlineData("""{"audit":{"sink":{"a":{"path":"x","rotate_bytes":1,"mode":"rw"}}}}""", "audit.sink[a].mode: must be an octal number")]
-    public void What_is_wrong_is_named(string json, string error) => Assert.Contains(error, ConfigHarness.Error(json), StringComparison.Ordinal);
+    [InlineData("""{"path":"x","rotate_bytes":1,"type":"syslog"}""", "type must be \"file\"")]
+    [InlineData("""{"path":"x","rotate_bytes":1,"delivery_guarantee":"enforced"}""", "delivery_guarantee must be \"best-effort\"")]
+    [InlineData("""{"rotate_bytes":1}""", "path must be set")]
+    [InlineData("""{"path":"x"}""", "rotate_duration or rotate_bytes must be set")]
+    [InlineData("""{"path":"x","rotate_duration":"soon"}""", "rotate_duration must be a duration")]
+    [InlineData("""{"path":"x","rotate_bytes":1,"mode":"rw"}""", "mode must be an octal number")]
+    public void A_faulty_sink_is_named_and_the_others_work(string sink, string problem)
+    {
+        string json = $$"""{"audit": {"enabled": true, "sink": {"a": {{sink}}, "b": {"path": "good", "rotate_bytes": 1} } } }""";
+        Assert.Contains($"audit.sink[a] is ignored: {problem}", ConfigHarness.Warnings(json), StringComparison.Ordinal);
+        Assert.True(ConfigHarness.Good(json).Audit is { Enabled: true, Sinks: [{ Path: "good" }] });
+    }
 }

@@ -25,6 +25,14 @@ internal static class ConfigHarness
         return load.Config!;
     }
 
+    /// <summary>The warnings of a configuration that loads.</summary>
+    public static string Warnings(string json)
+    {
+        var load = Load(json);
+        Assert.Null(load.Error);
+        return string.Join('\n', load.Warnings);
+    }
+
     public static string Error(string json, bool dev = false)
     {
         var load = Load(json, dev);

@@ -47,9 +47,6 @@ public class ConfigMeaningTests
     [InlineData("""{"tls":{"grpc":{"verify_outgoing":true}}}""", "verify_outgoing is not valid in the tls.grpc stanza")]
     [InlineData("""{"tls":{"https":{"use_auto_cert":true}}}""", "use_auto_cert is only valid in the tls.grpc stanza")]
     [InlineData("""{"http_config":{"allow_write_http_from":["x"]}}""", "allow_write_http_from: invalid cidr: x")]
-    [InlineData("""{"http_config":{"response_headers":{"A b":"x"}}}""", "http_config.response_headers: invalid header name: \"A b\"")]
-    [InlineData("""{"http_config":{"response_headers":{"A":"x\u0001"}}}""", "http_config.response_headers: A has a control character: \"x\\x01\"")]
-    [InlineData("""{"http_config":{"response_headers":{"content-length":"1"}}}""", "http_config.response_headers: content-length is different for each answer and cannot be set")]
     [InlineData("""{"limits":{"http_max_conns_per_client":100000000}}""", null)]
     public void A_wrong_value_is_told(string json, string? error)
     {

@@ -377,6 +377,7 @@ public sealed class ReferenceTests
         new("acl.msp_disable_bootstrap", ConfigType.Bool, null, "", "true"),
         new("audit.enabled", ConfigType.Bool, static c => c.Audit.Enabled, "false", "true", Context: "\"audit\": {\"sink\": {\"a\": {\"path\": \"/nowhere/a\", \"rotate_bytes\": 9}}}"),
         new("audit.sink", ConfigType.BlockMap, static c => c.Audit.Sinks, "", "{\"a\":{\"path\":\"/nowhere/a\",\"rotate_duration\":\"1h\"}}"),
+        new("audit.rpc_enabled", ConfigType.Bool, null, "", "true"),
         new("license_path", ConfigType.String, null, "", "\"x\""),
         new("ae_interval", ConfigType.String, null, "", "\"1m\""),
         new("check_deregister_interval_min", ConfigType.String, null, "", "\"1m\""),

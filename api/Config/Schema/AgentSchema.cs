@@ -119,7 +119,7 @@ internal static partial class AgentSchema
         .. Strings("log_level", "log_file", "log_rotate_duration", "syslog_facility"),
         .. Bools("log_json", "enable_syslog"),
         .. Ints("log_rotate_bytes", "log_rotate_max_files"),
-        .. Block("audit", Bools("enabled"), BlockMap("sink", new ConfigBlock(
+        .. Block("audit", Bools("enabled", "rpc_enabled"), BlockMap("sink", new ConfigBlock(
             Strings("type", "format", "path", "delivery_guarantee", "mode", "rotate_duration"), Ints("rotate_bytes", "rotate_max_files")))),
     ];
 }

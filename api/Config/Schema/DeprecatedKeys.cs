@@ -42,7 +42,7 @@ internal static class DeprecatedKeys
     [
         "segment", "segments", "partition", "autopilot.redundancy_zone_tag", "autopilot.upgrade_version_tag", "autopilot.disable_upgrade_migration",
         "dns_config.prefer_namespace", "acl.msp_disable_bootstrap", "acl.tokens.managed_service_provider", "license_path",
-        "reporting.license.enabled",
+        "reporting.license.enabled", "audit.rpc_enabled",
     ];
 
     /// <summary>Moves what is old in one canonical source.</summary>

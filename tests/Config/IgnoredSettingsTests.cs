@@ -1,0 +1,62 @@
+using Praetor.Api.Config;
+
+namespace Praetor.Tests.Config;
+
+/// <summary>Settings that cannot take effect, but that an earlier release started with. They are left out with a warning.</summary>
+public class IgnoredSettingsTests
+{
+    [Fact]
+    public void An_audit_log_without_a_sink_is_off()
+    {
+        AgentConfig config = Warned("""{"audit":{"enabled":true}}""", "without a usable audit.sink no audit log is written");
+        Assert.False(config.Audit.Enabled);
+    }
+
+    [Fact]
+    public void The_audit_of_calls_needs_Consul_Enterprise() =>
+        Warned("""{"audit":{"rpc_enabled":true}}""", "\"audit.rpc_enabled\" is a Consul Enterprise configuration");
+
+    [Theory]
+    [InlineData("""{"kind":"sameness-group","name":"g","members":[{"peer":"p"}]}""")]
+    [InlineData("""{"kind":"control-plane-request-limit","name":"global"}""")]
+    [InlineData("""{"kind":"service-defaults","name":"web","namespace":"team"}""")]
+    [InlineData("""{"kind":"service-defaults","name":"web","partition":"team"}""")]
+    [InlineData("""{"kind":"service-resolver","name":"web","redirect":{"sameness_group":"g"}}""")]
+    public void A_bootstrap_entry_of_Consul_Enterprise_is_not_written(string entry)
+    {
+        string json = $$"""{"config_entries": {"bootstrap": [{{entry}}, {"kind": "mesh"}]} }""";
+        Assert.Equal("mesh", Assert.Single(Warned(json, "config_entries.bootstrap[0] is not written: ").Mesh.Entries).Name);
+    }
+
+    [Theory]
+    [InlineData("A b", "x", "invalid header name")]
+    [InlineData("A", "x\\u0001", "its value has a control character")]
+    [InlineData("content-length", "1", "it is different for each answer")]
+    public void A_response_header_that_cannot_be_sent_is_left_out(string name, string value, string problem)
+    {
+        string json = $$"""{"http_config": {"response_headers": {"{{name}}": "{{value}}", "B": "c"} } }""";
+        Assert.Equal(["B"], Warned(json, $"\"{name}\" is ignored: {problem}").Http.ResponseHeaders.Keys);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:8600", "127.0.0.1", 8600)]
+    [InlineData("127.0.0.7", "0.0.0.0", 53)]
+    public void The_agent_is_not_its_own_recursor(string recursor, string address, int port)
+    {
+        string json = $$"""{"recursors": ["192.0.2.1", "{{recursor}}"], "client_addr": "{{address}}", "ports": {"dns": {{port}} } }""";
+        Assert.Equal(["192.0.2.1"], Warned(json, $"DNS recursor {recursor} is ignored: it is this agent itself").Addresses.Recursors);
+    }
+
+    [Fact]
+    public void An_unsupported_cloud_leaves_the_other_addresses_to_join()
+    {
+        AgentConfig config = Warned("""{"retry_join":["provider=linode a=b","192.0.2.1"]}""", "retry_join: an entry is ignored: ");
+        Assert.Equal(("192.0.2.1", 0), (Assert.Single(config.Cluster.RetryJoin), config.Cluster.RetryJoinCloud.Count));
+    }
+
+    private static AgentConfig Warned(string json, string warning)
+    {
+        Assert.Contains(warning, ConfigHarness.Warnings(json), StringComparison.Ordinal);
+        return ConfigHarness.Good(json);
+    }
+}
