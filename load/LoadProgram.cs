@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Praetor.Load.Datacenters;
-using Praetor.Load.Fairness;
 using Praetor.Load.Growth;
 using Praetor.Load.Scenarios;
 
@@ -16,8 +15,6 @@ public static class LoadProgram
         {
             if (arguments is ["datacenters", var binary])
                 return new DatacenterSession(Path.GetFullPath(binary), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
-            if (arguments is ["fairness", _] or ["fairness", _, "kv-put"])
-                return new FloodSession(Path.GetFullPath(arguments[1]), Console.Out).RunAsync(arguments.Length == 2 ? new KvGet() : new KvPut()).GetAwaiter().GetResult() ? 0 : 1;
             var options = LoadOptions.Parse(arguments);
             if (options.IsGrowth)
                 return new GrowthSession(options, Console.Out).Run() ? 0 : 1;
@@ -43,7 +40,6 @@ public static class LoadProgram
         output.WriteLine("       load compare SCENARIO[,SCENARIO...] --target NAME=[etcd:][TOKEN@]ADDRESS[:PORT] --target ... [--rounds N] [--seconds S] [--connections N]");
         output.WriteLine("       load growth [keys,instances,waits] [--address IP] [--pid N] [--pictures DIRECTORY] [--seconds S] [--connections N]");
         output.WriteLine("       load datacenters BINARY");
-        output.WriteLine("       load fairness BINARY [kv-put]");
         foreach (var (name, description) in LoadSession.Scenarios)
             output.WriteLine($"  {name,-16}  {description}");
     }

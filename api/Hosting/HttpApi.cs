@@ -110,7 +110,7 @@ internal sealed class HttpApi
 
     private static FairGate OpenFairness(AgentContext context)
     {
-        ClientTable clients = context.Keep(new ClientTable(context.Time, static () => Environment.CpuUsage.TotalTime, context.LogOf("agent.fairness")));
+        ClientTable clients = context.Keep(new ClientTable(context.Time, new ThreadWaitProbe(), context.LogOf("agent.fairness")));
         clients.IsEnforcing = context.Config.Limits.Fairness;
         context.OnReload(changed => clients.IsEnforcing = changed.Limits.Fairness);
         return new FairGate(clients, context.Meter.CreateCounter<long>("fairness.refused"));

@@ -25,7 +25,7 @@ public class FairnessBench : ICallerResolver
     {
         var routes = new RouteTable();
         routes.Map("GET", "/v1/kv/", static request => request.RespondStatusAsync(200), RouteRules.State);
-        FairGate? gate = IsOn ? new FairGate(new ClientTable(TimeProvider.System, static () => Environment.CpuUsage.TotalTime, NullLogger.Instance)) : null;
+        FairGate? gate = IsOn ? new FairGate(new ClientTable(TimeProvider.System, new ThreadWaitProbe(), NullLogger.Instance)) : null;
         _application = new ApiApplication(new ApiServices(null, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance) { Callers = this, Fairness = gate }, routes);
     }
 

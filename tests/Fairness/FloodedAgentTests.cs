@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Api.Http.Fairness;
 using Praetor.Core.Fairness;
 using Praetor.Tests.Host;
 using Praetor.Tests.Support;
@@ -31,34 +32,31 @@ public sealed class FloodedAgentTests
     [InlineData(1, 0, false)]
     [InlineData(3, 1, false)]
     [InlineData(1, 1, true)]
-    public async Task A_flood_gets_429_while_others_are_answered_and_top_names_it(int servers, int clients, bool isSlowedByClientAgent)
+    public async Task A_flood_is_slowed_without_a_refusal_and_top_names_it(int servers, int clients, bool isSlowedByClientAgent)
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers, clients, Settings);
         HostedAgent asked = cluster.Agents[^1];
         Reply self = null!;
         await asked.UntilAsync(async () => (self = await asked.SendAsync("GET", "/v1/acl/token/self", header: Token)).Status == 200, "the token");
         using var token = JsonDocument.Parse(self.Body);
-        foreach (HostedAgent agent in cluster.Agents.Where(agent => agent.IsServer != isSlowedByClientAgent))
-            agent.Host.Clients.Limits = new FloodLimits(0, 0.005, 0.004) { Period = TimeSpan.FromMilliseconds(150) };
+        HostedAgent[] judges = [.. cluster.Agents.Where(agent => agent.IsServer != isSlowedByClientAgent)];
+        // No wait for a thread is tolerated.
+        var limits = new FloodLimits(0.05) { ToleratedWaiting = 1e-9, ToleratedThreadWait = TimeSpan.Zero };
+        foreach (HostedAgent agent in judges)
+            agent.Host.Clients.Limits = limits with { Period = TimeSpan.FromMilliseconds(150) };
 
-        Reply? refused = null;
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        async Task RepeatAsync(Func<Task> step)
+        bool isOver = false;
+        Task flood = Task.WhenAll(Enumerable.Range(0, 48).Select(async _ =>
         {
-            while (refused is null && !patience.IsCancellationRequested)
-                await step();
-        }
-
-        await Task.WhenAll(Enumerable.Range(0, 48).Select(_ => RepeatAsync(async () =>
-        {
-            if (await asked.SendAsync("PUT", "/v1/kv/flood", new string('x', 5000), Token) is { Status: 429 } reply)
-                refused = reply;
-        })).Concat(Enumerable.Range(0, 3).Select(_ => RepeatAsync(async () =>
+            while (!isOver)
+                Assert.Equal(200, (await asked.SendAsync("PUT", "/v1/kv/flood", new string('x', 5000), Token)).Status);
+        }));
+        await asked.UntilAsync(async () =>
         {
             Assert.Equal(404, (await asked.GetAsync("/v1/kv/calm?stale")).Status);
-            await Task.Delay(100);
-        }))));
-        Assert.Equal("1", refused?.Header("Retry-After"));
+            return isOver = judges.Any(static agent => agent.Host.Clients.Rows().Exists(IsSlowedWriter));
+        }, "slowed writer");
+        await flood;
 
         foreach (string renewal in new[] { "session/renew/none", "agent/check/pass/none", "kv/lease?ttl=1m", "catalog/register" })
             Assert.NotEqual(429, (await asked.SendAsync("PUT", $"/v1/{renewal}", "{}", Token)).Status);
@@ -67,9 +65,11 @@ public sealed class FloodedAgentTests
         string top = "";
         foreach (HostedAgent agent in cluster.Agents)
             top += (await agent.RunAsync("top", "-local", "-limit=100")).Output;
-        Assert.Matches($@"{asked.Name} +{token.RootElement.GetProperty("AccessorID")} +PUT /v1/kv/ +ordinary( +[0-9.]+){{4}} +[1-9]", top);
+        Assert.Matches($@"{asked.Name} +{token.RootElement.GetProperty("AccessorID")} +PUT /v1/kv/ +ordinary( +[0-9.]+){{4}} +0 ", top);
         Assert.All(["renew/ +urgent", "pass/ +urgent", "kv/ +lease", "register +lease"], row => Assert.Matches(row, top));
         Assert.DoesNotContain(Secret, top, StringComparison.Ordinal);
         Assert.StartsWith("Clients of s", (await asked.RunAsync("top")).Output, StringComparison.Ordinal);
     }
+
+    private static bool IsSlowedWriter(TopRow row) => row is { Usage.Route: "PUT /v1/kv/", Client.Throttle: not null };
 }

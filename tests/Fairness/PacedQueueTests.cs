@@ -17,7 +17,8 @@ public sealed class PacedQueueTests
         long spentUs = 0, count = 0;
         for (long nowUs = 0; nowUs < 60_000_000; nowUs += 4000)
         {
-            Fill(queue);
+            while (queue.Count < 128)
+                queue.TryEnqueue("request", 0);
             while (queue.TryDequeue(nowUs, out _, out long paidUs))
             {
                 long costUs = ++count % 10 == 0 ? tenthUs : usualUs;
@@ -33,12 +34,13 @@ public sealed class PacedQueueTests
     public void A_pause_saves_no_burst()
     {
         var queue = new PacedQueue<string>(Lane.Ordinary) { Share = 0.05 };
-        Assert.True(queue.TryPass(0, out _));
-        Assert.Equal(17, Enumerable.Range(0, 1000).Count(attempt => queue.TryPass(3_600_000_000, out _)));
+        Fill(queue);
+        Assert.True(queue.TryDequeue(0, out _, out _));
+        Assert.Equal(17, Enumerable.Range(0, 1000).Count(attempt => queue.TryDequeue(3_600_000_000, out _, out _)));
     }
 
     [Theory]
-    [InlineData(Lane.Ordinary, 1)]
+    [InlineData(Lane.Ordinary, 4096)]
     [InlineData(Lane.Blocking, 65_536)]
     public void After_a_very_expensive_request_the_next_waits_five_seconds_and_is_not_refused(Lane lane, int room)
     {
@@ -46,14 +48,22 @@ public sealed class PacedQueueTests
         queue.Settle(0, 15, 60_000_000);
         Assert.Equal(room, Fill(queue));
         Assert.False(queue.TryDequeue(4_999_999, out _, out _));
-        Assert.False(queue.TryPass(5_000_000, out _));
         Assert.True(queue.TryDequeue(5_000_000, out _, out _));
     }
 
-    private static int Fill(PacedQueue<string> queue)
+    [Fact]
+    public void Waiting_requests_hold_at_most_16_MB()
+    {
+        var queue = new PacedQueue<string>(Lane.Ordinary);
+        Assert.Equal(32, Fill(queue, 512 * 1024));
+        Assert.True(queue.TryDequeue(0, out _, out _));
+        Assert.Equal(1, Fill(queue, 512 * 1024));
+    }
+
+    private static int Fill(PacedQueue<string> queue, int heldBytes = 0)
     {
         int added = 0;
-        while (queue.TryEnqueue("request"))
+        while (queue.TryEnqueue("request", heldBytes))
             added++;
         return added;
     }

@@ -24,6 +24,8 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
     public const string Others = "(others)";
 
     private RouteUsage[] _routes = [];
+    private long _timedWrites;
+    private long _timedWriteTicks;
 
     public ClientKey Key => key;
 
@@ -42,6 +44,9 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
 
     /// <summary>How many of its next requests are measured. A lost update only changes the sample.</summary>
     public int ToMeasure { get; set; }
+
+    /// <summary>True while it is light and another client is heavy. Its writes may then wait behind those of that client.</summary>
+    public bool HasTimedWrites { get; set; }
 
     /// <summary>False if the table does not contain it, so that a connection must search again.</summary>
     public bool IsListed { get; set; }
@@ -69,14 +74,23 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
         }
     }
 
+    public void AddTimedWrite(TimeSpan elapsed)
+    {
+        Interlocked.Increment(ref _timedWrites);
+        Interlocked.Add(ref _timedWriteTicks, elapsed.Ticks);
+    }
+
     /// <summary>Puts the figures of a period into <see cref="Standing"/>. Needs the lock.</summary>
     public void EndPeriod(TimeSpan length)
     {
-        (Standing.Load, Standing.Rate, Standing.WasHeld) = (0, 0, Throttle?.TakeWasHeld() == true);
+        (Standing.Load, Standing.WriteLoad, Standing.Rate) = (0, 0, 0);
+        Standing.TimedWriteRate = Interlocked.Exchange(ref _timedWrites, 0) / length.TotalSeconds;
+        Standing.TimedWriteWaiting = (double)Interlocked.Exchange(ref _timedWriteTicks, 0) / length.Ticks;
         foreach (RouteUsage usage in Routes)
         {
             usage.EndPeriod(length);
             Standing.Load += usage.Load;
+            Standing.WriteLoad += usage.IsWrite ? usage.Load : 0;
             Standing.Rate += usage.Lane == Lane.Blocking ? 0 : usage.Rate;
         }
 

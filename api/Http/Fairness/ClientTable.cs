@@ -20,20 +20,20 @@ internal sealed class ClientTable : IDisposable
     // Counts the clients that find the table full. It is never slowed.
     private readonly ClientAccount _overflow = new(new ClientKey(null, 0, ClientKey.NoToken), ClientAccount.Others, "");
     private readonly TimeProvider _time;
-    private readonly Func<TimeSpan> _processorTime;
+    private readonly FloodControl _control = new();
+    private readonly IThreadWaitProbe _probe;
     private readonly ILogger _log;
     private readonly ITimer _timer;
     private long _periodStart;
-    private TimeSpan _usedAtStart;
     private bool _isDisposed;
 
     /// <summary>Creates an empty table.</summary>
     /// <param name="time">Clock.</param>
-    /// <param name="processorTime">Returns the processor time that the process has used.</param>
+    /// <param name="probe">Measures the wait for a thread.</param>
     /// <param name="log">Log.</param>
-    public ClientTable(TimeProvider time, Func<TimeSpan> processorTime, ILogger log)
+    public ClientTable(TimeProvider time, IThreadWaitProbe probe, ILogger log)
     {
-        (_time, _processorTime, _log) = (time, processorTime, log);
+        (_time, _probe, _log) = (time, probe, log);
         _timer = time.CreateTimer(_ => EndPeriod(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -62,6 +62,7 @@ internal sealed class ClientTable : IDisposable
         {
             _isDisposed = true;
             _timer.Dispose();
+            _probe.IsOn = false;
             _clients.ForEach(static client => client.Throttle?.Dispose());
         }
     }
@@ -86,7 +87,7 @@ internal sealed class ClientTable : IDisposable
 
     private void StartPeriod()
     {
-        (_periodStart, _usedAtStart) = (_time.GetTimestamp(), _processorTime());
+        _periodStart = _time.GetTimestamp();
         _timer.Change(Limits.Period, Timeout.InfiniteTimeSpan);
     }
 
@@ -99,23 +100,28 @@ internal sealed class ClientTable : IDisposable
             TimeSpan length = _time.GetElapsedTime(_periodStart);
             _overflow.EndPeriod(length);
             _clients.ForEach(client => client.EndPeriod(length));
-            double share = Standing.Judge(_clients.ConvertAll(static client => client.Standing), (_processorTime() - _usedAtStart) / length, Limits);
-            _clients.ForEach(client => Enforce(client, share));
+            List<Standing> standings = _clients.ConvertAll(static client => client.Standing);
+            TimeSpan threadWait = _probe.TakeMean();
+            if (IsEnforcing)
+                _control.Judge(standings, threadWait, Limits);
+            else
+                _control.Release(standings);
+            _probe.IsOn = _control.IsContended;
+            _clients.ForEach(Enforce);
             Forget();
             if (_clients.Count > 0)
                 StartPeriod();
         }
     }
 
-    private void Enforce(ClientAccount client, double share)
+    private void Enforce(ClientAccount client)
     {
-        if (!IsEnforcing)
-            client.Standing.Clear();
+        client.HasTimedWrites = _control.IsContended && !client.Standing.IsHeavy;
         if (client.Standing.IsSlowed)
         {
             if (client.Throttle is null)
                 HttpLog.ClientSlowed(_log, client.Address, client.Agent, client.Accessor);
-            (client.Throttle ??= new Throttle(_time)).SetShare(share);
+            (client.Throttle ??= new Throttle(_time, _control.Share)).SetShare(_control.Share);
         }
         else if (client.Throttle is { } throttle)
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http.Fairness;
 
@@ -30,7 +31,9 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
     {
         if (request.Bill.Open(request, route, clients).Throttle is not { } throttle)
             return RunAsync(request, route);
-        return throttle.Enter(request.Bill.Lane) is { } turn ? RunInTurnAsync(request, route, turn) : RefuseAsync(request);
+        // A forwarded body is in memory, unless it is large. The body of a connection is not read yet, and connections have their limit.
+        int heldBytes = request.IsForwarded ? (int)Math.Min(request.ContentLength ?? 0, UploadLimits.SmallValueBytes) : 0;
+        return throttle.Enter(request.Bill.Lane, heldBytes) is { } turn ? RunInTurnAsync(request, route, turn) : RefuseAsync(request);
     }
 
     private static ValueTask RunAsync(ApiRequest request, Route route)
@@ -39,9 +42,10 @@ internal sealed class FairGate(ClientTable clients, Counter<long>? refused = nul
         return route.RunAsync(request);
     }
 
-    private static async ValueTask RunInTurnAsync(ApiRequest request, Route route, Task<long> turn)
+    private static async ValueTask RunInTurnAsync(ApiRequest request, Route route, TaskCompletionSource<long> turn)
     {
-        request.Bill.PaidUs = await turn.WaitAsync(request.Aborted).ConfigureAwait(false);
+        using (request.Aborted.UnsafeRegister(static (state, token) => ((TaskCompletionSource<long>)state!).TrySetCanceled(token), turn))
+            request.Bill.PaidUs = await turn.Task.ConfigureAwait(false);
         await RunAsync(request, route).ConfigureAwait(false);
     }
 

@@ -8,7 +8,7 @@ namespace Praetor.Api.Http.Fairness;
 /// <summary>The client, the lane and the cost of a request. It remembers the client for the next request of the connection. Not thread-safe.</summary>
 internal sealed class RequestBill
 {
-    private const int MaxLeaseBytes = 4096;
+    private const int MaxSmallBodyBytes = 4096;
 
     /// <summary>One request in so many is measured. After an expensive one, as many in a row are.</summary>
     private const int Sample = 128;
@@ -23,6 +23,7 @@ internal sealed class RequestBill
     private bool _isMeasured;
     private Route? _route;
     private long _measuredUs;
+    private long? _timedSince;
 
     public Lane Lane { get; private set; }
 
@@ -44,6 +45,7 @@ internal sealed class RequestBill
             _client = Identify(request, token, table);
         (_route, Lane, _isMeasured) = (route, LaneOf(request, route.Rules), _client.ToMeasure > 0);
         PaidUs = ReceivedBytes = StreamedBytes = _measuredUs = 0;
+        _timedSince = _client.HasTimedWrites && IsSmallLocalWrite(request) ? request.Services.Time.GetTimestamp() : null;
         if (_isMeasured)
             _client.ToMeasure--;
         return _client;
@@ -87,8 +89,10 @@ internal sealed class RequestBill
         bool isExpensive = _measuredUs >= ExpensiveUs;
         long bodiesUs = RequestCost.BodiesUs(ReceivedBytes, request.ResponseHeaders.ContentLength ?? 0, StreamedBytes);
         long costUs = RequestCost.BaseUs(request.Method != "GET", _isForwarded) + Math.Max(bodiesUs, isExpensive ? _measuredUs : 0);
-        if (PaidUs > 0)
-            client.Throttle?.Settle(Lane, PaidUs, costUs);
+        // A request from before the slowing owes nothing, but tells what the next ones will cost.
+        client.Throttle?.Settle(Lane, PaidUs > 0 ? PaidUs : costUs, costUs);
+        if (_timedSince is { } since)
+            client.AddTimedWrite(request.Services.Time.GetElapsedTime(since));
         // A long wait may outlast the account.
         if (!client.IsListed || client.Key.Token == ClientKey.UnknownToken)
             client = table.FindOrAdd(HasValidToken(request, route) ? _key : client.Key with { Address = _key.Address, Agent = _key.Agent }, request.AgentNode);
@@ -108,9 +112,15 @@ internal sealed class RequestBill
 
     private static bool IsResolved(Caller caller) => caller.AccessorId is not ("" or RemoteCallers.Unresolved);
 
+    /// <summary>The time of other writes is mostly that of their body, or of the way to another datacenter.</summary>
+    private static bool IsSmallLocalWrite(ApiRequest request) =>
+        request.Method is "PUT" or "DELETE" && request.ContentLength is null or <= MaxSmallBodyBytes
+        && (request.Query.Get("dc") is not { Length: > 0 } datacenter || datacenter == request.Options.Datacenter);
+
     private static Lane LaneOf(ApiRequest request, RouteRules rules) => rules.Lane switch
     {
-        Lane.Lease when request.ContentLength is null or > MaxLeaseBytes || (rules.LeaseParameter is { } name && !request.Query.HasValue(name)) => Lane.Ordinary,
+        Lane.Lease when request.ContentLength is null or > MaxSmallBodyBytes => Lane.Ordinary,
+        Lane.Lease when rules.LeaseParameter is { } name && !request.Query.HasValue(name) => Lane.Ordinary,
         Lane.Ordinary when request.Query.Count > 0 && request.Method == "GET" && (request.Query.HasValue("index") || request.Query.HasValue("hash")) => Lane.Blocking,
         var lane => lane,
     };

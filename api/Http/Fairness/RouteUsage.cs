@@ -19,6 +19,8 @@ internal sealed class RouteUsage(string route, Lane lane)
 
     public Lane Lane => lane;
 
+    public bool IsWrite => route.StartsWith("PUT ", StringComparison.Ordinal) || route.StartsWith("DELETE ", StringComparison.Ordinal);
+
     /// <summary>Requests per second in the last period.</summary>
     public double Rate { get; private set; }
 

@@ -11,14 +11,14 @@ internal sealed class Throttle : IDisposable
     private readonly PacedQueue<TaskCompletionSource<long>>[] _lanes = [new(Lane.Ordinary), new(Lane.Blocking), new(Lane.Urgent), new(Lane.Lease)];
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private bool _hasWaiting;
-    private bool _wasHeld;
+    private bool _isArmed;
     private bool _isDisposed;
 
-    public Throttle(TimeProvider time)
+    public Throttle(TimeProvider time, double share)
     {
         _time = time;
-        _timer = time.CreateTimer(_ => ReleaseDue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        SetShare(share);
     }
 
     private long NowUs => _time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond;
@@ -32,19 +32,22 @@ internal sealed class Throttle : IDisposable
         }
     }
 
-    /// <summary>Returns a task that completes with the paid cost when the request may run; null if it is refused.</summary>
-    public Task<long>? Enter(Lane lane)
+    /// <summary>
+    /// Returns the turn of a request; null if it is refused. The turn completes with the paid cost when the request may run. A turn that
+    /// the caller cancels costs nothing.
+    /// </summary>
+    public TaskCompletionSource<long>? Enter(Lane lane, int heldBytes)
     {
+        var turn = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (_lanes[(int)lane].TryPass(NowUs, out long paidUs) || _isDisposed)
-                return Task.FromResult(paidUs);
-            _wasHeld = true;
-            var turn = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (!_lanes[(int)lane].TryEnqueue(turn))
+            if (_isDisposed)
+                turn.SetResult(0);
+            else if (_lanes[(int)lane].TryEnqueue(turn, heldBytes))
+                ReleaseDue(_lanes[(int)lane]);
+            else
                 return null;
-            Arm();
-            return turn.Task;
+            return turn;
         }
     }
 
@@ -52,17 +55,6 @@ internal sealed class Throttle : IDisposable
     {
         lock (_gate)
             _lanes[(int)lane].Settle(NowUs, paidUs, costUs);
-    }
-
-    /// <summary>True if a request has waited since the last call.</summary>
-    public bool TakeWasHeld()
-    {
-        lock (_gate)
-        {
-            bool wasHeld = _wasHeld;
-            _wasHeld = _hasWaiting;
-            return wasHeld;
-        }
     }
 
     /// <summary>Lets all requests run.</summary>
@@ -73,30 +65,32 @@ internal sealed class Throttle : IDisposable
             _isDisposed = true;
             _timer.Dispose();
             foreach (var queue in _lanes)
-                Array.ForEach(queue.Drain(), static turn => turn.SetResult(0));
+                Array.ForEach(queue.Drain(), static turn => turn.TrySetResult(0));
         }
     }
 
-    private void ReleaseDue()
+    private void OnTimer()
     {
         lock (_gate)
         {
-            _hasWaiting = false;
-            long nowUs = NowUs;
+            _isArmed = false;
             foreach (var queue in _lanes)
-            {
-                while (queue.TryDequeue(nowUs, out var turn, out long paidUs))
-                    turn.SetResult(paidUs);
-                if (queue.Count > 0)
-                    Arm();
-            }
+                ReleaseDue(queue);
         }
     }
 
-    private void Arm()
+    private void ReleaseDue(PacedQueue<TaskCompletionSource<long>> queue)
     {
-        if (!_hasWaiting)
-            _timer.Change(s_step, Timeout.InfiniteTimeSpan);
-        _hasWaiting = true;
+        long nowUs = NowUs;
+        while (queue.TryDequeue(nowUs, out var turn, out long paidUs))
+        {
+            if (!turn.TrySetResult(paidUs))
+                queue.Refund(nowUs, paidUs);
+        }
+
+        if (queue.Count == 0 || _isArmed)
+            return;
+        _isArmed = true;
+        _timer.Change(s_step, Timeout.InfiniteTimeSpan);
     }
 }

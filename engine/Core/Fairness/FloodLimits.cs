@@ -1,21 +1,27 @@
 namespace Praetor.Core.Fairness;
 
 /// <summary>What counts as a flood (http-core 1.8). A load is processor time per time: 1 is one busy processor.</summary>
-/// <param name="BusyLoad">Below this load of the process no client floods: the agent has room, or other programs slow the machine.</param>
-/// <param name="HeavyLoad">Below this load a client never floods.</param>
-/// <param name="LeastShare">The load that a slowed client may always cause.</param>
-public sealed record FloodLimits(double BusyLoad, double HeavyLoad, double LeastShare)
+/// <param name="FullLoad">The load that keeps the agent busy.</param>
+public sealed record FloodLimits(double FullLoad)
 {
-    /// <summary>Other clients need protection from this many requests a second on. Probes and scrapes of an idle agent stay below it.</summary>
-    public const double LeastOtherRate = 5;
+    /// <summary>A client below this load is light: it is protected, and never slowed.</summary>
+    public double HeavyLoad => 0.1 * FullLoad;
+
+    /// <summary>The load that a slowed client may always cause.</summary>
+    public double LeastShare => 0.025 * FullLoad;
+
+    /// <summary>Light clients may wait for this part of the time, all together: 10 ms for each of ten requests a second.</summary>
+    public double ToleratedWaiting { get; init; } = 0.1;
+
+    /// <summary>However many requests they send, each may wait this long for a thread. Waking a thread takes time on any agent.</summary>
+    public TimeSpan ToleratedThreadWait { get; init; } = TimeSpan.FromMicroseconds(250);
+
+    /// <summary>The same for the wait of a write behind other writes. It shares a sync of the disk with them.</summary>
+    public TimeSpan ToleratedWriteWait { get; init; } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>Time between two judgements.</summary>
     public TimeSpan Period { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the limits for a machine. At most eight processors count, because writes cannot use more.</summary>
-    public static FloodLimits Of(int processors)
-    {
-        int counted = Math.Min(processors, 8);
-        return new FloodLimits(0.4 * counted, 0.1 * counted, 0.025 * counted);
-    }
+    public static FloodLimits Of(int processors) => new(Math.Min(processors, 8));
 }

@@ -13,11 +13,15 @@ public sealed class PacedQueue<T>(Lane lane) where T : class
     /// <summary>Unused time is saved only to make up for a late timer. More would come back as a burst.</summary>
     private const long MaxSavedUs = 5_000;
 
-    /// <summary>Bounds the expected wait, and the pause after one request. It is below the usual time-outs of clients.</summary>
-    private const long MaxWaitUs = 5_000_000;
+    /// <summary>Bounds the pause after one request. It is below the usual time-outs of clients.</summary>
+    private const long MaxPauseUs = 5_000_000;
 
-    private readonly Queue<T> _waiting = new();
-    private readonly int _capacity = lane switch { Lane.Ordinary => 32, Lane.Blocking => 65_536, _ => 1024 };
+    /// <summary>Half of what a server holds for the calls of one agent, so that the other clients of that agent keep room.</summary>
+    private const int MaxHeldBytes = 16 * 1024 * 1024;
+
+    private readonly Queue<(T Request, int HeldBytes)> _waiting = new();
+    private readonly int _capacity = lane == Lane.Blocking ? 65_536 : 4096;
+    private long _heldBytes;
     private long _estimateUs = RequestCost.LeastUs;
     private long _nextUs = long.MinValue;
 
@@ -27,35 +31,35 @@ public sealed class PacedQueue<T>(Lane lane) where T : class
     /// <summary>Number of waiting requests.</summary>
     public int Count => _waiting.Count;
 
-    /// <summary>True if a new request may run at once.</summary>
-    public bool TryPass(long nowUs, out long paidUs)
+    /// <summary>Adds a request that holds some bytes in memory. False if the queue is full; a long wait is no reason to refuse.</summary>
+    public bool TryEnqueue(T request, int heldBytes)
     {
-        paidUs = 0;
-        return Count == 0 && TryPay(nowUs, out paidUs);
-    }
-
-    /// <summary>Adds a request; false if it must be refused. The first always fits, so a client that sends one request at a time is never refused.</summary>
-    public bool TryEnqueue(T request)
-    {
-        if (Count >= _capacity || (lane != Lane.Blocking && Count * _estimateUs / Share > MaxWaitUs))
+        if (Count >= _capacity || _heldBytes + heldBytes > MaxHeldBytes)
             return false;
-        _waiting.Enqueue(request);
+        _waiting.Enqueue((request, heldBytes));
+        _heldBytes += heldBytes;
         return true;
     }
 
     /// <summary>Takes the oldest request if its time has come.</summary>
     public bool TryDequeue(long nowUs, [NotNullWhen(true)] out T? request, out long paidUs)
     {
-        paidUs = 0;
-        request = Count > 0 && TryPay(nowUs, out paidUs) ? _waiting.Dequeue() : null;
-        return request is not null;
+        (request, paidUs) = (null, _estimateUs);
+        if (Count == 0 || _nextUs > nowUs)
+            return false;
+        (request, int heldBytes) = _waiting.Dequeue();
+        _heldBytes -= heldBytes;
+        Charge(nowUs, paidUs);
+        return true;
     }
 
     /// <summary>Takes all requests.</summary>
     public T[] Drain()
     {
-        T[] all = [.. _waiting];
-        _waiting.Clear();
+        var all = new T[Count];
+        for (int i = 0; i < all.Length; i++)
+            all[i] = _waiting.Dequeue().Request;
+        _heldBytes = 0;
         return all;
     }
 
@@ -66,14 +70,9 @@ public sealed class PacedQueue<T>(Lane lane) where T : class
         Charge(nowUs, costUs - paidUs);
     }
 
-    private bool TryPay(long nowUs, out long paidUs)
-    {
-        paidUs = _estimateUs;
-        if (_nextUs > nowUs)
-            return false;
-        Charge(nowUs, paidUs);
-        return true;
-    }
+    /// <summary>Returns the payment of a request that does not run.</summary>
+    public void Refund(long nowUs, long paidUs) => Charge(nowUs, -paidUs);
 
-    private void Charge(long nowUs, long costUs) => _nextUs = Math.Min(Math.Max(_nextUs, nowUs - MaxSavedUs) + (long)(costUs / Share), nowUs + MaxWaitUs);
+    private void Charge(long nowUs, long costUs) =>
+        _nextUs = Math.Min(Math.Max(_nextUs, nowUs - MaxSavedUs) + (long)(costUs / Share), nowUs + MaxPauseUs);
 }
