@@ -38,6 +38,9 @@ public sealed class ProxyRightsTests : IAsyncLifetime
         await Agent.RegisterAsync("exit", $"'Kind':'terminating-gateway','Address':'{Agent.Address}','Port':{NextPort()}", token);
         await Agent.UntilReportedAsync("exit", "leaf/bank: Permission denied");
         await Agent.UntilAnswerAsync(await Agent.CallerAsync("exit-friend"), "app");
+        await Agent.CallerAsync("bank");
+        await UntilTextAsync(async () => (await Agent.RunAsync("connect", "explain", "to-bank", "bank")).Output,
+            $"to-bank does not reach bank\nObstacles:\n   {Agent.Name}/exit reports that it has no certificate for bank\n");
     }
 
     [Fact]

@@ -28,7 +28,8 @@ public sealed class TerminatedServiceTests
 
         Assert.Equal("10.0.0.193:8443*1", MeshState.Endpoints(mesh.Plan("web-21000"), cluster));
         Assert.Empty(explanation.Obstacles);
-        Assert.Equal(new CallInstance("node-out", "out", "10.0.0.193", 8443, true), Assert.Single(Assert.Single(explanation.Parts).Instances));
+        CallInstance gateway = Assert.Single(Assert.Single(explanation.Parts).Instances);
+        Assert.Equal(new CallInstance("node-out", "out", "10.0.0.193", 8443, true, Gateway: "out"), gateway);
         Assert.Equal(["out"], MeshView.Endpoints(mesh.Root, "legacy").View.Instances.Select(static instance => instance.Service.Id));
     }
 }

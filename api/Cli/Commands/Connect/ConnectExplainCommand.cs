@@ -52,11 +52,13 @@ internal sealed class ConnectExplainCommand : ClientCommand
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)
             return call.Io.Fail($"Error explaining the call: {error}");
-        List<JsonElement> proxies = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
-        using JsonDocument? hindered = LiveProxyText.AllLackListener(proxies, destination) ? WithClosedUpstream(json.RootElement) : null;
-        JsonElement explained = (hindered ?? json).RootElement;
-        if (!destination.Equals(source, StringComparison.OrdinalIgnoreCase))
-            proxies.AddRange(await LiveProxyText.ReadAsync(client, destination, cancellation).ConfigureAwait(false));
+        List<JsonElement> callers = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
+        List<JsonElement> proxies = [.. callers];
+        IEnumerable<string> called = LiveObstacles.GatewaysOf(json.RootElement).Prepend(destination);
+        foreach (string service in called.Except([source], StringComparer.OrdinalIgnoreCase))
+            proxies.AddRange(await LiveProxyText.ReadAsync(client, service, cancellation).ConfigureAwait(false));
+        using JsonDocument hindered = new LiveObstacles(callers, proxies).AddTo(json.RootElement, source, destination);
+        JsonElement explained = hindered.RootElement;
         if (format == "json")
             call.Io.Out.WriteLine(IndentedJson.Format($"{explained.GetRawText()[..^1]},\"Proxies\":[{string.Join(',', proxies.Select(static proxy => proxy.GetRawText()))}]}}", "    "));
         else
@@ -64,20 +66,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
         return Arrives(explained) ? ExitCode.Success : ExitCode.Special;
     }
 
-    /// <summary>Adds an obstacle that the servers cannot find in their state.</summary>
-    private static JsonDocument WithClosedUpstream(JsonElement call)
-    {
-        const string Obstacle = "\"the caller's proxies report that they cannot listen for this upstream\"";
-        static string ValueOf(JsonMember member) => member.Name switch
-        {
-            "Arrives" => "false",
-            "Obstacles" => $"[{string.Join(',', member.Value.Elements().Select(static other => other.GetRawText()).Append(Obstacle))}]",
-            _ => member.Value.GetRawText(),
-        };
-        return JsonDocument.Parse($"{{{string.Join(',', call.Members().Select(static member => $"\"{member.Name}\":{ValueOf(member)}"))}}}");
-    }
-
-    private static bool Arrives(JsonElement item) => item.Field("Arrives").ValueKind == JsonValueKind.True;
+    private static bool Arrives(JsonElement item) => LiveObstacles.IsSet(item, "Arrives");
 
     private static string TextOf(JsonElement call, List<JsonElement> proxies)
     {

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl;
 using Praetor.Api.Client;
-using Praetor.Api.ProxyFeed;
 
 namespace Praetor.Api.Cli.Commands.Connect;
 
@@ -13,19 +12,6 @@ internal static class LiveProxyText
     {
         using JsonDocument? json = (await client.GetAsync(new ApiQuery($"/v1/internal/mesh/live/{Uri.EscapeDataString(service)}"), cancellation).ConfigureAwait(false)).ReadJson(out _);
         return json is null ? [] : [.. json.RootElement.Clone().Elements()];
-    }
-
-    /// <summary>True if there are reports, and each says that the listener of the upstream to a service, or to <c>peer:east/api</c>, is not open.</summary>
-    public static bool AllLackListener(List<JsonElement> proxies, string destination)
-    {
-        string start = LiveReports.ProblemOf(destination.Split(':', '/') is ["peer", string peer, string service] ? $"{service}?peer={peer}" : destination);
-        foreach (JsonElement proxy in proxies)
-        {
-            if (!proxy.Field("Problems").Elements().Select(static problem => problem.AsText()).Any(problem => problem.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
-                return false;
-        }
-
-        return proxies.Count > 0;
     }
 
     /// <summary>Adds a section for one proxy, with its upstreams to the services that the call concerns.</summary>

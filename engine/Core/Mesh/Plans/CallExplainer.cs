@@ -191,7 +191,10 @@ public sealed class CallExplainer
         (bool isAllowed, string reason) = Access(target.Name.Service, chain.Protocol);
         if (!isAllowed)
             Hinder(reason.Length > 0 ? $"{target.Name.Service} does not allow {_call.FullSource}: {reason}" : $"whether {target.Name.Service} allows {_call.FullSource} is not known, because the token may not read its intentions");
-        return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed && !isClosed, reason, instances);
+        return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed && !isClosed, reason, instances)
+        {
+            Service = instances.Length > 0 ? target.Name.Service : "",
+        };
     }
 
     private CallPart PartOf(PeerService service, double percent, bool isFailover)
@@ -215,7 +218,8 @@ public sealed class CallExplainer
     private static IEnumerable<CallInstance> Shown(IEnumerable<ServiceInstance> instances, ResolverSubset? subset) => instances.Select(instance =>
     {
         PlanEndpoint endpoint = EndpointPlans.Of(instance, subset);
-        return new CallInstance(instance.Node.Name, instance.Service.Id, endpoint.Address, endpoint.Port, endpoint.IsHealthy);
+        string gateway = instance.Service.Kind == ServiceKinds.TerminatingGateway ? instance.Service.Name : "";
+        return new CallInstance(instance.Node.Name, instance.Service.Id, endpoint.Address, endpoint.Port, endpoint.IsHealthy, gateway);
     });
 
     /// <summary>Decides about the example request (dataplane 11.3).</summary>

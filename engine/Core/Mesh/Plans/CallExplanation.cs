@@ -44,6 +44,9 @@ public sealed record CallExplanation(
 /// <param name="Instances">The instances of the target.</param>
 public sealed record CallPart(string Target, double Percent, bool IsFailover, bool Arrives, string Reason, IReadOnlyList<CallInstance> Instances)
 {
+    /// <summary>The service of the target, if its instances are known here.</summary>
+    public string Service { get; init; } = "";
+
     internal void Write(GoJsonWriter json)
     {
         json.BeginObject();
@@ -62,13 +65,15 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
             json.Member("Address"u8, instance.Address);
             json.Member("Port"u8, instance.Port);
             json.Member("Healthy"u8, instance.IsHealthy);
+            json.MemberIfNotEmpty("Gateway"u8, instance.Gateway);
             json.EndObject();
         }
 
         json.EndArray();
+        json.MemberIfNotEmpty("Service"u8, Service);
         json.EndObject();
     }
 }
 
-/// <summary>An instance that may answer.</summary>
-public sealed record CallInstance(string Node, string Id, string Address, int Port, bool IsHealthy);
+/// <summary>An instance that may answer. <c>Gateway</c> is its service, if it is a terminating gateway.</summary>
+public sealed record CallInstance(string Node, string Id, string Address, int Port, bool IsHealthy, string Gateway = "");

@@ -1,0 +1,95 @@
+using System.Globalization;
+using System.Text.Json;
+using Praetor.Api.Client;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Json;
+
+namespace Praetor.Api.Cli.Commands.Connect;
+
+/// <summary>The obstacles of a call that are not in the state, because only proxies report them (mesh 14). Use once.</summary>
+/// <param name="callers">The reports of the caller's proxies.</param>
+/// <param name="proxies">The reports of all proxies on the way.</param>
+internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement> proxies)
+{
+    private readonly List<string> _obstacles = [];
+    private bool _hasOpenPart;
+    private bool _hasClosedPart;
+
+    /// <summary>True if an object has this flag set.</summary>
+    public static bool IsSet(JsonElement item, string flag) => item.Field(flag).ValueKind == JsonValueKind.True;
+
+    /// <summary>The terminating gateways that the servers' explanation leads to.</summary>
+    public static List<string> GatewaysOf(JsonElement call)
+    {
+        var names = new List<string>();
+        foreach (JsonElement part in call.Field("Parts").Elements())
+            names.AddRange(part.Field("Instances").Elements().Select(static instance => instance.Text("Gateway")));
+        return names.FindAll(static name => name.Length > 0);
+    }
+
+    /// <summary>Returns the servers' explanation with these obstacles.</summary>
+    public JsonDocument AddTo(JsonElement call, string source, string destination)
+    {
+        _obstacles.AddRange(call.Field("Obstacles").Elements().Select(static obstacle => obstacle.AsText()));
+        bool canCall = CanCall(source, destination);
+        string parts = $"[{string.Join(',', call.Field("Parts").Elements().Select(Judged))}]";
+        return JsonDocument.Parse(Replaced(call, name => name switch
+        {
+            "Arrives" when !canCall || (_hasClosedPart && !_hasOpenPart) => "false",
+            "Parts" => parts,
+            "Obstacles" when _obstacles.Count > 0 => CompactJson.Of(json => json.StringList([.. _obstacles.Distinct()])),
+            _ => null,
+        }));
+    }
+
+    private bool CanCall(string source, string destination)
+    {
+        string upstream = destination.Split(':', '/') is ["peer", string peer, string service] ? $"{service}?peer={peer}" : destination;
+        if (callers.Count > 0 && callers.TrueForAll(proxy => HasProblem(proxy, LiveReports.ProblemOf(upstream))))
+            _obstacles.Add("the caller's proxies report that they cannot listen for this upstream");
+        else if (callers.Count > 0 && callers.TrueForAll(proxy => LacksCertificate(proxy, source)))
+            _obstacles.Add($"the caller's proxies report that they have no certificate for {source}");
+        else
+            return true;
+        return false;
+    }
+
+    /// <summary>A part does not arrive if none of its healthy instances has the certificate of the service.</summary>
+    private string Judged(JsonElement part)
+    {
+        string service = part.Text("Service");
+        (int healthy, int lacking) = (0, 0);
+        foreach (JsonElement instance in part.Field("Instances").Elements())
+        {
+            if (!IsSet(instance, "Healthy"))
+                continue;
+            healthy++;
+            if (!proxies.Exists(proxy => NameOf(proxy) == NameOf(instance) && LacksCertificate(proxy, service)))
+                continue;
+            lacking++;
+            _obstacles.Add($"{NameOf(instance)} reports that it has no certificate for {service}");
+        }
+
+        bool isClosed = lacking > 0 && lacking == healthy;
+        bool hasRequests = double.TryParse(part.Text("Percent"), CultureInfo.InvariantCulture, out double percent) && percent > 0;
+        _hasClosedPart |= isClosed;
+        _hasOpenPart |= !isClosed && hasRequests && IsSet(part, "Arrives");
+        return Replaced(part, name => isClosed && name == "Arrives" ? "false" : null);
+    }
+
+    private static string NameOf(JsonElement proxy) => $"{proxy.Text("Node")}/{proxy.Text("ID")}";
+
+    /// <summary>A proxy that cannot renew a certificate reports the same problem, but still has the old one.</summary>
+    private static bool LacksCertificate(JsonElement proxy, string service) =>
+        HasProblem(proxy, $"leaf/{service}:") && proxy.Field("Certificates").Text($"leaf/{service}").Length == 0;
+
+    private static bool HasProblem(JsonElement proxy, string start) => proxy.Field("Problems").Elements()
+        .Select(static problem => problem.AsText()).Any(problem => problem.StartsWith(start, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>An object as JSON, with other values for the members that <paramref name="valueOf"/> knows.</summary>
+    private static string Replaced(JsonElement item, Func<string, string?> valueOf)
+    {
+        string TextOf(JsonMember member) => $"\"{member.Name}\":{valueOf(member.Name) ?? member.Value.GetRawText()}";
+        return $"{{{string.Join(',', item.Members().Select(TextOf))}}}";
+    }
+}
