@@ -60,6 +60,8 @@ internal sealed class LiveProxyEndpoints
                 // The proxy's token may read services that the caller may not.
                 (shown.GetValueOrDefault("Upstreams") as List<object?>)?.RemoveAll(upstream =>
                     !((upstream as SortedList<string, object?>)?.GetValueOrDefault("Service") is string { Length: > 0 } called ? rights.ServiceRead(called) : rights.ServiceReadAll));
+                if (shown.GetValueOrDefault("Problems") is List<object?> problems)
+                    shown["Problems"] = problems.ConvertAll(each => each is string text ? ProxyRights.Shown(text, rights) : each);
                 json.Any(shown);
             }
 

@@ -80,7 +80,7 @@ internal sealed class PlanBuilder : IConfigEntries
     {
         if (_rights.Allows(right))
             return true;
-        AddProblem($"calls to {Codec.GoQuote.Quote(right.Name)} fail: the proxy's token lacks permission {right}");
+        AddProblem($"{ProxyRights.FailureOf(right.Name)}: the proxy's token lacks permission {right}");
         return false;
     }
 

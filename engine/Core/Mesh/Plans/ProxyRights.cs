@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -6,6 +7,8 @@ namespace Praetor.Core.Mesh.Plans;
 /// <summary>Who may act as a proxy, and who may learn that it exists (mesh 14). Pure.</summary>
 public static class ProxyRights
 {
+    private const string CallsTo = "calls to ";
+
     /// <summary>Returns the right that a proxy needs.</summary>
     /// <param name="service">The service that it stands for. Null if the proxy is unknown to the caller: the right then names none.</param>
     public static AclRight Needed(string? service) => service is null
@@ -20,4 +23,13 @@ public static class ProxyRights
         proxy is not null && (rights.Allows(Needed(ServiceOf(proxy))) || (rights.NodeRead(proxy.Node) && rights.ServiceRead(proxy.Name)))
             ? proxy
             : null;
+
+    /// <summary>Begins each problem that names a called service.</summary>
+    internal static string FailureOf(string service) => $"{CallsTo}{GoQuote.Quote(service)} fail";
+
+    /// <summary>Returns a problem of a plan for another reader than the proxy, who may not know of the service in it.</summary>
+    public static string Shown(string problem, Authorizer rights) =>
+        problem.Split('"', 3) is [CallsTo, string service, _] && !rights.ServiceRead(service)
+            ? "calls fail to a service that this token may not read"
+            : problem;
 }

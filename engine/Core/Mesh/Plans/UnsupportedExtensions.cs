@@ -61,7 +61,7 @@ public static class UnsupportedExtensions
         bool closes = false;
         foreach (EnvoyExtensionSettings extension in (extensions ?? []).Where(static each => each.Name == Lambda))
         {
-            report(Problem(extension.Name, extension.Required ? $"{GoQuote.Quote(service)} cannot be called" : null));
+            report(Problem(extension.Name, extension.Required ? ProxyRights.FailureOf(service) : null));
             closes |= extension.Required;
         }
 
