@@ -47,11 +47,13 @@ public sealed class TlsTests
     public async Task With_verified_host_names_a_server_needs_a_server_certificate()
     {
         using var certificates = new Certificates();
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, settings: Settings(certificates, ServerName));
+        using var log = new LogLines();
+        await using AgentCluster cluster = await AgentCluster.StartAsync(1, settings: Settings(certificates, ServerName), log: log);
         HostedAgent impostor = await cluster.AddAsync(isServer: true, settings: Settings(certificates, "client.dc1.consul"));
 
-        await cluster.Agents[0].UntilAsync(async () => await cluster.Agents[0].StatusOfAsync("s2") == "alive", "the member");
-        await Task.Delay(500, TestContext.Current.CancellationToken);
+        bool IsRefusal(string line) => line.Contains($"Not connected: to={impostor.Address}:", StringComparison.Ordinal)
+            && line.Contains($"not {ServerName}", StringComparison.Ordinal);
+        await cluster.Agents[0].UntilAsync(() => Task.FromResult(log.All.Any(IsRefusal)), "refusal of the certificate");
 
         // It never hears of the log: nobody calls a server that cannot prove to be one.
         Assert.Equal("\"\"", (await impostor.GetAsync("/v1/status/leader")).Body);

@@ -7,6 +7,9 @@ internal sealed class FailingLog(IRaftLog inner, int failAfter = int.MaxValue, b
 {
     private int _appends;
 
+    /// <summary>Called at each append, on the thread that syncs.</summary>
+    public Action? OnAppend { get; init; }
+
     public long FirstIndex => inner.FirstIndex;
 
     public long LastIndex => inner.LastIndex;
@@ -21,6 +24,7 @@ internal sealed class FailingLog(IRaftLog inner, int failAfter = int.MaxValue, b
     {
         if (++_appends > failAfter)
             throw new IOException("disk gone");
+        OnAppend?.Invoke();
         inner.Append(batch);
     }
 

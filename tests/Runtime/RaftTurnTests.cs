@@ -20,7 +20,8 @@ public sealed class RaftTurnTests : IDisposable
 
     private readonly Meter _meter = new("turns");
     private readonly MeterListener _listener = new();
-    private readonly ConcurrentQueue<string?> _committers = new();
+    private readonly ConcurrentQueue<Thread> _committers = new();
+    private volatile Thread? _syncer;
 
     public void Dispose()
     {
@@ -31,22 +32,24 @@ public sealed class RaftTurnTests : IDisposable
     [Fact]
     public async Task Without_followers_the_thread_that_finishes_a_sync_runs_the_committing_turn()
     {
-        OnCommit(() => _committers.Enqueue(Thread.CurrentThread.Name));
+        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
         await using ServerRuntime server = Start();
 
-        await WriteUntilCommittedByAsync(server, "praetor-log");
+        await WriteUntilSyncerCommitsAsync(server);
     }
 
     [Fact]
-    public async Task With_a_follower_the_Raft_thread_runs_every_turn()
+    public async Task With_a_follower_no_turn_borrows_the_thread_of_a_sync_or_a_caller()
     {
         await using ServerRuntime server = await StartWithFollowerAsync();
-        OnCommit(() => _committers.Enqueue(Thread.CurrentThread.Name));
+        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
 
         for (int i = 0; i < 50; i++)
             await PutAsync(server);
 
-        Assert.Equal(["praetor-raft"], _committers.Distinct());
+        Thread committer = Assert.Single(_committers.Distinct());
+        Assert.NotSame(_syncer, committer);
+        Assert.False(committer.IsThreadPoolThread);
     }
 
     [Fact]
@@ -54,9 +57,9 @@ public sealed class RaftTurnTests : IDisposable
     {
         await using ServerRuntime server = await StartWithFollowerAsync();
         Assert.Null(await server.ChangeServersAsync(new ClusterConfiguration([s_self])));
-        OnCommit(() => _committers.Enqueue(Thread.CurrentThread.Name));
+        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
 
-        await WriteUntilCommittedByAsync(server, "praetor-log");
+        await WriteUntilSyncerCommitsAsync(server);
     }
 
     [Fact]
@@ -64,9 +67,9 @@ public sealed class RaftTurnTests : IDisposable
     {
         await using ServerRuntime server = Start();
         await PutAsync(server);
-        OnCommit(static () =>
+        OnCommit(() =>
         {
-            if (Thread.CurrentThread.Name != "praetor-raft")
+            if (Thread.CurrentThread == _syncer)
                 throw new InvalidOperationException("out of order");
         });
 
@@ -119,14 +122,17 @@ public sealed class RaftTurnTests : IDisposable
 
     private ServerRuntime Start() => ServerRuntime.Start(
         new ServerOptions { ServerId = s_self.Id, RpcAddress = s_self.Address, Bootstrap = true },
-        new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore()), TimeProvider.System, NullLogger.Instance, meter: _meter);
+        new ServerStores(
+            new FailingLog(new MemoryLog()) { OnAppend = () => _syncer = Thread.CurrentThread },
+            new MemoryRecordHeap(), new MemorySnapshotStore()),
+        TimeProvider.System, NullLogger.Instance, meter: _meter);
 
     /// <summary>Not each write: if the writer's own turn has not ended yet, the raft thread goes on, on a busy machine many times in a row.</summary>
-    private async Task WriteUntilCommittedByAsync(ServerRuntime server, string thread)
+    private async Task WriteUntilSyncerCommitsAsync(ServerRuntime server)
     {
-        for (int i = 0; i < 10_000 && !_committers.Contains(thread); i++)
+        for (int i = 0; i < 10_000 && !_committers.Contains(_syncer); i++)
             await PutAsync(server);
-        Assert.Contains(thread, _committers);
+        Assert.Contains(_syncer, _committers);
     }
 
     private async Task<ServerRuntime> StartWithFollowerAsync()

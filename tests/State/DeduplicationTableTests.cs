@@ -112,6 +112,7 @@ public class DeduplicationTableTests
             StateHarness.Forwarded(1, 1, 1, "k").Span.ToArray(), (StateHarness.Node("n") with { Service = StateHarness.Service("s") }).Encode().Span.ToArray(),
             new DeleteKey("k"u8, 4).Encode().Span.ToArray(), new DeregisterRequest("n", "s", "").Encode().Span.ToArray(),
         ];
+        int[] accepted = new int[good.Length];
         for (int i = 0; i < 20_000; i++)
         {
             byte[] bytes = [.. good[i % good.Length]];
@@ -122,6 +123,11 @@ public class DeduplicationTableTests
             var command = new CommandBuffer(bytes.Length);
             command.Write(bytes);
             _state.Apply(command);
+            accepted[i % good.Length]++;
         }
+
+        // Each kind is changed 5,000 times, in harmless and in harmful places.
+        Assert.All(accepted, static count => Assert.InRange(count, 100, 4900));
+        Assert.Equal(accepted.Sum(), _state.Root.Index);
     }
 }

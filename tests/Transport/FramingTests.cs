@@ -115,25 +115,40 @@ public class FramingTests
         Assert.Equal(Wire.NewHello(), Hello.Decode([.. Wire.NewHello().Encode(), 1, 2, 3]));
 
     [Fact]
-    public void Hostile_hellos_are_refused_as_malformed()
+    public void A_hello_that_is_cut_before_its_optional_fields_is_refused()
+    {
+        byte[] valid = (Wire.NewHello() with { ClusterId = "" }).Encode();
+        for (int length = 0; length < valid.Length - 1; length++)
+            Assert.Throws<InvalidDataException>(() => Hello.Decode(valid.AsSpan(0, length)));
+    }
+
+    [Fact]
+    public void A_hello_with_an_unknown_lane_or_an_id_that_cannot_be_logged_is_refused()
+    {
+        Hello valid = Wire.NewHello();
+        Hello[] hostile =
+        [
+            valid with { Lane = 0 }, valid with { Lane = (Lane)200 },
+            valid with { NodeId = "a\nb" }, valid with { NodeId = new string('a', 129) },
+            valid with { ClusterId = "a b" }, valid with { ClusterId = new string('a', 129) },
+        ];
+        Assert.All(hostile, static hello => Assert.Throws<InvalidDataException>(() => Hello.Decode(hello.Encode())));
+    }
+
+    [Fact]
+    public void A_damaged_hello_is_refused_as_malformed_or_keeps_all_rules()
     {
         var random = new Random(7);
-        byte[] valid = Wire.NewHello().Encode();
-        for (int i = 0; i < 100_000; i++)
+        for (int i = 0; i < 10_000; i++)
         {
-            byte[] bytes = i % 2 == 0 ? new byte[random.Next(40)] : valid[..random.Next(valid.Length + 1)];
-            if (i % 2 == 0)
-                random.NextBytes(bytes);
-            else if (bytes.Length > 0)
+            byte[] bytes = Wire.NewHello().Encode();
+            for (int flips = random.Next(1, 6); flips > 0; flips--)
                 bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
-            try
-            {
-                Hello.Decode(bytes);
-            }
-            catch (InvalidDataException)
-            {
-                // The expected refusal.
-            }
+            Hello? hello = null;
+            if (Record.Exception(() => hello = Hello.Decode(bytes)) is { } refusal)
+                Assert.IsType<InvalidDataException>(refusal);
+            else
+                Assert.True(Enum.IsDefined(hello!.Lane) && (hello.NodeId + hello.ClusterId).All(static each => each is >= '!' and <= '~'));
         }
     }
 

@@ -25,7 +25,6 @@ public sealed class BootstrapTests
         HostedAgent first = await cluster.AddAsync(isServer: true, expect: 3, settings: """{"performance": {"rpc_hold_timeout": "50ms"}}""");
         await cluster.AddAsync(isServer: true, expect: 3);
         await first.UntilAsync(async () => await first.CountAsync("alive") == 2, "the second server");
-        await Task.Delay(500, TestContext.Current.CancellationToken);
         Assert.Equal((500, "No cluster leader"), await WriteAsync(first));
 
         await cluster.AddAsync(isServer: true, expect: 3);

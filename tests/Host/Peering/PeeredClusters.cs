@@ -42,15 +42,8 @@ internal static class PeeringSteps
     /// <summary>Peers two clusters under one name, and returns the used token.</summary>
     public static async Task<string> DialAsync(this HostedAgent dialer, HostedAgent acceptor, string name, params string[] addresses)
     {
-        string token, answer;
-        int tries = 0;
-        // A busy machine may need more than the five seconds of a dial.
-        do
-        {
-            token = await acceptor.TokenAsync(name, addresses);
-            answer = await dialer.EstablishAsync(name, token);
-        }
-        while (answer.Contains("failed to exchange", StringComparison.Ordinal) && ++tries < 3);
+        string token = await acceptor.TokenAsync(name, addresses);
+        string answer = await dialer.EstablishAsync(name, token);
         Assert.True(answer == "200 {}", answer);
         await Task.WhenAll(dialer.UntilStateAsync(name, "ACTIVE"), acceptor.UntilStateAsync(name, "ACTIVE"));
         return token;

@@ -89,8 +89,6 @@ public sealed class KvPastTests : IAsyncLifetime
     {
         for (int i = 0; i < 1100; i++)
             await PutAsync("k", $"{i}");
-        await Task.Delay(1200, TestContext.Current.CancellationToken);
-        await PutAsync("k", "last");
 
         Reply reply = await _server.GetAsync("/v1/kv/k?at=5");
 

@@ -8,20 +8,16 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.State.Leases;
 
 /// <summary>The memory of leases. PRAETOR_LEASES sets their number.</summary>
-[Collection(Alone.Name)]
 public sealed class LeaseMemoryTests
 {
-    private readonly int _count = ClusterSimulationTests.Setting("PRAETOR_LEASES", 30_000);
+    private readonly int _count = ClusterSimulationTests.Setting("PRAETOR_LEASES", 3000);
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_lease_costs_under_100_bytes(bool ofServices)
     {
-        // Remains of earlier tests can be freed during a measurement.
-        long bytes = 0;
-        for (int attempt = 0; attempt < 3 && bytes is < 20 or >= 100; attempt++)
-            bytes = Measure(ofServices);
+        long bytes = Measure(ofServices);
 
         TestContext.Current.TestOutputHelper?.WriteLine($"{bytes} bytes for each of {_count} leases");
         Assert.InRange(bytes, 20, 99);
@@ -39,7 +35,7 @@ public sealed class LeaseMemoryTests
                 state.Apply(ofServices ? isLeased ? new RegisterLeased(30_000, service).Encode() : service.Encode() : isLeased ? new SetLeasedKey(30_000, set).Encode() : set.Encode());
             }
 
-            return GC.GetTotalMemory(forceFullCollection: true);
+            return ReachableBytes.Of(state.Machine);
         }
 
         long plain = Fill(isLeased: false);

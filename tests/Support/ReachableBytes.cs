@@ -1,0 +1,58 @@
+using System.Reflection;
+
+namespace Praetor.Tests.Support;
+
+/// <summary>The memory of all objects that one object refers to. Unlike the size of the heap, it does not depend on other tests.</summary>
+internal static class ReachableBytes
+{
+    private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private static readonly Func<object, object> s_clone =
+        typeof(object).GetMethod(nameof(MemberwiseClone), Own)!.CreateDelegate<Func<object, object>>();
+
+    public static long Of(object root)
+    {
+        long bytes = 0;
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root };
+        var open = new Stack<object>([root]);
+        while (open.TryPop(out object? next))
+        {
+            bytes += SizeOf(next);
+            foreach (object target in TargetsOf(next).Where(seen.Add))
+                open.Push(target);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>The runtime tells the size of an object only as the cost of a copy.</summary>
+    private static long SizeOf(object value)
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value));
+        return GC.GetAllocatedBytesForCurrentThread() - before;
+    }
+
+    /// <summary>The objects that a value refers to directly, or through structs in it.</summary>
+    private static IEnumerable<object> TargetsOf(object value) => SlotsOf(value).SelectMany(static slot => slot switch
+    {
+        { Value: null or Delegate or MemberInfo or Pointer } or { Type.IsPrimitive: true } => [],
+        { Type.IsValueType: true } => TargetsOf(slot.Value),
+        _ => [slot.Value],
+    });
+
+    private static IEnumerable<(Type Type, object? Value)> SlotsOf(object value)
+    {
+        if (value is Array array && array.GetType().GetElementType() is { IsPrimitive: false } element)
+        {
+            foreach (object? item in array)
+                yield return (element, item);
+        }
+
+        for (Type? type = value.GetType(); type is not null; type = type.BaseType)
+        {
+            foreach (FieldInfo field in type.GetFields(Own))
+                yield return (field.FieldType, field.GetValue(value));
+        }
+    }
+}
