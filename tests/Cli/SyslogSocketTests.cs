@@ -75,10 +75,11 @@ public sealed class SyslogSocketTests : IDisposable
     public async Task On_a_stream_each_message_is_one_line_however_long_it_is()
     {
         using Socket daemon = Listen(SocketType.Stream);
+        string tooLong = new('x', 9000);
         using (AgentLog log = await OpenAsync())
         {
             log.CreateLogger("agent").LogInformation("one\n<0>two");
-            log.CreateLogger("agent").LogInformation("{Text}", new string('x', 9000));
+            log.CreateLogger("agent").LogInformation("{Text}", tooLong);
             log.CreateLogger("agent").LogInformation("last");
         }
 

@@ -10,9 +10,14 @@ namespace Praetor.Tests.Host;
 public sealed class ReloadTests : IDisposable
 {
     private readonly TemporaryDirectory _files = new();
+    private readonly LogLines _log = new();
     private readonly string _address = AgentProcess.FreshAddress();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose()
+    {
+        _files.Dispose();
+        _log.Dispose();
+    }
 
     private string ConfigPath => Path.Combine(_files.Path, "agent.hcl");
 
@@ -97,7 +102,9 @@ public sealed class ReloadTests : IDisposable
         await agent.UntilAsync(async () => await HasServiceAsync(agent, "web"), "the service");
 
         await WriteAsync("service {");
-        await Task.Delay(3000, TestContext.Current.CancellationToken);
+        await agent.UntilAsync(
+            () => Task.FromResult(_log.All.Any(static line => line.Contains("error reloading configuration", StringComparison.Ordinal))),
+            "refusal of the file");
         Assert.True(await HasServiceAsync(agent, "web"));
 
         await WriteAsync("service { name = \"db\" }");
@@ -107,7 +114,7 @@ public sealed class ReloadTests : IDisposable
     private async Task<HostedAgent> StartAsync(string settings)
     {
         await WriteAsync(settings);
-        HostedAgent agent = await HostedAgent.StartAsync("alone", _address, isServer: true, [$$"""
+        HostedAgent agent = await HostedAgent.StartAsync(TimeProvider.System, _log, "alone", _address, isServer: true, [$$"""
             node_name = "alone", bind_addr = "{{_address}}", client_addr = "{{_address}}", server = true, bootstrap = true, data_dir = "{{Path.Combine(_files.Path, "data")}}"
             """], ConfigPath);
         await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "x")).Status == 200, "leader");
