@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
 using Praetor.Core;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Client;
 
@@ -56,18 +57,15 @@ internal static class ClientTransport
             return AddPem(file, trust) is { } error ? $"Error loading CA File: {error}" : null;
         }
 
-        if (settings.CaPath is not { } directory)
-            return null;
-        if (!Directory.Exists(directory))
-            return $"Error loading CA Path: open {directory}: no such file or directory";
-        trust = [];
-        foreach (var entry in Directory.EnumerateFiles(directory).Order(StringComparer.Ordinal))
+        try
         {
-            if (AddPem(entry, trust) is { } error)
-                return $"Error loading CA Path: {error}";
+            trust = settings.CaPath is { } path ? AuthorityFiles.ReadPath(path) : null;
+            return null;
         }
-
-        return null;
+        catch (IOException unreadable)
+        {
+            return $"Error loading CA Path: {unreadable.Message}";
+        }
     }
 
     private static string? AddPem(string path, X509Certificate2Collection trust)
@@ -89,14 +87,18 @@ internal static class ClientTransport
     {
         if (settings.ClientCertificate is not { } certificate)
             return null;
+        if (GoFile.TryReadText(certificate, out var chain) is { } chainError)
+            return chainError;
+        if (GoFile.TryReadText(settings.ClientKey ?? certificate, out var key) is { } keyError)
+            return keyError;
         try
         {
-            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificate, settings.ClientKey)];
+            options.ClientCertificateContext = KeyPair.Read(chain, key);
             return null;
         }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        catch (CryptographicException unusable)
         {
-            return e is CryptographicException ? "tls: failed to find any PEM data in certificate input" : GoFile.Explain(certificate, e);
+            return PemEncoding.TryFind(chain, out _) ? unusable.Message : "tls: failed to find any PEM data in certificate input";
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Praetor.Core;
 
 namespace Praetor.Api.Client;
 
@@ -166,6 +167,8 @@ public sealed class ConsulClient : IDisposable
             SocketException socket => $"{network}: connect: {socket.Message}",
             // SslStream's words for an answer that is no TLS.
             AuthenticationException tls when tls.Message.Contains("frame size", StringComparison.Ordinal) => "http: server gave HTTP response to HTTPS client",
+            { } inner when CertificateFault.AlertIn(inner) is { } alert => alert,
+            AuthenticationException tls => tls.GetBaseException().Message,
             IOException => "EOF",
             { } inner => inner.Message,
             null => error.Message,

@@ -20,7 +20,7 @@ internal sealed class PlanParts(ProxyServices services)
     private readonly Kept<Cluster> _clusters = new(static cluster => cluster.Remove());
     private readonly Kept<AccessLog?> _logs = new(static log => log?.Dispose());
     private readonly Kept<Credential?> _credentials = new();
-    private readonly Kept<X509Certificate2Collection?> _roots = new();
+    private readonly Kept<X509Certificate2?> _roots = new();
     private readonly Kept<TokenVerifier> _verifiers = new();
     private readonly Kept<Regex?> _patterns = new();
     private readonly Kept<RateLimiter> _limiters = new();
@@ -122,12 +122,10 @@ internal sealed class PlanParts(ProxyServices services)
 
     private Credential? CredentialOf(string name, ProxyCertificate source) => _credentials.Get(source.ChainPem, () => Try(name, () => new Credential(source)));
 
-    private TrustBundle BundleOf(string peer, string trustDomain, IReadOnlyList<string> pems) => new(peer, trustDomain, [.. pems.SelectMany(pem => _roots.Get(pem, () => Try($"roots of {trustDomain}", () =>
-    {
-        var roots = new X509Certificate2Collection();
-        roots.ImportFromPem(pem);
-        return roots;
-    })) ?? [])]);
+    /// <summary>A root may be followed by its chain. The CAs above it also sign others, so they vouch for no identity.</summary>
+    private TrustBundle BundleOf(string peer, string trustDomain, IReadOnlyList<string> pems) => new(peer, trustDomain,
+        [.. pems.Select(pem => _roots.Get(pem, () => Try($"roots of {trustDomain}", () => X509Certificate2.CreateFromPem(pem))))
+            .OfType<X509Certificate2>()]);
 
     private ListenerRules MetricsListener()
     {

@@ -1,9 +1,9 @@
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Security;
+using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
@@ -75,7 +75,7 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
     private static ProxyCertificate ReadPair(ReadOnlyMemory<byte> files)
     {
         string[] pair = Encoding.UTF8.GetString(files.Span).Split('\0');
-        X509Certificate2.CreateFromPem(pair[0], pair[1]).Dispose();
+        KeyPair.Read(pair[0], pair[1]).TargetCertificate.Dispose();
         return new ProxyCertificate(pair[0], pair[1]);
     }
 

@@ -1,9 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using Praetor.Core;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Executable;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
+using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Host;
 
@@ -89,8 +92,47 @@ public sealed class HttpsTests : IAsyncLifetime
     {
         await using HostedAgent agent = await StartAsync("verify_incoming = true");
 
-        Assert.Equal(1, (await RunAsync(("CONSUL_HTTP_SSL_VERIFY", "false"))).Code);
+        (int code, string error) = await RunAsync(("CONSUL_HTTP_SSL_VERIFY", "false"));
+        Assert.Equal(1, code);
+        Assert.Contains("The client certificate is refused: tls: certificate required, but none was sent", error, StringComparison.Ordinal);
         Assert.Equal((0, ""), await RunAsync(("CONSUL_HTTP_SSL_VERIFY", "false"), ("CONSUL_CLIENT_CERT", FileOf("dc1-client-consul-0.pem")), ("CONSUL_CLIENT_KEY", FileOf("dc1-client-consul-0-key.pem"))));
+    }
+
+    [Fact]
+    public async Task A_refused_client_gets_an_alert_in_TLS_1_2_and_an_answer_in_TLS_1_3_and_changes_nothing()
+    {
+        await using HostedAgent agent = await StartAsync("verify_incoming = true");
+        TestCertificate stranger = TestCertificate.Root("other").Leaf("cli");
+        const string Refused = "400 The client certificate is refused: ";
+
+#pragma warning disable CA5398 // The versions differ.
+        Assert.Equal("remote error: tls: handshake failure", await PutAsync(SslProtocols.Tls12, HttpVersion.Version11, null));
+        Assert.Equal("remote error: tls: unknown ca", await PutAsync(SslProtocols.Tls12, HttpVersion.Version20, stranger));
+        foreach (Version version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
+        {
+            Assert.Equal($"{Refused}tls: certificate required, but none was sent\n", await PutAsync(SslProtocols.Tls13, version, null));
+            Assert.Equal($"{Refused}x509: certificate signed by unknown authority \"CN=other\"\n",
+                await PutAsync(SslProtocols.Tls13, version, stranger));
+        }
+#pragma warning restore CA5398
+
+        Assert.Equal(404, (await agent.GetAsync("/v1/kv/a")).Status);
+
+        async Task<string?> PutAsync(SslProtocols protocol, Version version, TestCertificate? own)
+        {
+            using HttpClient client = Http2Client(protocol, own);
+            client.DefaultRequestVersion = version;
+            try
+            {
+                using HttpResponseMessage answer =
+                    await client.PutAsync("/v1/kv/a", new StringContent("x"), TestContext.Current.CancellationToken);
+                return $"{(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)}";
+            }
+            catch (HttpRequestException refused)
+            {
+                return CertificateFault.AlertIn(refused) ?? refused.ToString();
+            }
+        }
     }
 
     [Fact]
@@ -171,9 +213,14 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     /// <summary>A client that has one connection for all requests, and sends headers in Latin-1.</summary>
-    private HttpClient Http2Client() => new(new SocketsHttpHandler
+    private HttpClient Http2Client(SslProtocols protocols = default, TestCertificate? own = null) => new(new SocketsHttpHandler
     {
-        SslOptions = { RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate!.Subject == "CN=server.dc1.consul" },
+        SslOptions =
+        {
+            RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate!.Subject == "CN=server.dc1.consul",
+            EnabledSslProtocols = protocols,
+            ClientCertificateContext = own is null ? null : KeyPair.Read(own.Pem, own.KeyPem),
+        },
         RequestHeaderEncodingSelector = static (_, _) => System.Text.Encoding.Latin1,
     })
     {

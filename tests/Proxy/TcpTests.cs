@@ -237,6 +237,19 @@ public sealed class TcpTests : ProxyTest
         await client.TalkToAsync(await App.AcceptAsync());
     }
 
+    [Fact]
+    public async Task The_CAs_in_the_chain_of_a_root_vouch_for_no_caller()
+    {
+        await StartAsync("tcp");
+        Db.Change = static setup => setup with { Roots = [TestRoot.Other.Pem + TestRoot.Company.Pem] };
+        await ApplyAsync();
+        ProxyCertificate sibling = TestRoot.Sibling.LeafOf("web");
+
+        await AssertRefusedAsync(ConnectAsAsync(sibling with { ChainPem = sibling.ChainPem + TestRoot.Sibling.Pem }));
+        await AssertRefusedAsync(ConnectAsAsync(TestRoot.Company.LeafOf("web")));
+        await (await ConnectAsAsync(TestRoot.Other.LeafOf("web"))).TalkToAsync(await App.AcceptAsync());
+    }
+
     [Theory]
     [InlineData("db.corp", true, "")]
     [InlineData("", true, "")]

@@ -9,18 +9,23 @@ namespace Praetor.Tests.Proxy;
 /// <summary>A root and an intermediate that sign whatever a test asks for.</summary>
 internal sealed class TestRoot
 {
-    public static readonly TestRoot Local = new("local");
-    public static readonly TestRoot Other = new("other");
+    private static readonly DateTimeOffset s_now = DateTimeOffset.UtcNow;
 
-    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+    public static readonly TestRoot Local = new("local");
+    public static readonly TestRoot Company = new("company");
+
+    /// <summary>These two are not self-signed: the company has signed them.</summary>
+    public static readonly TestRoot Other = new("other", Company), Sibling = new("sibling", Company);
+
     private readonly ConcurrentDictionary<string, ProxyCertificate> _leaves = new();
+    private readonly X509Certificate2 _root;
     private readonly X509Certificate2 _signer;
 
-    private TestRoot(string name)
+    private TestRoot(string name, TestRoot? parent = null)
     {
-        X509Certificate2 root = Make($"{name} root", null, X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        _signer = Make($"{name} signer", root, X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        Pem = CertificateForm.Pem(root);
+        _root = Make($"{name} root", parent?._root, X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        _signer = Make($"{name} signer", _root, X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        Pem = CertificateForm.Pem(_root);
     }
 
     public string Pem { get; }
@@ -39,7 +44,7 @@ internal sealed class TestRoot
     {
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256) { CertificateExtensions = { extension } };
-        (DateTimeOffset from, DateTimeOffset to) = (_now.AddDays(-1), _now.AddHours(hours));
+        (DateTimeOffset from, DateTimeOffset to) = (s_now.AddDays(-1), s_now.AddHours(hours));
         return signer is null ? request.CreateSelfSigned(from, to) : request.Create(signer, from, to, RandomNumberGenerator.GetBytes(8)).CopyWithPrivateKey(key);
     }
 }

@@ -66,7 +66,7 @@ public sealed class MeshCertificateTests : IDisposable
         using var sent = new X509Chain();
         sent.ChainPolicy.ExtraStore.Add(intermediate);
 
-        Assert.True(TlsMaterial.Verify([root.Certificate], leaf, sent, TlsMaterial.ServerPurpose, out bool isOfMesh));
+        Assert.Null(TlsMaterial.FaultOf([root.Certificate], leaf, sent, TlsMaterial.ServerPurpose, out bool isOfMesh));
         Assert.True(isOfMesh);
     }
 

@@ -107,6 +107,32 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Agents_trust_the_issuing_CA_that_they_list_and_a_caller_of_another_one_learns_why_it_is_refused()
+    {
+        using Certificates issuing = new("Issuing", _files.Ca), sibling = new("Sibling", _files.Ca);
+        await using RpcPair trusted = await PairAsync(issuing), refused = await PairAsync(sibling);
+
+        await CallAsync(trusted);
+        Exception failed = await Assert.ThrowsAsync<ServerCallException>(() => CallAsync(refused));
+
+        const string Reason = "the certificate of the caller is refused: x509: certificate signed by unknown authority \"CN=Sibling\"";
+        Assert.EndsWith(Reason, failed.Message, StringComparison.Ordinal);
+
+        Task<RpcPair> PairAsync(Certificates caller) =>
+            RpcPair.StartAsync(new RpcPairOptions { ServerTls = ContextOf(issuing), ClientTls = ContextOf(caller) });
+
+        static async Task CallAsync(RpcPair pair) =>
+            await pair.Client.CallAsync(pair.To, ServerMethod.Http, default, TimeSpan.FromSeconds(30), default);
+
+        TlsContext ContextOf(Certificates issuer)
+        {
+            (string certificate, string key) = issuer.Issue("server.dc1.consul");
+            var files = new TlsSettings { CaFile = issuing.CaFile, CertFile = certificate, KeyFile = key };
+            return TlsContext.Load(files with { VerifyIncoming = true, VerifyOutgoing = true });
+        }
+    }
+
+    [Fact]
     public async Task New_connections_use_reloaded_certificates()
     {
         TlsContext serverTls = _files.ContextOf("ca server", "s")!;

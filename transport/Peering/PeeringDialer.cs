@@ -15,21 +15,17 @@ public sealed class PeeringDialer(TimeProvider time)
     /// <inheritdoc cref="DialPeer"/>
     public async Task<IPeeringConnection> DialAsync(string address, string serverName, IReadOnlyList<string> roots, CancellationToken cancellation)
     {
-        X509ChainPolicy trust = OfflineTrust.Policy([]);
         SslStream? stream = null;
         try
         {
-            foreach (string root in roots)
-                trust.CustomTrustStore.ImportFromPem(root);
+            // A root may be followed by its chain. The CAs above it do not vouch for the peer.
+            SslClientAuthenticationOptions options =
+                OfflineTrust.ClientOptions([.. roots.Select(static root => X509Certificate2.CreateFromPem(root))]);
+            options.TargetHost = serverName;
+            options.ApplicationProtocols = [PeeringConnection.Protocol];
+            (options.AllowRenegotiation, options.AllowTlsResume) = (false, false);
             stream = new SslStream(new NetworkStream(await Dialer.ConnectAsync(address, source: null, cancellation).ConfigureAwait(false), ownsSocket: true));
-            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-            {
-                TargetHost = serverName,
-                CertificateChainPolicy = trust,
-                ApplicationProtocols = [PeeringConnection.Protocol],
-                AllowRenegotiation = false,
-                AllowTlsResume = false,
-            }, cancellation).ConfigureAwait(false);
+            await stream.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             // Every service of the peer has a certificate of the same root. Only servers get this exact name.
             if (stream.RemoteCertificate is not X509Certificate2 shown || !shown.MatchesHostname(serverName, allowWildcards: false, allowCommonName: false))
                 throw new IOException($"the certificate is not valid for {serverName}");

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>Presents both halves of a connection's pipe as one stream, as TLS needs it. Closes neither half.</summary>
-public sealed class PipeStream(IDuplexPipe pipe) : Stream
+public class PipeStream(IDuplexPipe pipe) : Stream
 {
     private readonly Stream _input = pipe.Input.AsStream(leaveOpen: true);
     private readonly Stream _output = pipe.Output.AsStream(leaveOpen: true);

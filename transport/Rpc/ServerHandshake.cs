@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Tls;
@@ -84,24 +85,56 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
     {
         if (tls is not { HasCertificate: true })
         {
-            if (drops.CountToTell(RpcDrop.TlsFailed, out string more))
-                RpcLog.TlsFailed(log, transport.RemoteEndPoint, "no certificate is configured here" + more);
+            ReportTls(transport, "no certificate is configured here");
             return null;
         }
 
         var secured = new SslStream(new PipeStream(transport.Transport));
         try
         {
-            await secured.AuthenticateAsServerAsync(tls.NodeOptions(role => _proven = role), cancellation).ConfigureAwait(false);
-            return secured;
+            CertificateFault? fault = CertificateFault.Missing;
+            SslServerAuthenticationOptions settings = tls.NodeOptions(judged => (_proven, fault) = judged);
+            await secured.AuthenticateAsServerAsync(settings, cancellation).ConfigureAwait(false);
+            if (fault is null)
+                return secured;
+            ReportTls(transport, fault.Text);
+            await using (secured.ConfigureAwait(false))
+                await SendRefusalAsync(secured, fault, cancellation).ConfigureAwait(false);
+            return null;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
         {
-            if (drops.CountToTell(RpcDrop.TlsFailed, out string more))
-                RpcLog.TlsFailed(log, transport.RemoteEndPoint, failure.Message + more);
+            ReportTls(transport, failure.GetBaseException().Message);
             await secured.DisposeAsync().ConfigureAwait(false);
             return null;
         }
+    }
+
+    /// <summary>Waits for the first bytes: closing a connection with unread ones resets it, and the reason might be lost.</summary>
+    private static async Task SendRefusalAsync(SslStream secured, CertificateFault fault, CancellationToken cancellation)
+    {
+        string reason = $"the certificate of the caller is refused: {fault.Text}";
+        var answer = new FrameBuffer();
+        try
+        {
+            answer.Append(FrameType.Refused, FrameFlags.None, 0, 0, System.Text.Encoding.UTF8.GetBytes(reason));
+            await secured.ReadAtLeastAsync(new byte[1], 1, throwOnEndOfStream: true, cancellation).ConfigureAwait(false);
+            await secured.WriteAsync(answer.Memory, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception gone) when (gone is IOException or OperationCanceledException)
+        {
+            // The refusal is counted and logged already.
+        }
+        finally
+        {
+            answer.Release();
+        }
+    }
+
+    private void ReportTls(ConnectionContext transport, string reason)
+    {
+        if (drops.CountToTell(RpcDrop.TlsFailed, out string more))
+            RpcLog.TlsFailed(log, transport.RemoteEndPoint, reason + more);
     }
 
     private async Task<AcceptedConnection?> GreetAsync(ConnectionContext transport, PipeReader input, Stream output, CancellationToken cancellation)

@@ -45,8 +45,8 @@ internal static class MeshCertificates
         {
             // Several meshes can share a root. A datacenter that has moved to another mesh still has roots of its former trust domain.
             foreach (AuthorityRoot root in authority.Roots.Where(root => id.TrustDomain == authority.TrustDomain || id.TrustDomain == $"{root.ExternalTrustDomain}.consul"))
-                roots.ImportFromPem(root.Certificate);
-            return TlsMaterial.Verify(roots, certificate, sent, TlsMaterial.ClientPurpose, out _);
+                roots.Add(X509Certificate2.CreateFromPem(root.Certificate));
+            return TlsMaterial.FaultOf(roots, certificate, sent, TlsMaterial.ClientPurpose, out _) is null;
         }
         finally
         {

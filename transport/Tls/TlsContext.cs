@@ -63,26 +63,26 @@ public sealed class TlsContext
     /// <summary>Returns a copy that verifies servers in the same way, and presents no certificate.</summary>
     public TlsContext WithoutCertificate() => new(Volatile.Read(ref _material).WithoutCertificate());
 
-    /// <summary>Options for a listener whose callers have no roles, such as HTTPS.</summary>
-    public SslServerAuthenticationOptions ServerOptions()
+    /// <summary>Options for one connection to a listener whose callers have no roles, such as HTTPS.</summary>
+    /// <param name="judged">
+    /// Receives the fault of the caller's certificate, or null, during the handshake. The handshake succeeds either way, so that the
+    /// listener can send the reason: it must serve the caller only after it has received null.
+    /// </param>
+    public SslServerAuthenticationOptions ServerOptions(Action<CertificateFault?> judged)
     {
         TlsMaterial material = Volatile.Read(ref _material);
-        return ListenerOptions(material, (_, certificate, chain, _) =>
-            !material.Settings.VerifyIncoming || TlsMaterial.Verify(material.Authorities, certificate, chain, TlsMaterial.ClientPurpose, out _));
+        return ListenerOptions(material, (certificate, sent) => judged(material.Settings.VerifyIncoming
+            ? TlsMaterial.FaultOf(material.Authorities, certificate, sent, TlsMaterial.ClientPurpose, out _)
+            : null));
     }
 
     /// <summary>Options for one connection to the server port.</summary>
-    /// <param name="proven">Receives the highest role that the caller may claim, during the handshake.</param>
-    internal SslServerAuthenticationOptions NodeOptions(Action<CallerRole> proven)
+    /// <param name="judged">As for <see cref="ServerOptions"/>, with the highest role that the caller may claim.</param>
+    internal SslServerAuthenticationOptions NodeOptions(Action<(CallerRole Role, CertificateFault? Fault)> judged)
     {
         TlsMaterial material = Volatile.Read(ref _material);
-        SslServerAuthenticationOptions options = ListenerOptions(material, (_, certificate, chain, _) =>
-        {
-            CallerRole? role = RoleOf(material, certificate, chain);
-            proven(role ?? throw CertificateRefusal.NotTrusted(certificate));
-            return role.HasValue;
-        });
-        // A resumed session lacks the caller's intermediate certificates.
+        SslServerAuthenticationOptions options =
+            ListenerOptions(material, (certificate, sent) => judged(RoleOf(material, certificate, sent)));
         options.AllowTlsResume = false;
         return options;
     }
@@ -102,13 +102,14 @@ public sealed class TlsContext
             CertificateChainPolicy = OfflineTrust.Policy([]),
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                !material.IsOfOperator(certificate, chain, TlsMaterial.ServerPurpose) ? throw CertificateRefusal.NotTrusted(certificate)
-                : material.Settings.VerifyServerHostname && !IsServer(certificate, hostname) ? throw CertificateRefusal.OtherName(certificate, hostname)
-                : true,
+                material.FaultAsOperators(certificate, chain, TlsMaterial.ServerPurpose) is { } fault ? throw fault.ToException()
+                : material.Settings.VerifyServerHostname && !IsServer(certificate, hostname)
+                    ? throw CertificateFault.OtherName(certificate, hostname).ToException()
+                    : true,
         };
     }
 
-    private static SslServerAuthenticationOptions ListenerOptions(TlsMaterial material, RemoteCertificateValidationCallback accept) => new()
+    private static SslServerAuthenticationOptions ListenerOptions(TlsMaterial material, Action<X509Certificate?, X509Chain?> judge) => new()
     {
         ServerCertificateContext = material.Certificate,
         ClientCertificateRequired = material.Settings.VerifyIncoming,
@@ -116,22 +117,35 @@ public sealed class TlsContext
         CipherSuitesPolicy = material.CipherSuites,
         CertificateChainPolicy = OfflineTrust.Policy([]),
         AllowRenegotiation = false,
-        RemoteCertificateValidationCallback = accept,
+        // A resumed session lacks the caller's intermediate certificates.
+        AllowTlsResume = !material.Settings.VerifyIncoming,
+#pragma warning disable CA5359 // The listener refuses the caller. SslStream would close the connection without a word.
+        RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+        {
+            judge(certificate, chain);
+            return true;
+        },
+#pragma warning restore CA5359
     };
 
-    /// <summary>Returns the highest role that a certificate allows; null refuses the connection (gossip-raft 8.1, datacenters 7).</summary>
-    private CallerRole? RoleOf(TlsMaterial material, X509Certificate? certificate, X509Chain? sent)
+    /// <summary>Returns the highest role that a certificate allows, or why it is refused (gossip-raft 8.1, datacenters 7).</summary>
+    private (CallerRole, CertificateFault?) RoleOf(TlsMaterial material, X509Certificate? certificate, X509Chain? sent)
     {
         TlsSettings settings = material.Settings;
         if (!settings.VerifyIncoming)
-            return CallerRole.Server;
-        if (material.IsOfOperator(certificate, sent, TlsMaterial.ClientPurpose))
-            return !settings.VerifyServerHostname || IsServer(certificate, settings.ServerHostname) ? CallerRole.Server : CallerRole.Client;
+            return (CallerRole.Server, null);
+        if (material.FaultAsOperators(certificate, sent, TlsMaterial.ClientPurpose) is not { } fault)
+        {
+            bool isServer = !settings.VerifyServerHostname || IsServer(certificate, settings.ServerHostname);
+            return (isServer ? CallerRole.Server : CallerRole.Client, null);
+        }
+
         if (AgentAuthority is null)
-            return null;
+            return (CallerRole.Newcomer, fault);
         if (certificate is null)
-            return CallerRole.Newcomer;
-        return certificate is X509Certificate2 leaf && MeshCertificates.IsAgent(leaf, sent, AgentAuthority(), settings.Datacenter) ? CallerRole.Client : null;
+            return (CallerRole.Newcomer, null);
+        bool isAgent = certificate is X509Certificate2 leaf && MeshCertificates.IsAgent(leaf, sent, AgentAuthority(), settings.Datacenter);
+        return isAgent ? (CallerRole.Client, null) : (CallerRole.Newcomer, fault);
     }
 
     private void Combine(TlsMaterial files, ReceivedTls? received)

@@ -11,6 +11,9 @@ internal sealed class TlsMaterial
     public static readonly Oid ServerPurpose = new("1.3.6.1.5.5.7.3.1");
     public static readonly Oid ClientPurpose = new("1.3.6.1.5.5.7.3.2");
 
+    private static readonly CertificateFault s_ofMesh =
+        new(TlsAlert.BadCertificate, "x509: the service mesh has issued the certificate, and it does not identify an agent here");
+
     private readonly X509Certificate2Collection _authorities;
 
     private TlsMaterial(TlsSettings settings, X509Certificate2Collection authorities, SslStreamCertificateContext? certificate)
@@ -53,75 +56,61 @@ internal sealed class TlsMaterial
         var authorities = new X509Certificate2Collection(_authorities);
         authorities.ImportFromPem(received.Authorities);
         TlsSettings settings = Settings with { VerifyServerHostname = Settings.VerifyServerHostname || received.VerifyServerHostname };
-        return new TlsMaterial(settings, authorities, Certificate ?? CertificateOf(X509Certificate2.CreateFromPem(received.Chain, received.PrivateKey), received.Chain));
+        return new TlsMaterial(settings, authorities, Certificate ?? KeyPair.Read(received.Chain, received.PrivateKey));
     }
 
     public TlsMaterial WithoutCertificate() => new(Settings, _authorities, null);
 
     /// <summary>
-    /// True if the operator has issued the certificate. Those of the mesh never count, even if its root is among the CAs: their holders choose the names.
+    /// Returns null if the operator has issued the certificate. Those of the mesh never count, even if its root is among the CAs: their
+    /// holders choose the names.
     /// </summary>
-    public bool IsOfOperator(X509Certificate? certificate, X509Chain? sent, Oid purpose) => Verify(_authorities, certificate, sent, purpose, out bool isOfMesh) && !isOfMesh;
+    public CertificateFault? FaultAsOperators(X509Certificate? certificate, X509Chain? sent, Oid purpose) =>
+        FaultOf(_authorities, certificate, sent, purpose, out bool isOfMesh) ?? (isOfMesh ? s_ofMesh : null);
 
-    /// <summary>
-    /// True if the certificate was issued by one of the CAs for this purpose. Certificates sent by the peer may serve as intermediates.
-    /// </summary>
-    public static bool Verify(X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? sent, Oid purpose, out bool isOfMesh)
+    /// <summary>Returns null if a CA has issued the certificate for this purpose. Those sent with it may be intermediates.</summary>
+    public static CertificateFault? FaultOf(
+        X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? sent, Oid purpose, out bool isOfMesh)
     {
         isOfMesh = false;
         if (certificate is null)
-            return false;
-        using var chain = new X509Chain();
-        X509ChainPolicy policy = chain.ChainPolicy = OfflineTrust.Policy(authorities);
+            return CertificateFault.Missing;
+        X509ChainPolicy policy = OfflineTrust.Policy(authorities);
         policy.ApplicationPolicy.Add(purpose);
         if (sent is not null)
             policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        X509Certificate2 leaf = certificate as X509Certificate2 ?? new X509Certificate2(certificate);
-        bool isTrusted = chain.Build(leaf);
-        // The root does not count: an operator may use one for both purposes.
-        for (int i = 0; i < chain.ChainElements.Count - 1; i++)
-            isOfMesh |= MeshCertificates.UriOf(chain.ChainElements[i].Certificate) is not null;
-        foreach (X509ChainElement element in chain.ChainElements)
-            element.Certificate.Dispose();
-        return isTrusted;
+        bool hasUri = false;
+        CertificateFault? fault = OfflineTrust.Judge(certificate as X509Certificate2 ?? new X509Certificate2(certificate), policy, chain =>
+        {
+            CertificateFault? found = OfflineTrust.FaultOf(chain, out int length);
+            // The listed CA does not count: an operator may use one for both purposes.
+            for (int i = 0; i < length - 1; i++)
+                hasUri |= MeshCertificates.UriOf(chain.ChainElements[i].Certificate) is not null;
+            return found;
+        });
+        isOfMesh = hasUri;
+        return fault;
     }
 
     private static X509Certificate2Collection LoadAuthorities(TlsSettings settings)
     {
-        var authorities = new X509Certificate2Collection();
-        if (settings.CaFile.Length > 0)
-            AddAuthorities(authorities, settings.CaFile, "Error loading CA File");
-        if (settings.CaPath.Length == 0)
-            return authorities;
-        if (!Directory.Exists(settings.CaPath))
-            throw new TlsSettingsException($"Error loading from CAPath: {settings.CaPath}: no such directory");
-        foreach (string file in Directory.EnumerateFiles(settings.CaPath).Order(StringComparer.Ordinal))
-            AddAuthorities(authorities, file, "Error loading from CAPath");
-        return authorities.Count > 0 ? authorities : throw new TlsSettingsException("Error loading from CAPath: no CAs found");
+        X509Certificate2Collection authorities = Read(AuthorityFiles.ReadFile, settings.CaFile, "Error loading CA File");
+        authorities.AddRange(Read(AuthorityFiles.ReadPath, settings.CaPath, "Error loading from CAPath"));
+        return authorities.Count > 0 || settings.CaPath.Length == 0
+            ? authorities
+            : throw new TlsSettingsException("Error loading from CAPath: no CAs found");
     }
 
-    private static void AddAuthorities(X509Certificate2Collection authorities, string file, string failure)
+    private static X509Certificate2Collection Read(Func<string, X509Certificate2Collection> read, string path, string failure)
     {
-        int before = authorities.Count;
         try
         {
-            authorities.ImportFromPemFile(file);
+            return path.Length > 0 ? read(path) : [];
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (IOException cause)
         {
-            throw new TlsSettingsException($"{failure}: {file}: {cause.Message}", cause);
+            throw new TlsSettingsException($"{failure}: {cause.Message}", cause);
         }
-
-        if (authorities.Count == before)
-            throw new TlsSettingsException($"{failure}: {file}: no certificates in it");
-    }
-
-    private static SslStreamCertificateContext CertificateOf(X509Certificate2 leaf, string chain)
-    {
-        var intermediates = new X509Certificate2Collection();
-        intermediates.ImportFromPem(chain);
-        intermediates.RemoveAt(0);
-        return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
     }
 
     private static SslStreamCertificateContext? LoadCertificate(TlsSettings settings)
@@ -130,7 +119,7 @@ internal sealed class TlsMaterial
             return null;
         try
         {
-            return CertificateOf(X509Certificate2.CreateFromPemFile(settings.CertFile, settings.KeyFile), File.ReadAllText(settings.CertFile));
+            return KeyPair.Read(File.ReadAllText(settings.CertFile), File.ReadAllText(settings.KeyFile));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {

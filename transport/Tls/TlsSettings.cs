@@ -6,7 +6,7 @@ public sealed record TlsSettings
     /// <summary>ca_file: one or more CA certificates. Optional.</summary>
     public string CaFile { get; init; } = "";
 
-    /// <summary>ca_path: a folder of CA certificates. Optional.</summary>
+    /// <summary>ca_path: such a file, or a folder of them with its subfolders. Optional.</summary>
     public string CaPath { get; init; } = "";
 
     /// <summary>cert_file: this node's certificate, followed by its intermediates. Optional.</summary>

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Transport.Rpc;
+using Praetor.Core;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Http.Connections;
@@ -25,6 +25,8 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
 
     private static readonly List<SslApplicationProtocol> s_protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
 
+    private readonly LogPace _pace = new(kinds: (int)TlsAlert.UnknownCa + 1, pauseMs: 10_000);
+
     /// <summary>Connection middleware.</summary>
     public ConnectionDelegate Wrap(ConnectionDelegate next) => connection => SecureAsync(connection, next);
 
@@ -36,11 +38,11 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
             return;
         }
 
-        var raw = new PipeStream(connection.Transport);
+        var raw = new HandshakeStream(connection.Transport);
         var secured = new SslStream(raw, leaveInnerStreamOpen: true);
         await using (secured.ConfigureAwait(false))
         {
-            if (!await TryHandshakeAsync(connection, secured).ConfigureAwait(false))
+            if (!await TryHandshakeAsync(connection, raw, secured).ConfigureAwait(false))
                 return;
 
             var features = new TlsFeatures(secured);
@@ -63,7 +65,7 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
         }
     }
 
-    private async Task<bool> TryHandshakeAsync(ConnectionContext connection, SslStream secured)
+    private async Task<bool> TryHandshakeAsync(ConnectionContext connection, HandshakeStream raw, SslStream secured)
     {
         string refusal = PlainRefusal;
         using var limit = new CancellationTokenSource(handshakeTimeout, time);
@@ -71,17 +73,27 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
         {
             if (!await IsPlainAsync(connection.Transport.Input, limit.Token).ConfigureAwait(false))
             {
-                SslServerAuthenticationOptions options = tls.ServerOptions();
+                CertificateFault? fault = CertificateFault.Missing;
+                SslServerAuthenticationOptions options = tls.ServerOptions(judged => fault = judged);
                 options.ApplicationProtocols = s_protocols;
-                await secured.AuthenticateAsServerAsync(options, limit.Token).ConfigureAwait(false);
-                return true;
+                await raw.AuthenticateAsync(secured, options, limit.Token).ConfigureAwait(false);
+                if (fault is null)
+                {
+                    await raw.ReleaseAsync(limit.Token).ConfigureAwait(false);
+                    return true;
+                }
+
+                if (_pace.MayWrite((int)fault.Alert, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+                    CertificateAnswer.Log(log, connection.RemoteEndPoint?.ToString() ?? "", fault.Text + LogPace.More(leftOut));
+                await CertificateAnswer.SendAsync(raw, secured, fault, limit.Token).ConfigureAwait(false);
+                return false;
             }
 
             await connection.Transport.Output.WriteAsync(s_plainAnswer, limit.Token).ConfigureAwait(false);
         }
         catch (Exception refused) when (refused is AuthenticationException or IOException or OperationCanceledException)
         {
-            refusal = refused.Message;
+            refusal = refused.GetBaseException().Message;
         }
 
         HttpLog.HandshakeFailed(log, connection.RemoteEndPoint?.ToString() ?? "", refusal);

@@ -22,10 +22,10 @@ internal sealed class Caller
     public string Description { get; }
 
     /// <summary>Describes the first certificate of a verified chain, as seen by the proxy with the identity <paramref name="by"/>.</summary>
-    public static Caller Of(SpiffeId id, X509Chain chain, SpiffeId? by)
+    public static Caller Of(SpiffeId id, X509Certificate2[] chain, SpiffeId? by)
     {
-        X509Certificate2 leaf = chain.ChainElements[0].Certificate;
-        string[] pems = [.. chain.ChainElements.Select(static element => Uri.EscapeDataString(element.Certificate.ExportCertificatePem() + "\n"))];
+        X509Certificate2 leaf = chain[0];
+        string[] pems = [.. chain.Select(static each => Uri.EscapeDataString(each.ExportCertificatePem() + "\n"))];
         string hash = Convert.ToHexStringLower(SHA256.HashData(leaf.RawDataMemory.Span));
         string names = string.Concat(NamesOf(leaf, DnsTag).Select(static name => $";DNS={Escape(name)}"));
         return new(id, $"By={Escape($"{by}")};Hash={hash};Cert=\"{pems[0]}\";Chain=\"{string.Concat(pems[..^1])}\";Subject=\"{Escape(leaf.Subject)}\";URI={Escape(id.ToString())}{names}");

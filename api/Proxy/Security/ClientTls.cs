@@ -33,7 +33,8 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
                 CipherSuitesPolicy = _suites,
                 ApplicationProtocols = isHttp2 ? s_http2 : null,
                 CertificateChainPolicy = files is null ? trust.NewPolicy() : MeshTrust.PolicyOf(files.Roots),
-                RemoteCertificateValidationCallback = (_, _, chain, errors) => isVerified = (fault = files is null ? FaultInMesh(chain, errors) : FaultOutside(chain, errors)) is null,
+                RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+                    isVerified = (fault = files is null ? FaultInMesh(chain) : FaultOutside(chain, errors)) is null,
             };
             await link.Secure().AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
         }
@@ -48,11 +49,13 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
             throw new AuthenticationException("the server was not verified");
     }
 
-    private string? FaultInMesh(X509Chain? chain, SslPolicyErrors errors) => trust.Verify(chain, errors, out string? fault) is not { } id ? fault
+    private string? FaultInMesh(X509Chain? chain) => trust.Verify(chain, out _, out string? fault) is not { } id ? fault
         : plan.Identities.Contains(id.ToString()) ? null : $"the certificate is that of {id}, not of {string.Join(" or ", plan.Identities)}";
 
-    private string? FaultOutside(X509Chain? chain, SslPolicyErrors errors) =>
-        MeshTrust.FaultOf(chain, errors) ?? (plan.ServerName.Length > 0 && errors != SslPolicyErrors.None ? $"the certificate is not valid for {plan.ServerName}" : null);
+    private string? FaultOutside(X509Chain? chain, SslPolicyErrors errors) => MeshTrust.FaultOf(chain, out _)
+        ?? (plan.ServerName.Length > 0 && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            ? $"the certificate is not valid for {plan.ServerName}"
+            : null);
 
     private Files ReadFiles()
     {

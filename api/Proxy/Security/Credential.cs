@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 
 namespace Praetor.Api.Proxy.Security;
@@ -16,9 +17,7 @@ internal sealed class Credential
     /// <summary>Reads certificate and key. See <see cref="IsUnreadable"/> for what it throws.</summary>
     public Credential(ProxyCertificate source)
     {
-        var chain = new X509Certificate2Collection();
-        chain.ImportFromPem(source.ChainPem);
-        Context = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(source.ChainPem, source.KeyPem), chain, offline: true);
+        Context = KeyPair.Read(source.ChainPem, source.KeyPem);
         ExpiresAt = Context.TargetCertificate.NotAfter.ToUniversalTime();
         Identity = Caller.IdentityOf(Context.TargetCertificate);
         HostNames = [.. Context.TargetCertificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())];
@@ -37,13 +36,13 @@ internal sealed class Credential
     public static bool IsUnreadable(Exception error) => error is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException or NotSupportedException;
 
     /// <summary>Returns the caller of a verified chain. Connections with the same certificate share it, because its description has some KB.</summary>
-    public Caller Remember(SpiffeId id, X509Chain chain)
+    public Caller Remember(SpiffeId id, X509Chain chain, int length)
     {
         string hash = chain.ChainElements[0].Certificate.GetCertHashString(HashAlgorithmName.SHA256);
         if (_callers.TryGetValue(hash, out Caller? known))
             return known;
         if (_callers.Count >= MaxCallers)
             _callers.Clear();
-        return _callers[hash] = Caller.Of(id, chain, Identity);
+        return _callers[hash] = Caller.Of(id, [.. chain.ChainElements.Take(length).Select(static each => each.Certificate)], Identity);
     }
 }

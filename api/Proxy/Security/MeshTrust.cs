@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
@@ -24,10 +23,10 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
     /// <summary>Returns the rules for one handshake. TLS adds the key usage that the other side needs.</summary>
     public static X509ChainPolicy PolicyOf(IEnumerable<X509Certificate2> roots) => OfflineTrust.Policy([.. roots]);
 
-    /// <summary>Returns what is wrong with a chain, its host names aside; null if nothing is.</summary>
-    public static string? FaultOf(X509Chain? chain, SslPolicyErrors errors) => chain is not { ChainElements.Count: > 0 } ? "no certificate"
-        : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == 0 ? null
-        : $"the certificate is not trusted: {(chain.ChainStatus is [var first, ..] ? first.StatusInformation.Trim() : "")}";
+    /// <summary>Returns what is wrong with a chain, its host names aside, or null. See <see cref="OfflineTrust.FaultOf"/>.</summary>
+    public static string? FaultOf(X509Chain? chain, out int length, X509Certificate2Collection? roots = null) =>
+        OfflineTrust.FaultOf(chain, out length, roots) is not { } fault ? null
+        : fault == CertificateFault.Missing ? "no certificate" : $"the certificate is not trusted: {fault.Text}";
 
     public X509ChainPolicy NewPolicy()
     {
@@ -50,19 +49,18 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
     }
 
     /// <summary>Returns the identity of a chain that was built by <see cref="NewPolicy"/>; null and the reason if it proves none.</summary>
-    public SpiffeId? Verify(X509Chain? chain, SslPolicyErrors errors, out string? fault)
+    public SpiffeId? Verify(X509Chain? chain, out int length, out string? fault)
     {
-        if ((fault = FaultOf(chain, errors)) is not null)
-            return null;
-        X509Certificate2 root = chain!.ChainElements[^1].Certificate;
-        if (Caller.IdentityOf(chain.ChainElements[0].Certificate) is not { } id || BundleOf(id) is not { } bundle || !Contains(bundle.Roots, root))
+        SpiffeId? id = chain is { ChainElements: [var leaf, ..] } ? Caller.IdentityOf(leaf.Certificate) : null;
+        if (FaultOf(chain, out length, (id is null ? null : BundleOf(id)?.Roots) ?? []) is { } inDomain)
         {
-            fault = "the certificate has no identity in the trust domain of its root";
+            fault = FaultOf(chain, out _) is null ? "the certificate has no identity in the trust domain of its root" : inDomain;
             return null;
         }
 
-        for (int at = 1; at < chain.ChainElements.Count - 1; at++)
-            Remember(id.TrustDomain, chain.ChainElements[at].Certificate);
+        for (int at = 1; at < length - 1; at++)
+            Remember(id!.TrustDomain, chain!.ChainElements[at].Certificate);
+        fault = null;
         return id;
     }
 
@@ -71,11 +69,8 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
         lock (s_intermediates)
         {
             X509Certificate2[] known = s_intermediates.GetValueOrDefault(trustDomain) ?? [];
-            if (!Contains(known, intermediate))
+            if (!OfflineTrust.Contains(known, intermediate))
                 s_intermediates[trustDomain] = [X509CertificateLoader.LoadCertificate(intermediate.RawData), .. known.Take(MaxIntermediates - 1)];
         }
     }
-
-    /// <summary>Compares all bytes: certificates count as equal if only issuer and serial number are.</summary>
-    private static bool Contains(IEnumerable<X509Certificate2> all, X509Certificate2 one) => all.Any(each => each.RawDataMemory.Span.SequenceEqual(one.RawDataMemory.Span));
 }

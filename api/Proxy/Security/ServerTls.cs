@@ -39,9 +39,9 @@ internal sealed class ServerTls(PlanServerTls plan, string protocol, Credential?
         if (plan.RequiresClient)
         {
             options.CertificateChainPolicy = trust.NewPolicy();
-            options.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+            options.RemoteCertificateValidationCallback = (_, _, chain, _) =>
             {
-                caller = trust.Verify(chain, errors, out fault) is { } id ? credential.Remember(id, chain!) : null;
+                caller = trust.Verify(chain, out int length, out fault) is { } id ? credential.Remember(id, chain!, length) : null;
                 return caller is not null;
             };
         }

@@ -91,7 +91,11 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
         if ((problem ?? settings.Problem()) is { } wrong)
             throw new AuthorityRefusedException($"error configuring provider: {wrong}");
         if (current.ClusterId.Length == 0)
-            current = current with { ClusterId = Guid.NewGuid().ToString() };
+        {
+            string? given = AuthoritySettings.ClusterIdOf(configuration.Settings.Span);
+            current = current with { ClusterId = string.IsNullOrEmpty(given) ? Guid.NewGuid().ToString() : given };
+        }
+
         AuthorityKeys keys;
         try
         {

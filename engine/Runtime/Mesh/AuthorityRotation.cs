@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.State.Mesh;
 
 namespace Praetor.Runtime.Mesh;
@@ -23,7 +24,7 @@ internal static class AuthorityRotation
         string id = IdOf(certificate);
         IEnumerable<string> crossed = crossSigned is not null ? [crossSigned] : current.ActiveRoot is { } active && active.Id == id ? active.Intermediates.Where(each => IsCrossSigned(each, certificate, now)) : [];
         string[] intermediates = [.. crossed, .. keys.Intermediates];
-        AuthorityRoot root = RootOf(certificate, id, $"{title} CA Primary Cert", intermediates, current.ClusterId);
+        AuthorityRoot root = RootOf(certificate, keys.Root, id, $"{title} CA Primary Cert", intermediates, current.ClusterId);
         // Certificates that were signed until now stay valid this long at most.
         TimeSpan trusted = 2 * (current.Configuration is { } before && before.Values.LeafTtl > configuration.Values.LeafTtl ? before.Values.LeafTtl : configuration.Values.LeafTtl);
         return current with
@@ -48,10 +49,12 @@ internal static class AuthorityRotation
         return certificate.NotAfter.ToUniversalTime() > now.UtcDateTime && Signer.HaveSameKey(certificate, root);
     }
 
-    private static AuthorityRoot RootOf(X509Certificate2 certificate, string id, string name, string[] intermediates, string clusterId)
+    private static AuthorityRoot RootOf(
+        X509Certificate2 certificate, string chain, string id, string name, string[] intermediates, string clusterId)
     {
         using RSA? rsa = certificate.GetRSAPublicKey();
         using ECDsa? ec = certificate.GetECDsaPublicKey();
+        bool isEd25519 = certificate.PublicKey.Oid.Value == KeyPair.Ed25519Oid;
         using X509Certificate2 signer = Signer.CertificateOf(certificate.ExportCertificatePem(), intermediates);
         return new AuthorityRoot
         {
@@ -62,11 +65,11 @@ internal static class AuthorityRotation
             ExternalTrustDomain = clusterId,
             NotBefore = certificate.NotBefore.ToUniversalTime(),
             NotAfter = certificate.NotAfter.ToUniversalTime(),
-            Certificate = CertificateForm.Pem(certificate),
+            Certificate = CertificateForm.Chain(chain) ?? throw new AuthorityRefusedException("the chain of the root is malformed"),
             Intermediates = intermediates,
             IsActive = true,
-            PrivateKeyType = rsa is null ? "ec" : "rsa",
-            PrivateKeyBits = rsa?.KeySize ?? ec?.KeySize ?? 0,
+            PrivateKeyType = isEd25519 ? "ed25519" : rsa is null ? "ec" : "rsa",
+            PrivateKeyBits = rsa?.KeySize ?? ec?.KeySize ?? (isEd25519 ? 256 : 0),
         };
     }
 }

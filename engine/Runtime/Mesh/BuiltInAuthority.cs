@@ -26,13 +26,21 @@ public sealed class BuiltInAuthority(SerialNumbers serials, TimeProvider time) :
     {
         // A datacenter that has become the primary lacks the key of the root, and needs a new one (datacenters 11.3).
         if (current is { Configuration: { Provider: Name } before, ActiveRoot: { } active } && before.Values.HasKeyOf(settings) && !Signer.IsOfSecondary(current))
-            return new AuthorityKeys(active.Certificate, [], current.SigningKey);
+        {
+            // Earlier releases stored the root without its chain.
+            string? given = CertificateForm.Chain(settings.RootCertificate);
+            bool hasMore = given is not null && given.StartsWith(active.Certificate, StringComparison.Ordinal);
+            return new AuthorityKeys(hasMore ? given! : active.Certificate, [], current.SigningKey);
+        }
+
         if (settings is { RootCertificate.Length: > 0, PrivateKey.Length: 0 })
             throw new AuthorityRefusedException("must provide a private key when providing a root cert");
         using SigningKey key = settings.PrivateKey.Length > 0 ? SigningKey.FromPem(settings.PrivateKey) : SigningKey.Create(settings.KeyType, settings.KeyBits);
-        using X509Certificate2 root = settings.RootCertificate.Length > 0
-            ? GivenRoot(settings.RootCertificate, key)
-            : Signer.NewRoot(key, current.ClusterId, await serials.NextAsync(cancellation).ConfigureAwait(false), time.GetUtcNow(), GoDuration.ToTimeSpan(settings.RootTtlNs));
+        if (settings.RootCertificate.Length > 0)
+            return new AuthorityKeys(GivenRoot(settings.RootCertificate, key), [], key.Export());
+        long serial = await serials.NextAsync(cancellation).ConfigureAwait(false);
+        TimeSpan lifetime = GoDuration.ToTimeSpan(settings.RootTtlNs);
+        using X509Certificate2 root = Signer.NewRoot(key, current.ClusterId, serial, time.GetUtcNow(), lifetime);
         return new AuthorityKeys(CertificateForm.Pem(root), [], key.Export());
     }
 
@@ -58,6 +66,8 @@ public sealed class BuiltInAuthority(SerialNumbers serials, TimeProvider time) :
     {
         long serial = await serials.NextAsync(cancellation).ConfigureAwait(false);
         using var signer = Signer.Of(current);
+        if (ConstraintsOf(signer.Certificate) is { HasPathLengthConstraint: true, PathLengthConstraint: 0 })
+            throw new AuthorityRefusedException("RootCert has a path length of 0, and other datacenters need one of at least 1");
         using X509Certificate2 signed = signer.SignAuthority(key, current, serial, time.GetUtcNow());
         return CertificateForm.Pem(signed);
     }
@@ -76,24 +86,18 @@ public sealed class BuiltInAuthority(SerialNumbers serials, TimeProvider time) :
         return signer;
     }
 
-    private static X509Certificate2 GivenRoot(string pem, SigningKey key)
+    /// <summary>Returns the root with the chain that follows it.</summary>
+    private static string GivenRoot(string pem, SigningKey key)
     {
-        X509Certificate2 root;
-        try
-        {
-            root = X509Certificate2.CreateFromPem(pem);
-        }
-        catch (CryptographicException)
-        {
-            throw new AuthorityRefusedException("RootCert is not a certificate in PEM form");
-        }
-
-        string? problem = !root.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.PublicKey.ExportSubjectPublicKeyInfo()) ? "PrivateKey does not belong to RootCert"
-            : root.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault()?.CertificateAuthority != true ? "RootCert is not the certificate of an authority"
-            : null;
-        if (problem is null)
-            return root;
-        root.Dispose();
-        throw new AuthorityRefusedException(problem);
+        string chain = CertificateForm.Chain(pem) ?? throw new AuthorityRefusedException("RootCert is not a certificate in PEM form");
+        using X509Certificate2 root = X509Certificate2.CreateFromPem(chain);
+        if (!root.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.PublicKey.ExportSubjectPublicKeyInfo()))
+            throw new AuthorityRefusedException("PrivateKey does not belong to RootCert");
+        return ConstraintsOf(root) is { CertificateAuthority: true }
+            ? chain
+            : throw new AuthorityRefusedException("RootCert is not the certificate of an authority");
     }
+
+    private static X509BasicConstraintsExtension? ConstraintsOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().FirstOrDefault();
 }

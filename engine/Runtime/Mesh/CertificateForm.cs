@@ -99,4 +99,24 @@ public static class CertificateForm
 
     /// <summary>A certificate in PEM, with a line end.</summary>
     public static string Pem(X509Certificate2 certificate) => certificate.ExportCertificatePem() + "\n";
+
+    /// <summary>The certificates of a text in PEM, without keys or other text. Null if one is malformed, or there is none.</summary>
+    internal static string? Chain(string pem)
+    {
+        var chain = new X509Certificate2Collection();
+        try
+        {
+            chain.ImportFromPem(pem);
+            return chain.Count > 0 ? chain.ExportCertificatePems() + "\n" : null;
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+        finally
+        {
+            foreach (X509Certificate2 certificate in chain)
+                certificate.Dispose();
+        }
+    }
 }

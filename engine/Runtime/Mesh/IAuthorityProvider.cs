@@ -41,7 +41,7 @@ public interface IAuthorityProvider
 }
 
 /// <summary>The certificates of a provider.</summary>
-/// <param name="Root">The root, in PEM.</param>
+/// <param name="Root">The root in PEM. If another CA has signed it, its chain may follow, which is published with it.</param>
 /// <param name="Intermediates">The certificates between the root and leaf certificates, in PEM; the one that signs is the last.</param>
 /// <param name="SigningKey">The key that signs, as PKCS #8; empty if another system keeps it. Secret.</param>
 public sealed record AuthorityKeys(string Root, IReadOnlyList<string> Intermediates, ReadOnlyMemory<byte> SigningKey)

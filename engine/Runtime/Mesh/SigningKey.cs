@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Mesh;
 
@@ -46,7 +47,7 @@ internal sealed class SigningKey : IDisposable
     /// <summary>Reads a key that an operator gives, in any PEM form without a password.</summary>
     /// <exception cref="AuthorityRefusedException">It is no such key. The message contains nothing of it.</exception>
     public static SigningKey FromPem(string pem) => TryRead(ECDsa.Create, pem, static key => new SigningKey(key)) ?? TryRead(RSA.Create, pem, static key => new SigningKey(key))
-        ?? throw new AuthorityRefusedException("PrivateKey is not an EC or RSA key in PEM form");
+        ?? throw new AuthorityRefusedException(KeyPair.RefusalOf(pem) ?? "PrivateKey is not an EC or RSA key in PEM form");
 
     /// <summary>Reads what <see cref="Export"/> wrote.</summary>
     /// <exception cref="CryptographicException">The key is damaged.</exception>

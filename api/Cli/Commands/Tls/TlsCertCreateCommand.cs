@@ -99,6 +99,8 @@ internal sealed class TlsCertCreateCommand : CliCommand
             return io.Fail($"Error reading CA: {caError}");
         if (GoFile.TryReadText(io.PathOf(caKeyFile), out var caKeyPem) is { } keyError)
             return io.Fail($"Error reading CA key: {keyError}");
+        if (KeyPair.RefusalOf(caKeyPem) is { } unsupported)
+            return io.Fail($"Error reading CA key: {unsupported}");
         io.Out.WriteLine($"==> Using {caFile} and {caKeyFile}");
         try
         {
@@ -155,9 +157,6 @@ internal sealed class TlsCertCreateCommand : CliCommand
     }
 
     /// <summary>What a peer would say of it; null if it would be content.</summary>
-    private static string? Refusal(X509Certificate2 certificate, X509Certificate2 ca)
-    {
-        using var chain = new X509Chain { ChainPolicy = OfflineTrust.Policy([ca]) };
-        return chain.Build(certificate) ? null : $"x509: {string.Join(' ', Array.ConvertAll(chain.ChainStatus, static status => status.StatusInformation.Trim()))}";
-    }
+    private static string? Refusal(X509Certificate2 certificate, X509Certificate2 ca) =>
+        OfflineTrust.Judge(certificate, OfflineTrust.Policy([ca]), static chain => OfflineTrust.FaultOf(chain, out _))?.Text;
 }

@@ -155,6 +155,14 @@ public sealed class AuthoritySettings
         return ReceiverOf(restored) == ReceiverOf(stored) ? restored : Encode(Restored(members ?? [], null));
     }
 
+    /// <summary>Returns <c>cluster_id</c> in lower case: empty if a document has none, null if it is no UUID (mesh 1.3).</summary>
+    public static string? ClusterIdOf(ReadOnlySpan<byte> document) => Find(MembersOf(document), "cluster_id") switch
+    {
+        null or "" => "",
+        string { Length: 36 } text when Guid.TryParseExact(text, "D", out Guid id) => id.ToString(),
+        _ => null,
+    };
+
     /// <summary>A stored document as clients may see it, without its secrets.</summary>
     public static SortedList<string, object?> Shown(ReadOnlySpan<byte> document) => Mapped(MembersOf(document), Shown);
 

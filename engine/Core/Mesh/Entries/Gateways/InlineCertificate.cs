@@ -8,7 +8,6 @@ namespace Praetor.Core.Mesh.Entries.Gateways;
 /// <summary>A certificate with its key for API gateways (mesh 4.11).</summary>
 public sealed class InlineCertificate : ConfigEntry
 {
-    private const int MinRsaBits = 2048;
     private const string SubjectAlternativeNames = "2.5.29.17";
 
     /// <summary>The kind.</summary>
@@ -30,11 +29,11 @@ public sealed class InlineCertificate : ConfigEntry
         problems.AddIf(Name.Length == 0, "Name is required");
         if (PublicKeyOf(PrivateKey, out int rsaBits) is not { } publicKey)
         {
-            problems.Add("failed to parse private key PEM");
+            problems.Add(KeyPair.RefusalOf(PrivateKey) ?? "failed to parse private key PEM");
             return;
         }
 
-        problems.AddIf(rsaBits is > 0 and < MinRsaBits, $"key length must be at least {MinRsaBits} bits");
+        problems.AddIf(rsaBits is > 0 and < KeyPair.MinRsaBits, $"key length must be at least {KeyPair.MinRsaBits} bits");
         if (!PemEncoding.TryFind(Certificate, out _))
         {
             problems.Add("failed to parse certificate PEM");

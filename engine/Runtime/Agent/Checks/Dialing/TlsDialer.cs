@@ -45,9 +45,10 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
         {
             TargetHost = name,
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                if (errors == SslPolicyErrors.None || spec.TlsSkipVerify)
+                bool hasName = !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
+                if (spec.TlsSkipVerify || (hasName && OfflineTrust.FaultOf(chain, out int _) is null))
                     return true;
                 onRefused(CertificateErrors.Describe(errors, certificate as X509Certificate2, name, time.GetUtcNow()));
                 return false;
@@ -66,20 +67,13 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
             return SocketErrors.DeadlineExceeded;
         if (SocketErrors.Find(error) is { } socketError)
             return SocketErrors.Io("read", "tcp", EndPointOf(socket, local: true), EndPointOf(socket, local: false), socketError);
+        if (CertificateFault.AlertIn(error) is { } alert)
+            return alert;
         if (error is IOException)
             return "EOF";
-        // A frame that is no TLS record fails in SslStream itself; a handshake that the other side refuses carries the library's error.
-        return error.InnerException is { } inner ? DescribeAlert(inner.GetBaseException().Message) : NotTls;
-    }
-
-    /// <summary>From "error:0A000410:SSL routines::sslv3 alert handshake failure" the last part.</summary>
-    private static string DescribeAlert(string libraryError)
-    {
-        const string Marker = " alert ";
-        var alert = libraryError.LastIndexOf(Marker, StringComparison.Ordinal);
-        if (alert >= 0)
-            return $"remote error: tls: {libraryError[(alert + Marker.Length)..]}";
-        return libraryError.Contains("wrong version number", StringComparison.Ordinal) ? NotTls : $"tls: {libraryError}";
+        // A frame that is no TLS record fails in SslStream itself; other failed handshakes carry the library's error.
+        string? cause = error.InnerException?.GetBaseException().Message;
+        return cause is null || cause.Contains("wrong version number", StringComparison.Ordinal) ? NotTls : $"tls: {cause}";
     }
 
     private static System.Net.EndPoint? EndPointOf(Socket socket, bool local)

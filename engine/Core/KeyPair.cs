@@ -1,0 +1,70 @@
+using System.Formats.Asn1;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Praetor.Core;
+
+/// <summary>Reads the certificates that this process presents, with their private keys.</summary>
+public static class KeyPair
+{
+    /// <summary>The TLS libraries of current systems refuse shorter keys at each handshake.</summary>
+    public const int MinRsaBits = 2048;
+
+    /// <summary>Object id of Ed25519 keys.</summary>
+    public const string Ed25519Oid = "1.3.101.112";
+
+    private const string WayOut = "use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate";
+
+    /// <summary>Reads a certificate, the intermediates after it, and its key. Both texts are PEM.</summary>
+    /// <exception cref="CryptographicException">They are malformed, do not belong together, or the key cannot be used.</exception>
+    public static SslStreamCertificateContext Read(string chain, string key)
+    {
+        if (RefusalOf(key) is { } refusal)
+            throw new CryptographicException(refusal);
+        X509Certificate2 leaf;
+        try
+        {
+            leaf = X509Certificate2.CreateFromPem(chain, key);
+        }
+        catch (ArgumentException mismatch)
+        {
+            throw new CryptographicException("tls: private key does not match public key", mismatch);
+        }
+
+        using RSA? rsa = leaf.GetRSAPublicKey();
+        if (rsa is { KeySize: < MinRsaBits })
+            throw new CryptographicException(FormattableString.Invariant($"the RSA key has only {rsa.KeySize} bits: {WayOut}"));
+        var intermediates = new X509Certificate2Collection();
+        intermediates.ImportFromPem(chain);
+        intermediates.RemoveAt(0);
+        return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+    }
+
+    /// <summary>Returns the refusal of a private key in PEM that the runtime cannot sign with; null for other keys and texts.</summary>
+    public static string? RefusalOf(string key)
+    {
+        for (ReadOnlySpan<char> rest = key; PemEncoding.TryFind(rest, out PemFields fields); rest = rest[fields.Location.End..])
+        {
+            if (rest[fields.Label] is "PRIVATE KEY"
+                && EdwardsCurveOf(Convert.FromBase64String(rest[fields.Base64Data].ToString())) is { } name)
+                return $"{name} private keys are not supported: {WayOut}";
+        }
+
+        return null;
+    }
+
+    private static string? EdwardsCurveOf(byte[] pkcs8)
+    {
+        try
+        {
+            AsnReader info = new AsnReader(pkcs8, AsnEncodingRules.BER).ReadSequence();
+            info.ReadInteger();
+            return info.ReadSequence().ReadObjectIdentifier() switch { Ed25519Oid => "Ed25519", "1.3.101.113" => "Ed448", _ => null };
+        }
+        catch (AsnContentException)
+        {
+            return null;
+        }
+    }
+}
