@@ -53,6 +53,16 @@ public sealed class ProxyRightsTests : IAsyncLifetime
         Assert.DoesNotContain("bank.default.dc1", seen, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_live_state_names_a_failing_upstream_only_to_its_readers()
+    {
+        string token = await TokenAsync("to-safe");
+        await Agent.CallerAsync("safe", token: token);
+        await Agent.UntilReportedAsync("to-safe", "calls to \\\"safe\\\" fail");
+        string seen = (await Agent.SendAsync("GET", "/v1/internal/mesh/live/to-safe", header: $"X-Consul-Token: {token}")).Body;
+        Assert.Contains("\"Problems\":[\"calls fail to a service that this token may not read\"]", seen, StringComparison.Ordinal);
+    }
+
     private async Task<string> TokenAsync(string prefix, string more = "")
     {
         string rules = $@"service_prefix \'{prefix}\' {{ policy = \'write\' }}\nnode_prefix \'\' {{ policy = \'read\' }}\n{more}";
