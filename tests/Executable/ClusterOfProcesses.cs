@@ -21,6 +21,9 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     /// <summary>Program of another release that the next agents run; null for this release.</summary>
     public string? Program { get; set; }
 
+    /// <summary>The management token of a cluster with access control, which every request of the test carries; otherwise null.</summary>
+    public string? Token { get; private init; }
+
     /// <summary>127.x.y</summary>
     public string Prefix { get; private set; }
 
@@ -29,10 +32,10 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
     public IEnumerable<string> Addresses => Agents.Select(static agent => agent.Address);
 
-    public static async Task<ClusterOfProcesses> StartAsync(bool splittable = false, string? program = null)
+    public static async Task<ClusterOfProcesses> StartAsync(bool splittable = false, string? program = null, string? token = null)
     {
         string prefix = FreshPrefix();
-        var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program };
+        var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program, Token = token };
         for (int i = 0; i < cluster.Agents.Length; i++)
         {
             cluster.Network?.Add(NameOf(i), $"{prefix}.{i + 1}", $"{cluster._relayed}.{i + 1}", 8300, 8301);
@@ -53,10 +56,18 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
             $"-data-dir={DataOf(number)}", $"-bind={address}", $"-advertise={known}.{number + 1}", $"-client={address}", $"-node={NameOf(number)}",
             $"-retry-join={known}.1", $"-retry-join={known}.2", $"-retry-join={known}.3",
         ];
+        if (Token is not null)
+        {
+            string tokens = $"tokens {{ initial_management = \"{Token}\", agent = \"{Token}\" }}";
+            common = [.. common, $"-hcl=acl {{ enabled = true, default_policy = \"deny\", {tokens} }}"];
+        }
+
         if (Agents[number] is { } before)
             _ended.Add(before);
         string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common] : common;
         Agents[number] = Program is null ? AgentProcess.LaunchAgent(address, flags) : AgentProcess.LaunchRelease(Program, address, flags);
+        if (Token is not null)
+            Agents[number].Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);
     }
 
     /// <summary>From now on agents start at other addresses.</summary>

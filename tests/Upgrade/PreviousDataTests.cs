@@ -1,60 +1,160 @@
-using System.Formats.Tar;
-using System.IO.Compression;
-using System.Net;
-using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using Praetor.Tests.Executable;
-using Praetor.Tests.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Hosting.Proxies;
+using Praetor.Tests.Host;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Upgrade;
 
 /// <summary>
-/// This release reads what the previous one wrote: a data directory with a snapshot and a log behind it (<c>data.tar.gz</c>), and an archive of the same state (<c>archive.tgz</c>).
-/// Names with "snap" stand in the snapshot, those with "log" in the log.
+/// What a release has stored opens whole: this release answers from it what that one answered. Objects whose names end with "snapshot"
+/// are in the snapshot, those with "log" in the log behind it.
 /// </summary>
-public sealed class PreviousDataTests : IDisposable
+public sealed class PreviousDataTests
 {
-    private readonly TemporaryDirectory _data = new();
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f"];
 
-    public void Dispose() => _data.Dispose();
-
-    [Fact]
-    public async Task A_server_goes_on_with_the_data_directory_of_the_previous_release()
+    [Theory]
+    [InlineData("86b87079", "primary")]
+    [InlineData("6bfef39f", "primary")]
+    [InlineData("6bfef39f", "secondary")]
+    [InlineData("6bfef39f", "young")]
+    [InlineData("6bfef39f", "peer")]
+    public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
-        using (var compressed = new GZipStream(File.OpenRead(PathOf("data.tar.gz")), CompressionMode.Decompress))
-            await TarFile.ExtractToDirectoryAsync(compressed, _data.Path, overwriteFiles: false);
-        using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
-        await AssertHoldsAsync(agent);
-        Assert.True(await agent.PutAsync("/v1/kv/new", "x"));
+        using var recording = new Recording(release);
+        await using HostedAgent agent = await recording.StartAsync(server);
+
+        await AssertAnswersAsync(recording, agent, recording.AnswersOf(server));
     }
 
-    [Fact]
-    public async Task An_archive_of_the_previous_release_can_be_restored()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task An_archive_of_a_release_is_restored_into_a_new_cluster(string release)
     {
-        using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
-        using HttpResponseMessage restored = await agent.Http.PutAsync("/v1/snapshot", new ByteArrayContent(await File.ReadAllBytesAsync(PathOf("archive.tgz"))));
-        Assert.Equal(HttpStatusCode.OK, restored.StatusCode);
-        await AssertHoldsAsync(agent);
+        using var recording = new Recording(release);
+        await using HostedAgent agent = await recording.StartAsync("primary", directory: "empty");
+
+        var restored = await agent.RunAsync("snapshot", "restore", $"-token={recording.Token}", recording.PathOf("archive.snap"));
+
+        Assert.Equal((0, ""), (restored.Code, restored.Error));
+        string[] ofAgent = ["agent/", "operator/keyring"];
+        await AssertAnswersAsync(recording, agent,
+            recording.AnswersOf("primary").Where(read => !ofAgent.Any(path => read.Name.StartsWith(path, StringComparison.Ordinal))));
     }
 
-    private static async Task AssertHoldsAsync(AgentProcess agent)
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Locks_stay_held_and_delayed(string release)
     {
-        string[] names = ["log", "snap"];
-        async Task<string> GetAsync(string path) => await agent.Http.GetStringAsync(path);
-        string[] keys = JsonSerializer.Deserialize<string[]>(await GetAsync("/v1/kv/?keys"))!;
-        Assert.Equal(names.SelectMany(static name => new[] { 2, 4, 5, 6, 7, 8, 9 }.Select(number => $"{name}/{number}").Append($"lock/{name}").Append($"txn/{name}")).Order(StringComparer.Ordinal), keys);
-        foreach (string name in names)
+        using var recording = new Recording(release);
+        await using HostedAgent agent = await recording.StartAsync("primary");
+        const string Session = """{"Node": "node-log", "NodeChecks": []}""";
+        Reply created = await agent.SendAsync("PUT", "/v1/session/create", Session, recording.Management);
+        string session = JsonSerializer.Deserialize<JsonElement>(created.Bytes).GetProperty("ID").GetString()!;
+
+        List<string> acquired = [];
+        string[] keys = ["snapshot/held", "snapshot/delayed", "snapshot/released", "log/held", "log/delayed", "log/released"];
+        foreach (string key in keys)
         {
-            Assert.Equal($"value {name} 9", await GetAsync($"/v1/kv/{name}/9?raw"));
-            Assert.Contains($"\"Name\": \"s-{name}\"", await GetAsync("/v1/session/list?pretty"), StringComparison.Ordinal);
-            Assert.Contains($"\"Name\": \"q-{name}\"", await GetAsync("/v1/query?pretty"), StringComparison.Ordinal);
-            Assert.Contains("\"ServicePort\": 5432", await GetAsync($"/v1/catalog/service/db-{name}?pretty"), StringComparison.Ordinal);
-            Assert.Contains("\"Status\": \"passing\"", await GetAsync($"/v1/health/checks/db-{name}?pretty"), StringComparison.Ordinal);
-            Assert.Contains("\"Error\": 1.5", await GetAsync($"/v1/coordinate/node/ext-{name}?pretty"), StringComparison.Ordinal);
+            if ((await agent.SendAsync("PUT", $"/v1/kv/{key}?acquire={session}", "", recording.Management)).Body == "true")
+                acquired.Add(key);
         }
 
-        Assert.Contains("\"MaxTrailingLogs\": 200", await GetAsync("/v1/operator/autopilot/configuration?pretty"), StringComparison.Ordinal);
+        Assert.Equal(["snapshot/released", "log/released"], acquired);
     }
 
-    private static string PathOf(string file, [CallerFilePath] string source = "") => Path.Combine(Path.GetDirectoryName(source)!, file);
+    [Fact]
+    public async Task Tokens_keep_their_rights_and_the_agent_keeps_its_default_token()
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync("primary");
+
+        JsonElement[] tokens = [.. (await agent.JsonAsync("/v1/acl/tokens")).EnumerateArray()];
+
+        foreach ((string own, string other) in new[] { ("snapshot", "log"), ("log", "snapshot") })
+        {
+            JsonElement token = tokens.Single(token => token.GetProperty("Description").GetString() == own);
+            string header = $"X-Consul-Token: {token.GetProperty("SecretID")}";
+            Assert.Equal($"value of {own}", (await agent.SendAsync("GET", $"/v1/kv/{own}/kept?raw", null, header)).Body);
+            Assert.Equal(403, (await agent.SendAsync("GET", $"/v1/kv/{other}/kept?raw", null, header)).Status);
+        }
+    }
+
+    [Theory]
+    [InlineData("primary")]
+    [InlineData("secondary")]
+    public async Task The_stored_key_signs_certificates_of_the_stored_root(string server)
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync(server);
+
+        Reply reply = await agent.SendAsync("GET", "/v1/agent/connect/ca/leaf/new", null, recording.Management);
+
+        Assert.True(reply.Status == 200, reply.Body);
+        JsonElement roots = recording.AnswersOf(server).Single(static read => read.Name == "connect/ca/roots").Value;
+        using var chain = new X509Chain();
+        X509ChainPolicy policy = chain.ChainPolicy;
+        policy.CustomTrustStore.ImportFromPem(roots.GetProperty("Roots")[0].GetProperty("RootCert").GetString());
+        policy.ExtraStore.ImportFromPem(JsonSerializer.Deserialize<JsonElement>(reply.Bytes).GetProperty("CertPEM").GetString());
+        (policy.TrustMode, policy.RevocationMode) = (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck);
+        policy.VerificationTime = policy.ExtraStore[0].NotBefore.AddHours(1);
+        Assert.True(chain.Build(policy.ExtraStore[0]));
+    }
+
+    [Fact]
+    public async Task A_client_agent_starts_from_its_stored_auto_config_without_a_server()
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync("client", more: "acl { tokens { agent_recovery = \"rescue\" } }");
+
+        Reply self = await agent.SendAsync("GET", "/v1/agent/self", null, "X-Consul-Token: rescue");
+
+        JsonElement config = JsonSerializer.Deserialize<JsonElement>(self.Bytes).GetProperty("DebugConfig");
+        Assert.Equal("deny", config.GetProperty("ACLResolverSettings").GetProperty("ACLDefaultPolicy").GetString());
+        Assert.Equal(File.ReadAllText(recording.PathOf("client", "node-id")), config.GetProperty("NodeID").GetString());
+    }
+
+    [Fact]
+    public async Task The_stored_setup_of_a_proxy_is_read()
+    {
+        using var recording = new Recording(Recording.Previous);
+        List<string> proxies = [];
+
+        await new KeptSetups(recording.PathOf("secondary"), NullLogger.Instance).LoadAsync(setup =>
+        {
+            proxies.Add(setup.Plan.Id);
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(["meshed-sidecar-proxy"], proxies);
+    }
+
+    private static async Task AssertAnswersAsync(Recording recording, HostedAgent agent, IEnumerable<JsonProperty> answers)
+    {
+        Assert.NotEmpty(answers);
+        List<string> differences = [];
+        foreach (JsonProperty read in answers)
+        {
+            Reply reply = await agent.SendAsync("GET", $"/v1/{read.Name}", null, recording.Management);
+            differences.AddRange(reply.Status == 200
+                ? Differences(read.Name, read.Value, JsonSerializer.Deserialize<JsonElement>(reply.Bytes))
+                : [$"{read.Name}: {reply.Status} {reply.Body}"]);
+        }
+
+        Assert.True(differences.Count == 0, string.Join('\n', differences));
+    }
+
+    /// <summary>A newer release may add members to an object, and nothing else.</summary>
+    private static IEnumerable<string> Differences(string path, JsonElement was, JsonElement now) => (was.ValueKind, now.ValueKind) switch
+    {
+        (JsonValueKind.Object, JsonValueKind.Object) => was.EnumerateObject().SelectMany(member =>
+            now.TryGetProperty(member.Name, out JsonElement value)
+                ? Differences($"{path} .{member.Name}", member.Value, value)
+                : [$"{path} .{member.Name} is missing"]),
+        (JsonValueKind.Array, JsonValueKind.Array) when was.GetArrayLength() == now.GetArrayLength() =>
+            was.EnumerateArray().SelectMany((item, at) => Differences($"{path} [{at}]", item, now[at])),
+        _ => JsonElement.DeepEquals(was, now) ? [] : [$"{path}: was {was}, is {now}"],
+    };
 }

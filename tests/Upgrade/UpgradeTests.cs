@@ -1,14 +1,21 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Praetor.Tests.Cli;
 using Praetor.Tests.Executable;
 
 namespace Praetor.Tests.Upgrade;
 
 /// <summary>
-/// A cluster of the previous release becomes one of this release, agent by agent, while clients write. Needs the previous release's program: <c>.ci/upgrade</c> builds it from the commit
-/// in <c>previous-release</c> and passes it in PRAETOR_PREVIOUS.
+/// A cluster of the previous release becomes one of this release, agent by agent, with access control on and while clients write.
+/// <c>.ci/upgrade</c> passes the previous release's executable in PRAETOR_PREVIOUS.
 /// </summary>
 public sealed class UpgradeTests
 {
+    private const string Management = "0a0a0a0a-0000-4000-8000-000000000001";
+    private const string Writer = "0a0a0a0a-0000-4000-8000-000000000002";
+
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(5);
 
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
@@ -18,50 +25,83 @@ public sealed class UpgradeTests
     {
         string? previous = Environment.GetEnvironmentVariable("PRAETOR_PREVIOUS");
         Assert.SkipWhen(string.IsNullOrEmpty(previous), "PRAETOR_PREVIOUS is not set: run .ci/upgrade");
-        await using ClusterOfProcesses cluster = await ClusterOfProcesses.StartAsync(program: previous);
+        await using ClusterOfProcesses cluster = await ClusterOfProcesses.StartAsync(program: previous, token: Management);
+        AgentProcess first = cluster.Agents[0];
+        const string Policy = """{"Name": "writer", "Rules": "key_prefix \"upgrade/\" { policy = \"write\" }"}""";
+        Assert.True(await first.PutAsync("/v1/acl/policy", Policy));
+        Assert.True(await first.PutAsync("/v1/acl/token", $$"""{"SecretID": "{{Writer}}", "Policies": [{"Name": "writer"}]}"""));
+        string old = (await ReleasesAsync(first)).Distinct().Single();
         using var ending = new CancellationTokenSource();
         Task[] writing = [.. cluster.Agents.Select((_, agent) => WriteAsync(cluster, agent, ending.Token))];
 
         // The leader last, as README says, then the client agents.
         cluster.Program = null;
         int leader = await cluster.LeaderAsync();
-        foreach (int server in Enumerable.Range(0, 3).Where(server => server != leader).Append(leader))
+        int[] order = [.. Enumerable.Range(0, 3).Where(server => server != leader), leader, 3, 4];
+        List<AgentProcess> upgraded = [];
+        foreach (int agent in order)
         {
-            Assert.DoesNotContain(cluster.Agents, UsesNewFeatures);
-            await UpgradeAsync(cluster, server);
+            await cluster.Agents[agent].TerminateAsync();
+            cluster.Start(agent);
+            upgraded.Add(cluster.Agents[agent]);
+            await cluster.WaitUntilWholeAsync();
+            await AssertMixedClusterWorksAsync(cluster);
+            int oldServers = Math.Max(3 - upgraded.Count, 0);
+            await upgraded[0].WaitAsync(
+                async () => (await ReleasesAsync(upgraded[0])).Count(each => each == old) == oldServers, "releases that differ");
         }
-
-        await cluster.Agents[leader].WaitAsync(() => Task.FromResult(cluster.Agents.Any(UsesNewFeatures)), "higher feature level");
-        await UpgradeAsync(cluster, 3);
-        await UpgradeAsync(cluster, 4);
 
         await ending.CancelAsync();
         await Task.WhenAll(writing);
         Assert.True(_acknowledged.Count > 100, $"only {_acknowledged.Count} writes");
         foreach (AgentProcess agent in cluster.Agents)
         {
-            foreach ((string key, string value) in _acknowledged)
-                Assert.Equal(value, await agent.Http.GetStringAsync($"{key}?raw"));
+            Dictionary<string, string> stored = await StoredAsync(agent);
+            Assert.DoesNotContain(_acknowledged, write => stored.GetValueOrDefault(write.Key) != write.Value);
+            Assert.True(!agent.Output.Contains("[ERROR]", StringComparison.Ordinal), agent.Output);
         }
     }
 
-    private static bool UsesNewFeatures(AgentProcess agent) => agent.Output.Contains("all servers support a higher feature level", StringComparison.Ordinal);
-
-    private static async Task UpgradeAsync(ClusterOfProcesses cluster, int agent)
+    /// <summary>Through each agent, rights are enforced and the writes of the previous release's feature level are accepted.</summary>
+    private static async Task AssertMixedClusterWorksAsync(ClusterOfProcesses cluster)
     {
-        await cluster.Agents[agent].TerminateAsync();
-        cluster.Start(agent);
-        await cluster.WaitUntilWholeAsync();
+        foreach (AgentProcess agent in cluster.Agents)
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, await PutAsWriterAsync(agent, "elsewhere", "x"));
+            Assert.True(await agent.PutAsync("/v1/kv/leased?ttl=1m", agent.Address));
+            Assert.True(await agent.PutAsync("/v1/config", $$"""{"Kind": "service-defaults", "Name": "web-{{agent.Id}}"}"""));
+        }
+    }
+
+    /// <summary>The releases of the servers, as the command of this release shows them.</summary>
+    private static async Task<string[]> ReleasesAsync(AgentProcess agent)
+    {
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{agent.Address}:8500"), ("CONSUL_HTTP_TOKEN", Management));
+        Assert.Equal(0, await console.RunAsync("operator", "autopilot", "state"));
+        return [.. console.Output.Split('\n').Where(static line => line.Contains("Praetor:", StringComparison.Ordinal))];
+    }
+
+    private static async Task<Dictionary<string, string>> StoredAsync(AgentProcess agent) =>
+        JsonSerializer.Deserialize<JsonElement[]>(await agent.Http.GetStringAsync("/v1/kv/upgrade/?recurse"))!.ToDictionary(
+            static entry => entry.GetProperty("Key").GetString()!,
+            static entry => Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()));
+
+    private static async Task<HttpStatusCode> PutAsWriterAsync(AgentProcess agent, string key, string value)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/kv/{key}") { Content = new StringContent(value) };
+        request.Headers.Add("X-Consul-Token", Writer);
+        using HttpResponseMessage answer = await agent.Http.SendAsync(request);
+        return answer.StatusCode;
     }
 
     private async Task WriteAsync(ClusterOfProcesses cluster, int agent, CancellationToken ending)
     {
         for (int number = 0; !ending.IsCancellationRequested; number++)
         {
-            string key = $"/v1/kv/upgrade/{agent}/{number}";
+            string key = $"upgrade/{agent}/{number}";
             try
             {
-                if (await cluster.Agents[agent].PutAsync(key, $"{number}"))
+                if (await PutAsWriterAsync(cluster.Agents[agent], key, $"{number}") == HttpStatusCode.OK)
                     _acknowledged[key] = $"{number}";
             }
             catch (Exception gone) when (gone is HttpRequestException or IOException or OperationCanceledException)
