@@ -110,8 +110,8 @@ public sealed class HttpsTests : IAsyncLifetime
         Assert.Equal("remote error: tls: unknown ca", await PutAsync(SslProtocols.Tls12, HttpVersion.Version20, stranger));
         foreach (Version version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
         {
-            Assert.Equal($"{Refused}tls: certificate required, but none was sent\n", await PutAsync(SslProtocols.Tls13, version, null));
-            Assert.Equal($"{Refused}x509: certificate signed by unknown authority \"CN=other\"\n",
+            Assert.Equal($"{Refused}tls: certificate required, but none was sent", await PutAsync(SslProtocols.Tls13, version, null));
+            Assert.Equal($"{Refused}x509: certificate signed by unknown authority \"CN=other\"",
                 await PutAsync(SslProtocols.Tls13, version, stranger));
         }
 #pragma warning restore CA5398
@@ -125,7 +125,7 @@ public sealed class HttpsTests : IAsyncLifetime
             try
             {
                 using HttpResponseMessage answer =
-                    await client.PutAsync("/v1/kv/a", new StringContent("x"), TestContext.Current.CancellationToken);
+                    await client.PutAsync("/v1/kv/a", new ByteArrayContent(new byte[200_000]), TestContext.Current.CancellationToken);
                 return $"{(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)}";
             }
             catch (HttpRequestException refused)

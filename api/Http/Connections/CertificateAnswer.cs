@@ -16,9 +16,8 @@ internal static partial class CertificateAnswer
     private const int PrefaceBytes = 24;
     private const int FrameHeadBytes = 9;
     private const int MaxFrameBytes = 16 * 1024;
-    private const int MaxFramesBeforeRequest = 16;
     private const int MaxDrainedBytes = 1024 * 1024;
-    private const byte EndStream = 1, EndHeaders = 4, Acknowledged = 1;
+    private const byte EndStream = 1, EndHeaders = 4, Acknowledged = 1, InitialWindow = 4;
 
     /// <summary><c>:status: 400</c> as an index of HPACK's static table.</summary>
     private const byte BadRequest = 0x8c;
@@ -27,9 +26,9 @@ internal static partial class CertificateAnswer
     {
         Data = 0,
         Headers = 1,
-        Reset = 3,
         Settings = 4,
         GoAway = 7,
+        WindowUpdate = 8,
     }
 
     [LoggerMessage(1030, LogLevel.Warning, "Refused the certificate of an HTTPS client: from={Address} error={Error}")]
@@ -54,7 +53,7 @@ internal static partial class CertificateAnswer
         }
 
         await raw.ReleaseAsync(cancellation).ConfigureAwait(false);
-        byte[] text = Encoding.UTF8.GetBytes($"The client certificate is refused: {fault.Text}\n");
+        byte[] text = Encoding.UTF8.GetBytes($"The client certificate is refused: {fault.Text}");
         byte[] buffer = new byte[MaxFrameBytes];
         byte[] answer = secured.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
             ? await Http2Async(secured, text, buffer, cancellation).ConfigureAwait(false)
@@ -74,39 +73,32 @@ internal static partial class CertificateAnswer
         return [.. Encoding.ASCII.GetBytes(head), .. text];
     }
 
-    /// <summary>Skips frames up to the first request, and returns those that answer it (RFC 9113).</summary>
+    /// <summary>Skips the first request, and returns the frames that answer it (RFC 9113). curl fails on an earlier answer.</summary>
     private static async Task<byte[]> Http2Async(SslStream secured, byte[] text, byte[] buffer, CancellationToken cancellation)
     {
-        await secured.WriteAsync(FrameOf(Frame.Settings, 0, 0, []), cancellation).ConfigureAwait(false);
+        byte[] window = NumberOf(MaxDrainedBytes);
+        byte[] first = [.. FrameOf(Frame.Settings, 0, 0, [0, InitialWindow, .. window]), .. FrameOf(Frame.WindowUpdate, 0, 0, window)];
+        await secured.WriteAsync(first, cancellation).ConfigureAwait(false);
         await secured.ReadExactlyAsync(buffer.AsMemory(0, PrefaceBytes), cancellation).ConfigureAwait(false);
-        for (int count = 0; count < MaxFramesBeforeRequest; count++)
+        (int stream, int left, bool hasEnded) = (0, MaxDrainedBytes, false);
+        while (!hasEnded && left > 0)
         {
             await secured.ReadExactlyAsync(buffer.AsMemory(0, FrameHeadBytes), cancellation).ConfigureAwait(false);
-            if ((Frame)buffer[3] == Frame.Headers)
-            {
-                int stream = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(5));
-                byte[] noMoreBody = (buffer[4] & EndStream) == 0 ? FrameOf(Frame.Reset, 0, stream, [0, 0, 0, 0]) : [];
-                return [.. FrameOf(Frame.Settings, Acknowledged, 0, []), .. FrameOf(Frame.Headers, EndHeaders, stream, [BadRequest]),
-                    .. FrameOf(Frame.Data, EndStream, stream, text), .. noMoreBody,
-                    .. FrameOf(Frame.GoAway, 0, 0, [.. buffer.AsSpan(5, 4), 0, 0, 0, 0])];
-            }
-
-            uint length = BinaryPrimitives.ReadUInt32BigEndian(buffer) >> 8;
+            int length = BinaryPrimitives.ReadInt32BigEndian(buffer) >>> 8, id = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(5));
             if (length > MaxFrameBytes)
-                break;
-            await secured.ReadExactlyAsync(buffer.AsMemory(0, (int)length), cancellation).ConfigureAwait(false);
+                throw new IOException("a frame of HTTP/2 is too long");
+            stream = stream == 0 && (Frame)buffer[3] == Frame.Headers ? id : stream;
+            hasEnded = id == stream && (Frame)buffer[3] is Frame.Headers or Frame.Data && (buffer[4] & EndStream) != 0;
+            left -= FrameHeadBytes + length;
+            await secured.ReadExactlyAsync(buffer.AsMemory(0, length), cancellation).ConfigureAwait(false);
         }
 
-        throw new IOException("the client sends no request");
+        return [.. FrameOf(Frame.Settings, Acknowledged, 0, []), .. FrameOf(Frame.Headers, EndHeaders, stream, [BadRequest]),
+            .. FrameOf(Frame.Data, EndStream, stream, text), .. FrameOf(Frame.GoAway, 0, 0, [.. NumberOf(stream), 0, 0, 0, 0])];
     }
 
-    private static byte[] FrameOf(Frame type, byte flags, int stream, ReadOnlySpan<byte> payload)
-    {
-        byte[] frame = new byte[FrameHeadBytes + payload.Length];
-        BinaryPrimitives.WriteInt32BigEndian(frame, (payload.Length << 8) | (byte)type);
-        frame[4] = flags;
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(5), stream);
-        payload.CopyTo(frame.AsSpan(FrameHeadBytes));
-        return frame;
-    }
+    private static byte[] FrameOf(Frame type, byte flags, int stream, ReadOnlySpan<byte> payload) =>
+        [.. NumberOf((payload.Length << 8) | (byte)type), flags, .. NumberOf(stream), .. payload];
+
+    private static byte[] NumberOf(int number) => [(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number];
 }
