@@ -136,6 +136,22 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Agent_and_command_line_trust_the_issuing_CA_that_they_list_and_the_command_line_sends_its_intermediates()
+    {
+        TestCertificate issuing = TestCertificate.Root("company").Authority("issuing"), team = issuing.Authority("team");
+        TestCertificate server = issuing.Leaf("server.dc1.consul"), user = team.Leaf("cli");
+        (string Name, string Text)[] files = [("consul-agent-ca.pem", issuing.Pem), ("dc1-server-consul-0.pem", server.Pem),
+            ("dc1-server-consul-0-key.pem", server.KeyPem), ("cli.pem", user.Pem + team.Pem), ("cli.key", user.KeyPem)];
+        foreach ((string name, string text) in files)
+            await File.WriteAllTextAsync(FileOf(name), text, TestContext.Current.CancellationToken);
+        await using HostedAgent agent = await StartAsync("verify_incoming = true");
+
+        Assert.Equal((0, ""), await RunAsync(("CONSUL_CAPATH", FileOf("consul-agent-ca.pem")),
+            ("CONSUL_TLS_SERVER_NAME", "server.dc1.consul"), ("CONSUL_CLIENT_CERT", FileOf("cli.pem")),
+            ("CONSUL_CLIENT_KEY", FileOf("cli.key"))));
+    }
+
+    [Fact]
     public async Task Migrate_reaches_its_source_under_mutual_TLS_by_its_own_flags_only()
     {
         await using HostedAgent source = await StartAsync("verify_incoming = true");

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
 using Praetor.Runtime.Mesh;
+using Praetor.Transport.Peering;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Tests.Transport;
@@ -120,6 +120,18 @@ public sealed class OfflineTrustTests
     }
 
     [Fact]
+    public async Task A_peer_is_verified_by_its_root_and_not_by_the_chain_that_follows_it()
+    {
+        TestCertificate sibling = _company.Authority("sibling");
+
+        Assert.Null(await RefusalAsync(_issuing.Leaf(Host), DialAsync));
+        Assert.StartsWith(Unknown, await RefusalAsync(sibling.Leaf(Host), DialAsync, sibling), StringComparison.Ordinal);
+
+        async Task DialAsync(IPEndPoint server) => await (await new PeeringDialer(TimeProvider.System)
+            .DialAsync(server.ToString(), Host, [_issuing.Pem + _company.Pem], TestContext.Current.CancellationToken)).DisposeAsync();
+    }
+
+    [Fact]
     public void A_key_that_cannot_be_used_is_refused_with_its_cause_and_the_way_out()
     {
         using var rsa = RSA.Create(1024);
@@ -153,22 +165,26 @@ public sealed class OfflineTrustTests
         return TlsMaterial.FaultOf([listed.Certificate], leaf.Certificate, sent, TlsMaterial.ServerPurpose, out _)?.Text;
     }
 
-    private async Task<string?> RefusalAsync(TestCertificate server)
+    private Task<string?> RefusalAsync(TestCertificate shown) => RefusalAsync(shown, async server =>
+    {
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(server, TestContext.Current.CancellationToken);
+        await using var client = new SslStream(socket.GetStream());
+        SslClientAuthenticationOptions options = OfflineTrust.ClientOptions([_issuing.Certificate]);
+        (options.TargetHost, options.AllowTlsResume) = (Host, false);
+        await client.AuthenticateAsClientAsync(options, TestContext.Current.CancellationToken);
+    });
+
+    private static async Task<string?> RefusalAsync(TestCertificate shown, Func<IPEndPoint, Task> dial, TestCertificate? sent = null)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        using var socket = new TcpClient();
-        await socket.ConnectAsync((IPEndPoint)listener.LocalEndpoint, cancellation);
+        Task dialing = dial((IPEndPoint)listener.LocalEndpoint);
         await using var accepted = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(cancellation), ownsSocket: true));
-        await using var client = new SslStream(socket.GetStream());
-        var shown = new SslServerAuthenticationOptions { ServerCertificateContext = KeyPair.Read(server.Pem, server.KeyPem) };
-        SslClientAuthenticationOptions options = OfflineTrust.ClientOptions([_issuing.Certificate]);
-        (options.TargetHost, options.AllowTlsResume) = (Host, false);
-        Task serving = accepted.AuthenticateAsServerAsync(shown, cancellation);
-        Exception? refusal = await Record.ExceptionAsync(() => client.AuthenticateAsClientAsync(options, cancellation));
-        socket.Client.Shutdown(SocketShutdown.Send);
-        await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return refusal is null ? null : Assert.IsType<AuthenticationException>(refusal).Message;
+        var options = new SslServerAuthenticationOptions { ServerCertificateContext = KeyPair.Read(shown.Pem + sent?.Pem, shown.KeyPem) };
+        // The client may be gone before the server has ended its part.
+        await Record.ExceptionAsync(() => accepted.AuthenticateAsServerAsync(options, cancellation));
+        return (await Record.ExceptionAsync(() => dialing))?.Message;
     }
 }

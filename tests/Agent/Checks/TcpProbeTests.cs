@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Checks.Dialing;
+using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Agent.Checks;
 
@@ -73,6 +75,22 @@ public class TcpProbeTests
         var spec = new CheckSpec { Tcp = $"127.0.0.1:{server.Port}", TcpUseTls = true, TlsServerName = "web.example" };
         Assert.Equal(CheckResult.Passing($"TCP+TLS connect 127.0.0.1:{server.Port}: Success"), await Probe.RunAsync(spec, new CheckRunnerOptions { AgentTls = () => new CheckTls([certificate], null) }));
         Assert.Equal(CheckResult.Critical("tls: failed to verify certificate: x509: certificate signed by unknown authority"), await Probe.RunAsync(spec));
+    }
+
+    [Theory]
+    [InlineData(true, "web.example", "passing")]
+    [InlineData(true, "db.example", "critical")]
+    [InlineData(false, "web.example", "critical")]
+    public async Task An_intermediate_among_the_agents_CAs_is_trusted_and_its_sibling_is_not(bool isListed, string name, string status)
+    {
+        var company = TestCertificate.Root("company");
+        TestCertificate issuing = company.Authority("issuing"), leaf = (isListed ? issuing : company.Authority("sibling")).Leaf(name);
+        await using var server = new CannedServer(_ => "", leaf.Certificate.CopyWithPrivateKey(leaf.Key));
+        var spec = new CheckSpec { Tcp = $"127.0.0.1:{server.Port}", TcpUseTls = true, TlsServerName = "web.example" };
+
+        CheckResult result = await Probe.RunAsync(spec, new CheckRunnerOptions { AgentTls = () => new([issuing.Certificate], null) });
+
+        Assert.Equal(status, result.Status);
     }
 
     [Fact]
