@@ -21,7 +21,7 @@ internal sealed class PlanParts(ProxyServices services)
     private readonly Kept<AccessLog?> _logs = new(static log => log?.Dispose());
     private readonly Kept<Credential?> _credentials = new();
     private readonly Kept<X509Certificate2?> _roots = new();
-    private readonly Kept<TokenVerifier> _verifiers = new();
+    private readonly Kept<TokenVerifier> _verifiers = new(static verifier => verifier.Stop());
     private readonly Kept<Regex?> _patterns = new();
     private readonly Kept<RateLimiter> _limiters = new();
     private readonly Kept<EntranceStats> _entranceStats = new();

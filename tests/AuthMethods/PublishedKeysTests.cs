@@ -45,18 +45,29 @@ public class PublishedKeysTests
     }
 
     [Fact]
-    public async Task Keys_of_a_silent_provider_serve_for_an_hour()
+    public async Task A_login_with_a_cached_key_does_not_wait_for_a_provider_that_hangs()
     {
-        string answer = CannedServer.Answer("200 OK", TestTokens.KeySet("1"));
-        await using var server = new CannedServer(_ => answer);
+        using var unknown = RSA.Create(2048);
+        var hanging = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int asked = 0;
+        await using var server = new CannedServer(_ =>
+        {
+            if (Interlocked.Increment(ref asked) == 1)
+                return CannedServer.Answer("200 OK", TestTokens.KeySet("1"));
+            hanging.TrySetResult();
+            return null;
+        });
         string config = Config(server.Url);
         Assert.Equal("", await LoginAsync(config, Token()));
+        _time.Advance(KeyCache.Pause);
+        Task<string> waiting = LoginAsync(config, Token(unknown));
+        await hanging.Task;
 
-        answer = CannedServer.Answer("503 Service Unavailable", "SECRET");
-        _time.Advance(KeyCache.MaxAge);
         Assert.Equal("", await LoginAsync(config, Token()));
-        _time.Advance(KeyCache.MaxAgeWithoutAnswer - KeyCache.MaxAge);
-        Assert.Equal($"error verifying token: 127.0.0.1:{server.Port} answered 503", await LoginAsync(config, Token()));
+
+        Assert.False(waiting.IsCompleted);
+        _time.Advance(LoginHttp.Limit);
+        Assert.Equal("error verifying token: failed to verify id token signature", await waiting);
     }
 
     [Fact]
@@ -99,7 +110,9 @@ public class PublishedKeysTests
             _methods.RefusalAsync("jwt", JsonSerializer.Serialize(new { JWKSURL = $"https://127.0.0.1:{server.Port}", JWKSCACert = trusted.ExportCertificatePem() }));
 
         Assert.Null(await RefusalAsync(certificate));
-        Assert.StartsWith($"Invalid Auth Method: error checking JWKSURL: 127.0.0.1:{server.Port}: The remote certificate is invalid", await RefusalAsync(other), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Invalid Auth Method: error checking JWKSURL: 127.0.0.1:{server.Port}: x509: certificate signed by unknown",
+            await RefusalAsync(other), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -41,6 +41,9 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
         return [.. found.Select(static finding => finding.Token)];
     }
 
+    /// <summary>Ends the refreshes of the provider's keys.</summary>
+    public void Stop() => _keys.Stop();
+
     private async Task<Finding?> FindAsync(RequestHead request, CancellationToken cancellation)
     {
         foreach (Place place in _places)
@@ -68,8 +71,8 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
     {
         try
         {
-            VerificationKeys keys = await _keys.GetAsync(null, cancellation).ConfigureAwait(false);
-            if (_known.TryGetValue(text, out VerifiedToken? known) && known.Keys == keys)
+            // The claims are checked before the keys are needed, so that a token of another issuer never waits for this provider.
+            if (_known.TryGetValue(text, out VerifiedToken? known) && known.Keys == _keys.GetCached())
                 return known;
             JsonWebToken token = SignedToken.Parse(text, "token");
             JsonElement claims = SignedToken.Claims(token);
