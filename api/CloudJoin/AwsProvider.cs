@@ -70,11 +70,11 @@ internal sealed class AwsProvider : ICloudProvider
         {
             return await aws.MachineRegionAsync(cancellation).ConfigureAwait(false);
         }
-        catch (IOException failed)
+        catch (IOException)
         {
-            return await aws.ConfiguredRegionAsync(cancellation).ConfigureAwait(false) is { Length: > 0 } region
-                ? region
-                : throw new IOException($"region is missing, and that of this machine is unknown: {failed.Message}");
+            if (await aws.ConfiguredRegionAsync(cancellation).ConfigureAwait(false) is { Length: > 0 } region)
+                return region;
+            throw;
         }
     }
 

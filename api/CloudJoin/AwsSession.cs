@@ -44,12 +44,19 @@ internal sealed class AwsSession(CloudClient client)
     /// <summary>The region in which this ECS task or EC2 instance runs.</summary>
     public Task<string> MachineRegionAsync(CancellationToken cancellation) => CloudClient.GuardAsync(async () =>
     {
-        if (client.Variable("ECS_CONTAINER_METADATA_URI_V4") is not { Length: > 0 } container)
-            return await Metadata.RegionAsync(cancellation).ConfigureAwait(false);
-        var task = await client.AskLocallyAsync(HttpMethod.Get, $"{container}/task", "", "", cancellation).ConfigureAwait(false);
-        return CloudClient.Json(task).Text("TaskARN").Split(':') is ["arn", _, _, { Length: > 0 } region, ..]
-            ? region
-            : throw new IOException("the task metadata names no region");
+        try
+        {
+            if (client.Variable("ECS_CONTAINER_METADATA_URI_V4") is not { Length: > 0 } container)
+                return await Metadata.RegionAsync(cancellation).ConfigureAwait(false);
+            var task = await client.AskLocallyAsync(HttpMethod.Get, $"{container}/task", "", "", cancellation).ConfigureAwait(false);
+            return CloudClient.Json(task).Text("TaskARN").Split(':') is ["arn", _, _, { Length: > 0 } region, ..]
+                ? region
+                : throw new IOException("the task metadata names none");
+        }
+        catch (IOException failed)
+        {
+            throw new IOException($"no region is set, and that of this machine is unknown: {failed.Message}");
+        }
     });
 
     /// <summary>The address of a service: the given one, that of the environment, that of the region.</summary>

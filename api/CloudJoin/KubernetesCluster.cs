@@ -52,8 +52,10 @@ internal sealed class KubernetesCluster
 
     private static async Task<KubernetesCluster> FromFilesAsync(List<Entry> files, CloudClient client, CancellationToken cancellation)
     {
-        var current = files.Select(static file => Text(file.Node, "current-context")).FirstOrDefault(static name => name is not null);
-        var context = Named(files, "context", current).Node;
+        var current = files.Select(static file => Text(file.Node, "current-context")).FirstOrDefault(static name => name is not null)
+            ?? throw new IOException($"{WhatFile} has no current-context");
+        var context = Named(files, "context", current).Node
+            ?? throw new IOException($"{WhatFile}: the current context is not among the contexts");
         var (cluster, user) = (Named(files, "cluster", Text(context, "cluster")), Named(files, "user", Text(context, "user")));
         var server = Text(cluster.Node, "server")
             ?? throw new IOException($"{WhatFile}: the current context names no cluster with a server");

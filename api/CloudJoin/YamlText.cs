@@ -41,8 +41,9 @@ internal sealed class YamlText
         }
         catch (Exception odd) when (odd is YamlException or InvalidOperationException or ArgumentException)
         {
-            var at = (odd as YamlException)?.Start ?? reader._parser.Current?.End ?? Mark.Empty;
-            throw new IOException($"{what} is not valid YAML at line {at.Line}, column {at.Column}");
+            // Some errors of the parser have no position; they follow the last event.
+            var line = odd is YamlException { End.Line: > 1 } placed ? placed.End.Line : reader._parser.Current?.End.Line ?? 1;
+            throw new IOException($"{what} is not valid YAML near line {line}");
         }
     }
 

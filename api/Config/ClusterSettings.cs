@@ -50,6 +50,8 @@ public sealed class ClusterSettings(ConfigReader keys)
                 lines.Add(line);
             else
                 keys.Warn($"{path}: an entry is ignored: {error}");
+            if (line?.Warning() is { } warning)
+                keys.Warn($"{path}: {warning}");
         }
 
         return lines;

@@ -133,6 +133,7 @@ public class AwsTests
     }
 
     [Theory]
+    [InlineData("provider=aws tag_key=x tag_value=x", "no region is set, and that of this machine is unknown: 127.0.0.1 answered 404")]
     [InlineData("provider=aws tag_value=x", "tag_key is missing")]
     [InlineData("provider=aws tag_key=x tag_value=x service=eks", "service must be ec2 or ecs")]
     [InlineData("provider=aws tag_key=x tag_value=x service=ecs addr_type=public_v4", "addr_type must be private_v4 with service=ecs")]

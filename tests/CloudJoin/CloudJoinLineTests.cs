@@ -21,6 +21,17 @@ public class CloudJoinLineTests
     }
 
     [Theory]
+    [InlineData("label_key=a label_value=b", false)]
+    [InlineData("tag_value=a TOPSECRET=", true)]
+    public void A_key_that_the_provider_does_not_read_is_warned_of_without_its_name(string keys, bool isWarned)
+    {
+        string warnings = ConfigHarness.Warnings($$"""{"retry_join":["provider=gce {{keys}}"]}""");
+
+        Assert.Equal(isWarned, warnings.Contains("provider=gce has a key that has no effect; it reads", StringComparison.Ordinal));
+        Assert.DoesNotContain("TOPSECRET", warnings, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("aliyun")]
     [InlineData("digitalocean")]
     [InlineData("hcp")]

@@ -66,7 +66,8 @@ public class KubernetesTests
         if (isTrusted)
             Assert.Equal(3, (await cloud.FindAsync("provider=k8s")).Count);
         else
-            Assert.StartsWith("127.0.0.1: The remote certificate is invalid", await cloud.ErrorAsync("provider=k8s"), StringComparison.Ordinal);
+            Assert.StartsWith("127.0.0.1: x509: certificate signed by unknown authority", await cloud.ErrorAsync("provider=k8s"),
+                StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,8 +97,9 @@ public class KubernetesTests
     [InlineData("a: 1\nb: *TOPSECRET\n", 2)]
     [InlineData("a: \"TOPSECRET", 1)]
     [InlineData("a: &x [*x]", 1)]
+    [InlineData("a: 1\nb:\n- c:\n\td: 2\n", 3)]
     public void Malformed_YAML_is_an_error_with_its_line_and_without_its_text(string text, int line) =>
-        Assert.Matches($@"^file is not valid YAML at line {line}, column \d+$", YamlError(text));
+        Assert.Equal($"file is not valid YAML near line {line}", YamlError(text));
 
     [Fact]
     public void YAML_that_is_too_deep_or_expands_too_much_is_an_error()
@@ -161,6 +163,18 @@ public class KubernetesTests
         cloud.Files["/users/token"] = "first\n";
 
         Assert.Equal(3, (await cloud.FindAsync("provider=k8s")).Count);
+    }
+
+    [Theory]
+    [InlineData("current-context: mine", "", "kubeconfig has no current-context")]
+    [InlineData("name: mine", "name: x", "kubeconfig: the current context is not among the contexts")]
+    [InlineData("- name: c1", "- name: x", "kubeconfig: the current context names no cluster with a server")]
+    public async Task The_missing_part_of_a_kubeconfig_is_named(string part, string instead, string expected)
+    {
+        await using Cloud cloud = Cluster(static _ => Cloud.NotFound);
+        cloud.Files["/home/me/.kube/config"] = cloud.Files["/home/me/.kube/config"].Replace(part, instead, StringComparison.Ordinal);
+
+        Assert.Equal(expected, await cloud.ErrorAsync("provider=k8s"));
     }
 
     private static string YamlError(string text) => Assert.Throws<IOException>(() => YamlText.Parse(text, "file")).Message;
