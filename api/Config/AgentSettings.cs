@@ -58,6 +58,8 @@ public sealed class MeshSettings(ConfigReader keys)
     public TimeSpan RootChangeSpread { get; } = keys.Duration("connect.test_ca_leaf_root_change_spread", RenewalTimes.Window);
     /// <summary>Empty means consul.</summary>
     public string CaProvider { get; } = keys.Text("connect.ca_provider");
+    /// <summary>Directories with the files that settings for Vault may name, beside /run/secrets.</summary>
+    public IReadOnlyList<string> VaultPaths { get; } = keys.List("connect.vault_paths");
     /// <summary>config_entries.bootstrap.</summary>
     public IReadOnlyList<ConfigEntry> Entries { get; } = BootstrapEntries.Of(keys);
     /// <summary>Settings of the certificate authority, as clients of the HTTP API know them. Secret.</summary>

@@ -256,6 +256,8 @@ internal sealed class ConfigRules(AgentConfig config)
             yield return "connect.proxy must be \"built-in\" or \"external\"";
         if (!config.Mesh.ProxyPaths.All(Path.IsPathFullyQualified))
             yield return "connect.proxy_paths must be absolute paths";
+        if (!config.Mesh.VaultPaths.All(Path.IsPathFullyQualified))
+            yield return "connect.vault_paths must be absolute paths";
         if (config.Mesh.DrainTime.TotalHours is < 0 or > 24)
             yield return "connect.drain_time must be between 0s and 24h";
         if (config is { Server: true, Enrollment.AutoEncrypt: true })

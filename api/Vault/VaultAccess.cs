@@ -52,6 +52,14 @@ internal sealed record VaultAccess
     /// <summary>True if Vault's certificate is not verified.</summary>
     public bool SkipsVerification { get; }
 
+    /// <summary>True if both send their secrets to the same server, and verify it in the same way.</summary>
+    public bool HasReceiverOf(VaultAccess other) => Address == other.Address && ServerName == other.ServerName
+        && SkipsVerification == other.SkipsVerification && CaFile == other.CaFile && CaPath == other.CaPath;
+
+    /// <summary>True if both log in alike.</summary>
+    public bool HasLoginOf(VaultAccess other) =>
+        LoginType == other.LoginType && LoginMount == other.LoginMount && LoginParameters == other.LoginParameters;
+
     /// <inheritdoc/>
     public override string ToString() => Address;
 }

@@ -1,5 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.CloudJoin;
+using Praetor.Api.Proxy.Security;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
@@ -11,15 +14,19 @@ namespace Praetor.Api.Vault;
 /// <summary>
 /// The provider <c>vault</c>: two PKI engines of a Vault hold the keys. One has the root, and the other one signs leaf certificates (mesh 1.2). Thread-safe.
 /// </summary>
+/// <param name="state">Returns the authority in force.</param>
+/// <param name="permissions">What of this machine the settings may use.</param>
+/// <param name="cloud">Asks a cloud for the identity of this machine.</param>
 /// <param name="time">Clock.</param>
-internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, IDisposable
+/// <param name="log">Log.</param>
+internal sealed class VaultAuthority(
+    Func<CertificateAuthority> state, VaultPermissions permissions, CloudClient cloud, TimeProvider time, ILogger log)
+    : IAuthorityProvider, IDisposable
 {
     /// <summary>Name in the settings.</summary>
     public const string Name = "vault";
 
     private const string Role = "leaf-cert";
-
-    private const int MaxSessions = 8;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<VaultAccess, VaultSession> _sessions = [];
@@ -32,14 +39,18 @@ internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, ID
     {
         if (ProblemOf(settings) is { } problem)
             throw new AuthorityRefusedException(problem);
+        var access = new VaultAccess(settings);
+        VaultAccess? stored = AccessOf(current);
+        permissions.Admit(access, stored);
+        EndSessions(except: stored);
         VaultSession vault = SessionOf(settings);
-        await vault.RenewAsync(cancellation).ConfigureAwait(false);
-        (Engine root, Engine signer) = EnginesOf(settings, vault);
-        string rootPem = await root.CertificateAsync(settings.RootTtlNs, cancellation).ConfigureAwait(false)
+        if (access == stored && !HaveSameEngines(settings, current.Configuration!.Values))
+            await vault.LogInAgainAsync(cancellation).ConfigureAwait(false);
+        (PkiEngine root, PkiEngine signer) = EnginesOf(settings, vault);
+        string rootPem = await root.MountAsync(settings.RootTtlNs, cancellation).ConfigureAwait(false)
             ?? await MakeRootAsync(root, settings, current, cancellation).ConfigureAwait(false);
-        string? signerPem = await signer.CertificateAsync(settings.IntermediateTtlNs, cancellation).ConfigureAwait(false);
-        if (signerPem is null || !IsUsable(signerPem, rootPem))
-            signerPem = await MakeSignerAsync(root, signer, settings, current, cancellation).ConfigureAwait(false);
+        string chain = await root.ChainAsync(rootPem, cancellation).ConfigureAwait(false);
+        string? signerPem = await signer.MountAsync(settings.IntermediateTtlNs, cancellation).ConfigureAwait(false);
         await signer.WriteAsync($"roles/{Role}", json =>
         {
             json.Member("allow_any_name"u8, true);
@@ -51,15 +62,66 @@ internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, ID
             // Vault would add the subject of the request to the names in the certificate, but only those in the request's extension have been checked.
             json.Member("use_csr_common_name"u8, false);
         }, cancellation).ConfigureAwait(false);
-        return new AuthorityKeys(rootPem, [signerPem], default);
+        if (signerPem is null || !IsUsable(signerPem, rootPem, current))
+            signerPem = await MakeSignerAsync(root, signer, settings, current, cancellation).ConfigureAwait(false);
+        return new AuthorityKeys(chain, [signerPem], default);
     }
 
     /// <inheritdoc/>
     public async Task<string?> CrossSignAsync(X509Certificate2 next, CertificateAuthority current, CancellationToken cancellation)
     {
         AuthoritySettings settings = current.Configuration!.Values;
-        VaultAnswer answer = await EnginesOf(settings, SessionOf(settings)).Root.WriteAsync("root/sign-self-issued", json => json.Member("certificate"u8, next.ExportCertificatePem()), cancellation).ConfigureAwait(false);
-        return PemOf(answer, "certificate");
+        (PkiEngine root, PkiEngine signer) = EnginesOf(settings, SessionOf(settings));
+        try
+        {
+            string pem = SelfIssued(next);
+            Task<VaultAnswer> signing = root.WriteAsync("root/sign-self-issued", json => json.Member("certificate"u8, pem), cancellation);
+            return PemOf(await signing.ConfigureAwait(false), "certificate");
+        }
+        catch (AuthorityRefusedException)
+        {
+            await RestoreSignerAsync(signer, current, cancellation).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Begins to renew the token of the settings, if they have one. A login waits until this server needs Vault.</summary>
+    public async Task KeepTokenAsync(AuthoritySettings settings, CancellationToken cancellation)
+    {
+        if (settings.Token.Length > 0)
+            await SessionOf(settings).TokenAsync(cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>True if Vault signs with the certificate that the authority publishes.</summary>
+    public async Task<bool> HasSignerAsync(CertificateAuthority current, CancellationToken cancellation)
+    {
+        AuthoritySettings settings = current.Configuration!.Values;
+        PkiEngine signer = EnginesOf(settings, SessionOf(settings)).Signer;
+        return await signer.CertificateAsync(cancellation).ConfigureAwait(false) == SignerOf(current);
+    }
+
+    /// <summary>Unmounts the engine that has signed until now, and with it its key.</summary>
+    public async Task CleanUpAsync(CertificateAuthority previous, CertificateAuthority current, CancellationToken cancellation)
+    {
+        AuthoritySettings settings = previous.Configuration!.Values;
+        string path = settings.IntermediatePath.Trim('/');
+        AuthoritySettings? next = AccessOf(current) is null ? null : current.Configuration!.Values;
+        if (new[] { settings.RootPath, next?.RootPath, next?.IntermediatePath }.Any(used => used?.Trim('/') == path))
+            return;
+        try
+        {
+            // An engine with another certificate is used by another cluster, or by these settings under another name.
+            PkiEngine signer = EnginesOf(settings, SessionOf(settings)).Signer;
+            string? pem = await signer.CertificateAsync(cancellation).ConfigureAwait(false);
+            if (pem is null || pem != SignerOf(previous) || pem == SignerOf(current))
+                return;
+            await signer.UnmountAsync(cancellation).ConfigureAwait(false);
+            VaultLog.Unmounted(log, path);
+        }
+        catch (AuthorityRefusedException refused)
+        {
+            VaultLog.NotUnmounted(log, path, refused.Message);
+        }
     }
 
     /// <inheritdoc/>
@@ -99,9 +161,20 @@ internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, ID
         : null;
 
     /// <inheritdoc/>
-    public void Dispose() => EndSessions();
+    public void Dispose() => EndSessions(except: null);
 
-    /// <summary>During a change of the settings, the old session is still needed.</summary>
+    private static VaultAccess? AccessOf(CertificateAuthority authority) =>
+        authority.Configuration is { Provider: Name } stored ? new VaultAccess(stored.Values) : null;
+
+    private static string? SignerOf(CertificateAuthority authority) =>
+        authority.ActiveRoot is { Intermediates: [.., var last] } ? last : null;
+
+    private static bool HaveSameEngines(AuthoritySettings one, AuthoritySettings other) =>
+        one.RootPath == other.RootPath && one.RootNamespace == other.RootNamespace && one.RootTtlNs == other.RootTtlNs
+        && one.IntermediatePath == other.IntermediatePath && one.IntermediateNamespace == other.IntermediateNamespace
+        && one.IntermediateTtlNs == other.IntermediateTtlNs && one.LeafTtlNs == other.LeafTtlNs && one.HasKeyOf(other);
+
+    /// <summary>There are two sessions at most: during a change of the settings, the one in force is still needed.</summary>
     private VaultSession SessionOf(AuthoritySettings settings)
     {
         var access = new VaultAccess(settings);
@@ -109,38 +182,81 @@ internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, ID
         {
             if (_sessions.TryGetValue(access, out VaultSession? known))
                 return known;
-            if (_sessions.Count == MaxSessions)
-                EndSessions();
-            return _sessions[access] = new VaultSession(access, time);
+            if (_sessions.Count > 1)
+                EndSessions(except: AccessOf(state()));
+            return _sessions[access] = new VaultSession(
+                new VaultConnection(access, permissions), access.Token,
+                ended => VaultLoginRequest.OfAsync(access, permissions, cloud, ended), () => AccessOf(state()) == access, time, log);
         }
     }
 
-    private void EndSessions()
+    private void EndSessions(VaultAccess? except)
     {
-        foreach (VaultSession session in _sessions.Values)
-            session.Dispose();
-        _sessions.Clear();
+        lock (_gate)
+        {
+            foreach (VaultAccess access in _sessions.Keys.Where(access => access != except).ToList())
+            {
+                _sessions.Remove(access, out VaultSession? session);
+                session!.Dispose();
+            }
+        }
     }
 
-    private static (Engine Root, Engine Signer) EnginesOf(AuthoritySettings settings, VaultSession vault) =>
-        (new Engine(vault, settings.RootNamespace, settings.RootPath.Trim('/')), new Engine(vault, settings.IntermediateNamespace, settings.IntermediatePath.Trim('/')));
+    /// <summary>The refused settings may share the engine with those in force, and have put their signer into it.</summary>
+    private async Task RestoreSignerAsync(PkiEngine signer, CertificateAuthority current, CancellationToken cancellation)
+    {
+        try
+        {
+            if (SignerOf(current) is { } pem && await signer.CertificateAsync(cancellation).ConfigureAwait(false) != pem)
+                await signer.UseAsync(pem, cancellation).ConfigureAwait(false);
+        }
+        catch (AuthorityRefusedException refused)
+        {
+            VaultLog.SignerNotRestored(log, signer.Path, refused.Message);
+        }
+    }
 
-    private static async Task<string> MakeRootAsync(Engine root, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation) =>
+    /// <summary>
+    /// Vault cross-signs only a certificate that names itself as its issuer, and replaces the signature without looking at it.
+    /// A root below a company's root is therefore sent as a copy in that form.
+    /// </summary>
+    private static string SelfIssued(X509Certificate2 root)
+    {
+        if (root.IssuerName.RawData.AsSpan().SequenceEqual(root.SubjectName.RawData))
+            return root.ExportCertificatePem();
+        var request = new CertificateRequest(root.SubjectName, root.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in root.Extensions)
+        {
+            if (extension is not (X509AuthorityKeyIdentifierExtension or X509AuthorityInformationAccessExtension))
+                request.CertificateExtensions.Add(extension);
+        }
+
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 copy = request.Create(
+            root.SubjectName, X509SignatureGenerator.CreateForECDsa(key), root.NotBefore, root.NotAfter, root.SerialNumberBytes.Span);
+        return copy.ExportCertificatePem();
+    }
+
+    private static (PkiEngine Root, PkiEngine Signer) EnginesOf(AuthoritySettings settings, VaultSession vault) =>
+        (new PkiEngine(vault, settings.RootNamespace, settings.RootPath.Trim('/')),
+            new PkiEngine(vault, settings.IntermediateNamespace, settings.IntermediatePath.Trim('/')));
+
+    private static async Task<string> MakeRootAsync(
+        PkiEngine root, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation) =>
         PemOf(await root.WriteAsync("root/generate/internal", json => WriteSubject(json, settings, current, settings.RootTtlNs), cancellation).ConfigureAwait(false), "certificate");
 
-    private static async Task<string> MakeSignerAsync(Engine root, Engine signer, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation)
+    private static async Task<string> MakeSignerAsync(
+        PkiEngine root, PkiEngine signer, AuthoritySettings settings, CertificateAuthority current, CancellationToken cancellation)
     {
         VaultAnswer request = await signer.WriteAsync("intermediate/generate/internal", json => WriteSubject(json, settings, current, 0), cancellation).ConfigureAwait(false);
         string csr = request.Text("data", "csr");
         string signed = await SignAuthorityAsync(root, settings, csr, cancellation).ConfigureAwait(false);
-        VaultAnswer stored = await signer.WriteAsync("intermediate/set-signed", json => json.Member("certificate"u8, signed), cancellation).ConfigureAwait(false);
-        // Since version 1.11, Vault keeps several issuers, and the old one stays the default.
-        foreach (string issuer in stored.NamesWithText("data", "mapping"))
-            await signer.WriteAsync("config/issuers", json => json.Member("default"u8, issuer), cancellation).ConfigureAwait(false);
+        await signer.UseAsync(signed, cancellation).ConfigureAwait(false);
         return signed;
     }
 
-    private static async Task<string> SignAuthorityAsync(Engine root, AuthoritySettings settings, string csr, CancellationToken cancellation) =>
+    private static async Task<string> SignAuthorityAsync(
+        PkiEngine root, AuthoritySettings settings, string csr, CancellationToken cancellation) =>
         PemOf(await root.WriteAsync("root/sign-intermediate", json =>
         {
             json.Member("csr"u8, csr);
@@ -159,54 +275,21 @@ internal sealed class VaultAuthority(TimeProvider time) : IAuthorityProvider, ID
             json.Member("ttl"u8, GoDuration.Format(ttlNs));
     }
 
-    /// <summary>True if the root has signed the certificate, and less than half of its life is over.</summary>
-    private bool IsUsable(string signerPem, string rootPem)
+    /// <summary>True if the root has signed the certificate for this cluster, and less than half of its life is over.</summary>
+    private bool IsUsable(string signerPem, string rootPem, CertificateAuthority current)
     {
         using var signer = X509Certificate2.CreateFromPem(signerPem);
         using var root = X509Certificate2.CreateFromPem(rootPem);
         DateTime begin = signer.NotBefore.ToUniversalTime(), end = signer.NotAfter.ToUniversalTime();
-        return signer.IssuerName.RawData.AsSpan().SequenceEqual(root.SubjectName.RawData)
+        // A signer in force stays, whatever it names: another cluster may share the engine, and would lose its signer.
+        bool isForeign = signerPem != SignerOf(current) && Caller.IdentityOf(signer) is { } identity
+            && !identity.TrustDomain.Equals(current.TrustDomain, StringComparison.OrdinalIgnoreCase);
+        return !isForeign && signer.IssuerName.RawData.AsSpan().SequenceEqual(root.SubjectName.RawData)
             && signer.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is { } key && key.Span.SequenceEqual(CertificateForm.KeyId(root))
             && time.GetUtcNow().UtcDateTime < begin + ((end - begin) / 2);
     }
 
-    /// <exception cref="AuthorityRefusedException">The answer contains no certificate.</exception>
-    private static string PemOf(VaultAnswer answer, string name)
-    {
-        try
-        {
-            using var certificate = X509Certificate2.CreateFromPem(answer.Text("data", name));
-            return CertificateForm.Pem(certificate);
-        }
-        catch (CryptographicException)
-        {
-            throw new AuthorityRefusedException("Vault gave no certificate");
-        }
-    }
-
-    /// <summary>A PKI engine.</summary>
-    private sealed record Engine(VaultSession Vault, string Namespace, string Path)
-    {
-        /// <summary>Returns the certificate of the engine in PEM; null if it has none. Creates a missing engine.</summary>
-        public async Task<string?> CertificateAsync(long maxTtlNs, CancellationToken cancellation)
-        {
-            VaultAnswer? found = await Vault.SendAsync(HttpMethod.Get, Namespace, $"{Path}/ca/pem", null, cancellation).ConfigureAwait(false);
-            if (found is not null)
-                return found.Body.Contains("BEGIN CERTIFICATE", StringComparison.Ordinal) ? found.Body.TrimEnd('\n') + "\n" : null;
-            await Vault.SendAsync(HttpMethod.Post, Namespace, $"sys/mounts/{Path}", json =>
-            {
-                json.Member("type"u8, "pki");
-                json.Member("description"u8, "certificates of the service mesh");
-                json.Name("config"u8);
-                json.BeginObject();
-                json.Member("max_lease_ttl"u8, GoDuration.Format(maxTtlNs));
-                json.EndObject();
-            }, cancellation).ConfigureAwait(false);
-            return null;
-        }
-
-        /// <exception cref="AuthorityRefusedException">The engine has no such path.</exception>
-        public async Task<VaultAnswer> WriteAsync(string path, Action<GoJsonWriter> write, CancellationToken cancellation) =>
-            await Vault.SendAsync(HttpMethod.Post, Namespace, $"{Path}/{path}", write, cancellation).ConfigureAwait(false) ?? throw new AuthorityRefusedException($"Vault has no {Path}/{path}");
-    }
+    private static string PemOf(VaultAnswer answer, string name) =>
+        PkiEngine.CertificatesOf(answer.Text("data", name)).FirstOrDefault()
+        ?? throw new AuthorityRefusedException("Vault gave no certificate");
 }

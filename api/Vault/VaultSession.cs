@@ -1,206 +1,251 @@
-using System.Globalization;
-using System.Net;
-using System.Net.Http.Headers;
-using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
-using Praetor.Api.AuthMethods;
-using Praetor.Core;
-using Praetor.Core.Json;
+using Microsoft.Extensions.Logging;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Vault;
 
-/// <summary>Requests to Vault with one token, which is replaced when half of its time is over. Errors contain no secret. Thread-safe.</summary>
+/// <summary>
+/// Requests to Vault with one token, which a timer renews at half of its lease. A login replaces a token that cannot be renewed
+/// or that Vault refuses. Thread-safe.
+/// </summary>
 internal sealed class VaultSession : IDisposable
 {
-    private const int MaxAnswerBytes = 1024 * 1024;
-    private const int MaxErrorChars = 300;
+    private static readonly VaultRequest s_renew = new(HttpMethod.Post, "auth/token/renew-self", static _ => { });
+    private static readonly VaultRequest s_lookUp = new(HttpMethod.Get, "auth/token/lookup-self");
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_longestBackoff = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
+    /// <summary>Pause after a login that did not cure a 403. Without it, a missing right would cost a login for each request.</summary>
+    private static readonly TimeSpan s_loginPause = TimeSpan.FromSeconds(30);
 
-    private readonly VaultAccess _access;
+    private readonly VaultConnection _connection;
+    private readonly Func<CancellationToken, Task<VaultLoginRequest>>? _login;
+    private readonly Func<bool> _isInForce;
     private readonly TimeProvider _time;
-    private readonly HttpClient _client;
-    private readonly SemaphoreSlim _login = new(1);
-    private string _token;
-    private long _tokenUntil = long.MaxValue;
+    private readonly ILogger _log;
+    private readonly long _start;
+    private readonly ITimer _timer;
 
-    /// <summary>Prepares the connections.</summary>
-    /// <exception cref="AuthorityRefusedException">The address or a file is wrong.</exception>
-    public VaultSession(VaultAccess access, TimeProvider time)
+    /// <summary>Held while the token is replaced or renewed; guards the fields below.</summary>
+    private readonly SemaphoreSlim _changing = new(1);
+    private volatile Lease _lease;
+    private TimeSpan _noLoginBefore;
+    private TimeSpan _backoff;
+    private string _lastWarning = "";
+
+    /// <summary>Creates the session. The first request logs in, or renews the given token.</summary>
+    /// <param name="connection">The connection, which the session owns.</param>
+    /// <param name="token">The token of the settings; empty to log in.</param>
+    /// <param name="login">Makes the request for a login.</param>
+    /// <param name="isInForce">False while other settings are in force. The timer then lets the token expire.</param>
+    /// <param name="time">Clock.</param>
+    /// <param name="log">Log.</param>
+    public VaultSession(
+        VaultConnection connection, string token, Func<CancellationToken, Task<VaultLoginRequest>> login, Func<bool> isInForce,
+        TimeProvider time, ILogger log)
     {
-        (_access, _time, _token) = (access, time, access.Token);
-        if (!Uri.TryCreate(access.Address, UriKind.Absolute, out Uri? url) || (url.Scheme != Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttp) || url.UserInfo.Length > 0)
-            throw new AuthorityRefusedException("Address is not a URL that begins with https:// or http://");
-        _client = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, ActivityHeadersPropagator = null, SslOptions = TlsOf(access) })
-        {
-            MaxResponseContentBufferSize = MaxAnswerBytes,
-            Timeout = s_limit,
-        };
+        (_connection, _login, _isInForce, _time, _log) = (connection, token.Length > 0 ? null : login, isInForce, time, log);
+        _start = time.GetTimestamp();
+        _lease = new Lease(token, IsRenewable: token.Length > 0, Length: TimeSpan.Zero, End: TimeSpan.MaxValue, Due: TimeSpan.Zero);
+        _timer = time.CreateTimer(_ => _ = KeepAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Sends a request and reads its answer.</summary>
-    /// <param name="method">Method.</param>
-    /// <param name="space">Namespace; empty for that of the session.</param>
-    /// <param name="path">Path below <c>/v1/</c>.</param>
-    /// <param name="write">Writes the members of the body. Optional.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <returns>The answer; null if the path does not exist.</returns>
+    private TimeSpan Now => _time.GetElapsedTime(_start);
+
+    /// <summary>Sends a request and reads its answer; null if the path does not exist.</summary>
     /// <exception cref="AuthorityRefusedException">Vault refuses the request, or cannot be reached.</exception>
-    public async Task<VaultAnswer?> SendAsync(HttpMethod method, string space, string path, Action<GoJsonWriter>? write, CancellationToken cancellation)
+    public async Task<VaultAnswer?> SendAsync(VaultRequest request, CancellationToken cancellation)
     {
         string token = await TokenAsync(cancellation).ConfigureAwait(false);
-        return await SendAsync(method, space, path, token, write, cancellation).ConfigureAwait(false);
+        VaultAnswer answer = await _connection.SendAsync(request, token, cancellation).ConfigureAwait(false);
+        if (answer.Status != 403 || _login is null)
+            return answer.Checked(request.Path, [token]);
+        await ExclusiveAsync(() => ReplaceAsync(token, cancellation), cancellation).ConfigureAwait(false);
+        string next = _lease.Token;
+        if (next != token)
+            answer = await _connection.SendAsync(request, next, cancellation).ConfigureAwait(false);
+        if (answer.Status != 403)
+            await ExclusiveAsync(AllowLoginAsync, cancellation).ConfigureAwait(false);
+        return answer.Checked(request.Path, [token, next]);
     }
 
-    /// <summary>Lengthens the life of a token that the settings contain. One that cannot be renewed stays as it is.</summary>
-    public async Task RenewAsync(CancellationToken cancellation)
+    /// <summary>Returns the token, after a renewal or login that is due.</summary>
+    public async ValueTask<string> TokenAsync(CancellationToken cancellation)
     {
-        if (_access.Token.Length == 0)
+        if (Now >= _lease.Due)
+            await ExclusiveAsync(() => RefreshAsync(cancellation), cancellation).ConfigureAwait(false);
+        return _lease.Token;
+    }
+
+    /// <summary>Logs in anew, because the role may have other rights now. If that fails, the current token stays.</summary>
+    public async Task LogInAgainAsync(CancellationToken cancellation)
+    {
+        if (_login is null || _lease.Token.Length == 0)
             return;
         try
         {
-            await SendAsync(HttpMethod.Post, "", "auth/token/renew-self", _token, static _ => { }, cancellation).ConfigureAwait(false);
+            await ExclusiveAsync(() => LogInAsync(cancellation), cancellation).ConfigureAwait(false);
         }
-        catch (AuthorityRefusedException)
+        catch (AuthorityRefusedException refused)
         {
-            // A token that has expired fails with the next request, too, and with a better text.
+            VaultLog.TokenNotKept(_log, refused.Message);
         }
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _client.Dispose();
-        _login.Dispose();
+        _timer.Dispose();
+        _connection.Dispose();
     }
 
-    private async Task<VaultAnswer?> SendAsync(HttpMethod method, string space, string path, string token, Action<GoJsonWriter>? write, CancellationToken cancellation)
+    private async Task KeepAsync()
     {
-        using var request = new HttpRequestMessage(method, $"{_access.Address}/v1/{path}");
-        if (token.Length > 0)
-            request.Headers.Add("X-Vault-Token", token);
-        request.Headers.Add("X-Vault-Request", "true");
-        if ((space.Length > 0 ? space : _access.Namespace) is { Length: > 0 } name)
-            request.Headers.Add("X-Vault-Namespace", name);
-        // The handler verifies the certificate against this name.
-        if (_access.ServerName.Length > 0)
-            request.Headers.Host = _access.ServerName;
-        if (write is not null)
-            request.Content = new ByteArrayContent(CompactJson.BytesOf(json =>
-            {
-                json.BeginObject();
-                write(json);
-                json.EndObject();
-            }))
-            { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         try
         {
-            using HttpResponseMessage response = await _client.SendAsync(request, cancellation).ConfigureAwait(false);
-            byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-            if (response.StatusCode == HttpStatusCode.NotFound)
-                return null;
-            return response.IsSuccessStatusCode ? new VaultAnswer(body) : throw new AuthorityRefusedException($"Vault refuses {path}: {ErrorOf((int)response.StatusCode, body)}");
+            // Settings that are being put into force may be stored later than the first renewal is due.
+            if (!_isInForce())
+                _timer.Change(s_retryPause, Timeout.InfiniteTimeSpan);
+            else
+                await ExclusiveAsync(() => RefreshAsync(CancellationToken.None), CancellationToken.None).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (AuthorityRefusedException)
         {
-            throw new AuthorityRefusedException($"Vault at {request.RequestUri!.Authority} did not answer in time");
-        }
-        catch (HttpRequestException failed)
-        {
-            throw new AuthorityRefusedException($"Vault at {request.RequestUri!.Authority} cannot be reached: {failed.GetBaseException().Message}", failed);
+            // The token has expired, and the login fails. The log has the reason, and the next request tries again.
         }
     }
 
-    /// <summary>Logs in if there is no token, or if half of its time is over.</summary>
-    private async ValueTask<string> TokenAsync(CancellationToken cancellation)
+    private async Task ExclusiveAsync(Func<Task> change, CancellationToken cancellation)
     {
-        if (_access.Token.Length > 0)
-            return _token;
-        await _login.WaitAsync(cancellation).ConfigureAwait(false);
+        await _changing.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            if (_token.Length > 0 && _time.GetTimestamp() < _tokenUntil)
-                return _token;
-            VaultLoginRequest login = VaultLoginRequest.Of(_access);
-            VaultAnswer answer = await SendAsync(HttpMethod.Post, "", login.Path, "", login.Write, cancellation).ConfigureAwait(false)
-                ?? throw new AuthorityRefusedException($"Vault has no auth method at {login.Path}");
-            _token = answer.Text("auth", "client_token") is { Length: > 0 } token ? token : throw new AuthorityRefusedException("Vault gave no token at the login");
-            long seconds = answer.Number("auth", "lease_duration");
-            _tokenUntil = seconds <= 0 ? long.MaxValue : _time.GetTimestamp() + (seconds * _time.TimestampFrequency / 2);
-            return _token;
+            await change().ConfigureAwait(false);
         }
         finally
         {
-            _login.Release();
+            if (_lease.Due - Now is var wait && wait > TimeSpan.Zero)
+                _timer.Change(Within(wait, s_longestPause), Timeout.InfiniteTimeSpan);
+            _changing.Release();
         }
     }
 
-    /// <summary>The reasons in Vault's answer, without tokens that they may repeat.</summary>
-    private string ErrorOf(int status, byte[] body)
+    /// <summary>Renews the token or logs in, if that is due.</summary>
+    /// <exception cref="AuthorityRefusedException">There is no valid token, and the login fails.</exception>
+    private async Task RefreshAsync(CancellationToken cancellation)
     {
-        string text = new VaultAnswer(body).Errors();
-        foreach (string secret in new[] { _access.Token, _token })
-        {
-            if (secret.Length > 0)
-                text = text.Replace(secret, "<hidden>", StringComparison.Ordinal);
-        }
-
-        return text.Length == 0 ? string.Create(CultureInfo.InvariantCulture, $"status {status}") : text.Length > MaxErrorChars ? text[..MaxErrorChars] : text;
-    }
-
-    private static SslClientAuthenticationOptions TlsOf(VaultAccess access)
-    {
-        var options = OfflineTrust.ClientOptions();
+        if (Now < _lease.Due)
+            return;
         try
         {
-            if (access.CaFile.Length > 0 || access.CaPath.Length > 0)
-            {
-                var policy = OfflineTrust.Policy([]);
-                foreach (string file in access.CaFile.Length > 0 ? [access.CaFile] : Directory.GetFiles(access.CaPath))
-                    policy.CustomTrustStore.ImportFromPemFile(file);
-                options.CertificateChainPolicy = policy;
-            }
-
-            if (access.CertFile.Length > 0)
-                options.ClientCertificates = [X509Certificate2.CreateFromPemFile(access.CertFile, access.KeyFile.Length > 0 ? access.KeyFile : null)];
+            if (_login is null)
+                await RenewGivenAsync(cancellation).ConfigureAwait(false);
+            else if (!await TryRenewLoginAsync(cancellation).ConfigureAwait(false))
+                await LogInAsync(cancellation).ConfigureAwait(false);
+            _backoff = TimeSpan.Zero;
         }
-        catch (Exception wrong) when (wrong is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (AuthorityRefusedException refused) when (_lease.Token.Length > 0)
         {
-            throw new AuthorityRefusedException($"a certificate for Vault cannot be read: {wrong.Message}", wrong);
+            Warn(refused.Message);
+            TimeSpan left = _lease.End - Now;
+            if (left <= TimeSpan.Zero && _login is not null)
+                throw;
+            _backoff = Within(2 * _backoff, s_longestBackoff);
+            _lease = _lease with { Due = Now + (left > TimeSpan.Zero ? Within(left / 2, _backoff) : _backoff) };
+        }
+    }
+
+    private async Task RenewGivenAsync(CancellationToken cancellation)
+    {
+        (Lease before, TimeSpan asked) = (_lease, Now);
+        VaultAnswer answer = await _connection.SendAsync(s_renew, before.Token, cancellation).ConfigureAwait(false);
+        if (answer.Status is not (400 or 403))
+        {
+            _lease = Granted(before.Token, answer.Checked(s_renew.Path, [before.Token]), asked);
+            Warn(_lease.IsRenewable ? "" : "Token reaches its maximum TTL; configure another one");
+            return;
         }
 
-#pragma warning disable CA5359 // The operator asked for exactly this (TLSSkipVerify).
-        if (access.SkipsVerification)
-            options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
-        return options;
+        // A token that cannot be renewed is fine if it never expires.
+        answer = await _connection.SendAsync(s_lookUp, before.Token, cancellation).ConfigureAwait(false);
+        _lease = LeaseOf(before.Token, false, answer.Checked(s_lookUp.Path, [before.Token])?.Number("data", "ttl") ?? 0, asked);
+        Warn(_lease.End == TimeSpan.MaxValue ? "" : "Token expires and cannot be renewed; configure a periodic one");
     }
-}
 
-/// <summary>An answer of Vault: JSON, or PEM.</summary>
-internal sealed class VaultAnswer(byte[] body)
-{
-    private readonly JsonElement? _json = LoginHttp.Json(new HttpAnswer(200, body));
+    /// <summary>Returns false if a login is needed.</summary>
+    private async Task<bool> TryRenewLoginAsync(CancellationToken cancellation)
+    {
+        (Lease before, TimeSpan asked) = (_lease, Now);
+        if (!before.IsRenewable || asked >= before.End)
+            return false;
+        VaultAnswer answer = await _connection.SendAsync(s_renew, before.Token, cancellation).ConfigureAwait(false);
+        if (answer.Status != 200)
+            return false;
+        _lease = Granted(before.Token, answer, asked);
+        Warn("");
+        return true;
+    }
 
-    /// <summary>The body as text.</summary>
-    public string Body => System.Text.Encoding.UTF8.GetString(body);
+    private async Task ReplaceAsync(string refused, CancellationToken cancellation)
+    {
+        if (_lease.Token != refused || Now < _noLoginBefore)
+            return;
+        _noLoginBefore = Now + s_retryPause;
+        await LogInAsync(cancellation).ConfigureAwait(false);
+        _noLoginBefore = Now + s_loginPause;
+    }
 
-    /// <summary>A text in an object of the answer; empty if it is missing.</summary>
-    public string Text(string part, string name) => _json.Member(part).Member(name).Text();
+    private Task AllowLoginAsync()
+    {
+        _noLoginBefore = TimeSpan.Zero;
+        return Task.CompletedTask;
+    }
 
-    /// <summary>A number in an object of the answer; 0 if it is missing.</summary>
-    public long Number(string part, string name) => _json.Member(part).Member(name) is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out long value) ? value : 0;
+    private async Task LogInAsync(CancellationToken cancellation)
+    {
+        VaultLoginRequest login = await _login!(cancellation).ConfigureAwait(false);
+        TimeSpan asked = Now;
+        var request = new VaultRequest(HttpMethod.Post, login.Path, login.Write);
+        VaultAnswer sent = await _connection.SendAsync(request, "", cancellation).ConfigureAwait(false);
+        VaultAnswer answer = sent.Checked(login.Path, login.Secrets)
+            ?? throw new AuthorityRefusedException($"Vault has no auth method at {login.Path}");
+        if (answer.Text("auth", "client_token") is not { Length: > 0 } token)
+            throw new AuthorityRefusedException("Vault gave no token at the login");
+        _lease = LeaseOf(token, answer.Flag("auth", "renewable"), answer.Number("auth", "lease_duration"), asked);
+        Warn("");
+    }
 
-    /// <summary>The names of the members of an object that have a text, such as issuers with a key.</summary>
-    public IEnumerable<string> NamesWithText(string part, string name) => _json.Member(part).Member(name) is { ValueKind: JsonValueKind.Object } map
-        ? map.EnumerateObject().Where(static member => member.Value.ValueKind == JsonValueKind.String && member.Value.GetString()!.Length > 0).Select(static member => member.Name)
-        : [];
+    /// <summary>The lease after a renewal. One that is shorter than before has met the maximum TTL, and cannot be renewed again.</summary>
+    private Lease Granted(string token, VaultAnswer? answer, TimeSpan asked)
+    {
+        Lease next = LeaseOf(token, true, answer?.Number("auth", "lease_duration") ?? 0, asked);
+        return next with { IsRenewable = next.Length >= _lease.Length };
+    }
 
-    /// <summary>The reasons of a refusal.</summary>
-    public string Errors() => _json.Member("errors") is { ValueKind: JsonValueKind.Array } errors
-        ? string.Join("; ", errors.EnumerateArray().Where(static error => error.ValueKind == JsonValueKind.String).Select(static error => error.GetString()))
-        : "";
+    private static Lease LeaseOf(string token, bool isRenewable, long seconds, TimeSpan asked)
+    {
+        // Vault rounds down, so 0 may also be the last second of a token. Such a token is not left alone for ever.
+        if (seconds is <= 0 or > int.MaxValue)
+            return new Lease(token, true, TimeSpan.Zero, TimeSpan.MaxValue, asked + s_longestPause);
+        TimeSpan length = TimeSpan.FromSeconds(seconds);
+        return new Lease(token, isRenewable, length, asked + length, asked + (length / 2));
+    }
+
+    private static TimeSpan Within(TimeSpan pause, TimeSpan longest) =>
+        pause < s_shortestPause ? s_shortestPause : pause > longest ? longest : pause;
+
+    /// <summary>Logs a problem once; an empty text ends it.</summary>
+    private void Warn(string problem)
+    {
+        if (problem.Length > 0 && problem != _lastWarning)
+            VaultLog.TokenNotKept(_log, problem);
+        _lastWarning = problem;
+    }
+
+    /// <summary>A token and its times, counted from the start of the session. Its text contains no secret.</summary>
+    private sealed record Lease(string Token, bool IsRenewable, TimeSpan Length, TimeSpan End, TimeSpan Due)
+    {
+        public override string ToString() => nameof(Lease);
+    }
 }

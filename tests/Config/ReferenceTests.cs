@@ -254,6 +254,7 @@ public sealed class ReferenceTests
         new("connect.proxy", ConfigType.String, static c => c.Mesh.Proxy, "external", "\"built-in\""),
         new("connect.drain_time", ConfigType.String, null, "", "\"1m\""),
         new("connect.proxy_paths", ConfigType.StringList, null, "", "[\"/run/mesh\"]"),
+        new("connect.vault_paths", ConfigType.StringList, null, "", "[\"/etc/vault\"]"),
         new("connect.ca_provider", ConfigType.String, static c => c.Mesh.CaProvider, "", "\"consul\""),
         new("connect.ca_config", ConfigType.OpaqueMap, null, "", "{\"x\":{\"y\":1}}"),
         new("connect.enable_mesh_gateway_wan_federation", ConfigType.Bool, null, "", "true", Context: "\"server\": true"),

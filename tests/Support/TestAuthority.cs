@@ -19,21 +19,19 @@ public sealed class TestAuthority : IDisposable
     private readonly BuiltInAuthority _builtIn;
 
     /// <summary>Creates it; nothing is set up yet.</summary>
-    public TestAuthority(ServerRuntime server, TimeProvider time, params (string Name, IAuthorityProvider Provider)[] others)
+    public TestAuthority(ServerRuntime server, TimeProvider time)
     {
         _server = server;
         _serials = new SerialNumbers(server);
         _builtIn = new BuiltInAuthority(_serials, time);
         var providers = new Dictionary<string, IAuthorityProvider> { ["consul"] = _builtIn };
-        foreach ((string name, IAuthorityProvider provider) in others)
-            providers.Add(name, provider);
         Providers = providers;
         Control = new AuthorityControl(server, providers, time, NullLogger.Instance);
         Issuer = new CertificateIssuer(() => server.Root, "dc1", providers, time);
     }
 
-    /// <summary>The providers by name.</summary>
-    public IReadOnlyDictionary<string, IAuthorityProvider> Providers { get; }
+    /// <summary>The providers by name. A test may add one.</summary>
+    public Dictionary<string, IAuthorityProvider> Providers { get; }
 
     /// <summary>Changes it.</summary>
     public AuthorityControl Control { get; }

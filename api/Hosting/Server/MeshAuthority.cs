@@ -1,5 +1,7 @@
+using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
 using Praetor.Api.Vault;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Acl;
@@ -16,6 +18,7 @@ internal sealed class MeshAuthority : IDisposable
     private readonly BuiltInAuthority _builtIn;
     private readonly VaultAuthority _vault;
     private readonly AuthorityDuty _duty;
+    private readonly VaultDuty? _vaultDuty;
 
     /// <summary>Creates the parts; nothing runs yet.</summary>
     public MeshAuthority(AgentContext context, ServerRuntime server, ServerFederation federation, ServerRpcHandler callee)
@@ -23,7 +26,10 @@ internal sealed class MeshAuthority : IDisposable
         AgentConfig config = context.Config;
         _serials = new SerialNumbers(server);
         _builtIn = new BuiltInAuthority(_serials, context.Time);
-        _vault = new VaultAuthority(context.Time);
+        _vault = new VaultAuthority(
+            () => server.Root.CertificateAuthority,
+            new VaultPermissions(config.Mesh.VaultPaths, new VaultAccess(AuthoritySettings.Read(config.Mesh.CaSettings, out _))),
+            new CloudClient(context.Time), context.Time, context.LogOf("agent.server.connect"));
         // Outside the primary datacenter, the key is in the state, whatever the provider of the root.
         SecondaryAuthority? secondary = config.IsPrimary ? null : new SecondaryAuthority(_builtIn, federation.AskPrimaryAuthorityAsync, () => context.Tokens[AgentTokens.Replication], context.Time)
         {
@@ -40,6 +46,8 @@ internal sealed class MeshAuthority : IDisposable
             NextRoot = secondary is null ? null : secondary.NextRootAsync,
             LongestPause = TimeSpan.FromSeconds(secondary is null ? 256 : 16),
         };
+        if (config.IsPrimary)
+            _vaultDuty = new VaultDuty(server, _vault, Control, context.Time, context.LogOf("agent.server.connect"));
         if (config.Mesh.ConnectEnabled)
             _duty.Observe(context.Meter);
     }
@@ -50,8 +58,16 @@ internal sealed class MeshAuthority : IDisposable
     /// <summary>Signs certificates.</summary>
     public ICertificateIssuer Issuer { get; }
 
-    /// <summary>Does the leader's work until cancelled.</summary>
-    public Task RunAsync(CancellationToken cancellation) => _duty.RunAsync(cancellation);
+    /// <summary>Does the leader's work and follows the settings for Vault, until cancelled or until one of the two fails.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task leading = _duty.RunAsync(ended.Token);
+        Task[] duties = _vaultDuty is null ? [leading] : [leading, _vaultDuty.RunAsync(ended.Token)];
+        await Task.WhenAny(duties).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(duties).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -46,6 +46,8 @@ public sealed class AuthorityControl(ServerRuntime server, IReadOnlyDictionary<s
                 AuthorityLog.Configured(log, configuration.Provider);
             else
                 AuthorityLog.NewRoot(log, configuration.Provider, next.ActiveRoot.Id, current.ActiveRoot?.Id ?? "none");
+            if (current.Configuration is { } old && providers.TryGetValue(old.Provider, out IAuthorityProvider? previous))
+                await previous.CleanUpAsync(current, next, cancellation).ConfigureAwait(false);
         }
         finally
         {

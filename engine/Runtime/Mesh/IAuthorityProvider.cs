@@ -27,6 +27,9 @@ public interface IAuthorityProvider
     /// <exception cref="AuthorityRefusedException">The root in force cannot sign.</exception>
     Task<string?> CrossSignAsync(X509Certificate2 next, CertificateAuthority current, CancellationToken cancellation);
 
+    /// <summary>Removes what only the previous settings of this provider needed, once the current ones are stored. Never fails.</summary>
+    Task CleanUpAsync(CertificateAuthority previous, CertificateAuthority current, CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Signs a leaf certificate.</summary>
     /// <exception cref="SigningRefusedException">The authority cannot sign now.</exception>
     Task<X509Certificate2> SignAsync(LeafRequest request, CertificateAuthority current, CancellationToken cancellation);

@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
-using Praetor.Api.Vault;
 using Praetor.Core.Acl;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Server;
@@ -14,12 +13,10 @@ namespace Praetor.Tests.Runtime.Mesh;
 /// <summary>A server in memory with a certificate authority, whose clock a test moves.</summary>
 internal sealed class MeshServer : IAsyncDisposable
 {
-    private readonly VaultAuthority _vault;
-
     private MeshServer(ServerRuntime server)
     {
         Server = server;
-        Authority = new TestAuthority(server, Time, (VaultAuthority.Name, _vault = new VaultAuthority(Time)));
+        Authority = new TestAuthority(server, Time);
     }
 
     /// <summary>Clock of the authority.</summary>
@@ -54,7 +51,6 @@ internal sealed class MeshServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Authority.Dispose();
-        _vault.Dispose();
         await Server.DisposeAsync();
     }
 }

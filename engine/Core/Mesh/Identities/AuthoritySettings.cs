@@ -42,7 +42,11 @@ public sealed class AuthoritySettings
         .Bool("TLSSkipVerify", static s => s.TlsSkipVerify, static (s, v) => s.TlsSkipVerify = v, FieldStyle.OneWord);
 
     /// <summary>Keys whose values are never shown, in any case and at any depth.</summary>
-    private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase) { "PrivateKey", "Token", "secret_id", "jwt", "password" };
+    private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "PrivateKey", "Token", "secret_id", "jwt", "password", "totp", "secret_key", "session_token", "web_identity_token", "pkcs7",
+        "signature", "nonce", "iam_request_headers", "identity_request_url", "identity_request_headers", "request_headers", "authorization",
+    };
 
     /// <summary>Lifetime of leaf certificates, in nanoseconds.</summary>
     public long LeafTtlNs { get; private set; } = 72 * Hour;
