@@ -87,9 +87,19 @@ public sealed class FloodControlTests
     [Fact]
     public void A_light_client_is_not_blamed_for_waits()
     {
-        _client.Load = 0.19;
+        _client.Load = 0.04;
         Judge(10, s_longWait);
         Assert.Equal((false, false), (_client.IsSlowed, _control.IsContended));
+    }
+
+    [Theory]
+    [InlineData(0.001, true)]
+    [InlineData(0.1, false)]
+    public void On_a_slow_machine_the_client_with_most_of_the_load_is_slowed(double otherLoad, bool isSlowed)
+    {
+        (_client.Load, _other.Load) = (0.15, otherLoad);
+        Judge(3, s_longWait);
+        Assert.Equal(isSlowed, _client.IsSlowed);
     }
 
     [Theory]

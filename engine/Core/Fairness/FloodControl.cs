@@ -36,10 +36,10 @@ public sealed class FloodControl
     public void Judge(IReadOnlyList<Standing> clients, TimeSpan threadWait, FloodLimits limits)
     {
         Standing heavy = new(), light = new();
-        double heaviest = 0;
+        double heaviest = 0, heavyLoad = HeavyLoadOf(clients, limits);
         foreach (Standing client in clients)
         {
-            client.IsHeavy = client.IsSlowed || client.Load >= limits.HeavyLoad;
+            client.IsHeavy = client.IsSlowed || client.Load >= heavyLoad;
             Add(client.IsHeavy ? heavy : light, client);
             heaviest = Math.Max(heaviest, client.IsHeavy ? client.Load : 0);
         }
@@ -84,6 +84,23 @@ public sealed class FloodControl
         (_points, IsContended) = (0, false);
         foreach (Standing client in clients)
             client.IsSlowed = false;
+    }
+
+    /// <summary>
+    /// Returns the load from which a client is heavy. On a slow disk or a crowded machine a flood stays below the usual limit, so the
+    /// client that causes most of the load counts, too. That does not hold beside a slowed client, whose load says nothing of its demand.
+    /// </summary>
+    private static double HeavyLoadOf(IReadOnlyList<Standing> clients, FloodLimits limits)
+    {
+        double total = 0;
+        foreach (Standing client in clients)
+        {
+            if (client.IsSlowed)
+                return limits.HeavyLoad;
+            total += client.Load;
+        }
+
+        return Math.Clamp(total * 2 / 3, limits.LeastShare, limits.HeavyLoad);
     }
 
     /// <summary>

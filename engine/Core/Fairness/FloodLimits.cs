@@ -4,7 +4,7 @@ namespace Praetor.Core.Fairness;
 /// <param name="FullLoad">The load that keeps the agent busy.</param>
 public sealed record FloodLimits(double FullLoad)
 {
-    /// <summary>A client below this load is light: it is protected, and never slowed.</summary>
+    /// <summary>From this load on a client is heavy, and may be slowed. Light clients are protected.</summary>
     public double HeavyLoad => 0.1 * FullLoad;
 
     /// <summary>The load that a slowed client may always cause.</summary>
