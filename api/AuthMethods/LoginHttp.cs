@@ -94,7 +94,9 @@ internal sealed class LoginHttp : IDisposable
         }
         catch (HttpRequestException failed) when (failed.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError or HttpRequestError.NameResolutionError)
         {
-            throw new LoginRefusedException($"{server}: {failed.GetBaseException().Message}");
+            // The names in a refused certificate are quoted, and are a part of the server's answer.
+            string[] cause = failed.GetBaseException().Message.Split('"', 2);
+            throw new LoginRefusedException($"{server}: {cause[0]}{(cause.Length > 1 ? "(names withheld)" : "")}");
         }
         catch (Exception failed) when (failed is HttpRequestException or IOException)
         {

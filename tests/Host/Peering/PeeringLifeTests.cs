@@ -129,7 +129,8 @@ public sealed class PeeringLifeTests(PeeredClusters both) : IClassFixture<Peered
     public async Task The_secret_is_not_sent_to_a_server_of_another_authority()
     {
         string impostor = PeeringToken.Decode(await both.West.TokenAsync("waiting")).Acceptor.Addresses[0];
-        Assert.Contains("The remote certificate is invalid", await both.West.EstablishAsync("misled", await both.East.TokenAsync("misled", impostor)));
+        Assert.Contains("x509: certificate signed by unknown authority",
+            await both.West.EstablishAsync("misled", await both.East.TokenAsync("misled", impostor)));
     }
 
     [Fact]
