@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
@@ -116,7 +115,7 @@ internal sealed class KubernetesCluster
         }
 
         if (certificatePem is not null && keyPem is not null)
-            tls.ClientCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificatePem, keyPem), null);
+            tls.ClientCertificateContext = KeyPair.Read(certificatePem, keyPem);
         if (skipsVerify)
             tls.RemoteCertificateValidationCallback = (_, _, _, errors) => skipsVerify || errors == SslPolicyErrors.None;
         return tls;

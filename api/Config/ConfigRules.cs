@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Praetor.Api.Config.Schema;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
 
@@ -293,6 +294,8 @@ internal sealed class ConfigRules(AgentConfig config)
             _keys.Warn("bootstrap = true: do not enable unless necessary");
         if (config.Server && expect > 1)
             _keys.Warn($"bootstrap_expect > 0: expecting {expect} servers");
+        if (AuthoritySettings.ClusterIdOf(config.Mesh.CaSettings) is null)
+            _keys.Warn("connect.ca_config.cluster_id is not a UUID and is ignored");
         if (!config.Server && _keys.Flag("rpc.enable_streaming"))
             _keys.Warn("rpc.enable_streaming = true has no effect when not running in server mode");
         if (config is { Checks.ScriptsFromRemote: true, Acl.Enabled: false, Http.AllowWriteFrom.Count: 0 })

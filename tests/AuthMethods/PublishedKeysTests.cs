@@ -111,7 +111,8 @@ public class PublishedKeysTests
 
         Assert.Null(await RefusalAsync(certificate));
         Assert.StartsWith(
-            $"Invalid Auth Method: error checking JWKSURL: 127.0.0.1:{server.Port}: x509: certificate signed by unknown",
+            $"Invalid Auth Method: error checking JWKSURL: 127.0.0.1:{server.Port}: "
+            + "x509: certificate signed by unknown authority (names withheld)",
             await RefusalAsync(other), StringComparison.Ordinal);
     }
 

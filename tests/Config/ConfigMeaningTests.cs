@@ -106,6 +106,7 @@ public class ConfigMeaningTests
     [InlineData("""{"server":true,"bootstrap_expect":3}""", "bootstrap_expect > 0: expecting 3 servers")]
     [InlineData("""{"client_addr":""}""", "client_addr is empty, client services (DNS, HTTP, HTTPS, GRPC) will not be listening for connections")]
     [InlineData("""{"read_replica":true}""", "\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect")]
+    [InlineData("""{"connect":{"ca_config":{"cluster_id":"oops"}}}""", "connect.ca_config.cluster_id is not a UUID and is ignored")]
     [InlineData("""{"acl_token":"x"}""", "The 'acl_token' field is deprecated. Use the 'acl.tokens.default' field instead.")]
     [InlineData("""{"telemetry":{"prefix_filter":["x"]}}""", "Filter rule must begin with either '+' or '-': \"x\"")]
     public void What_is_only_unwise_is_a_warning(string json, string warning)
