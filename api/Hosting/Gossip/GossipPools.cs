@@ -139,7 +139,7 @@ internal sealed class GossipPools
     }
 
     /// <summary>Returns the WAN pool or the LAN pool.</summary>
-    public GossipService Of(bool wan) => !wan ? Lan : Wan ?? throw new InvalidOperationException("WAN Federation is disabled");
+    public GossipService Of(bool wan) => !wan ? Lan : Wan ?? throw new IOException("WAN Federation is disabled");
 
     /// <summary>Returns the known coordinates of the servers in the WAN pool, by datacenter and by name without the datacenter (datacenters 1.4).</summary>
     public IReadOnlyList<DatacenterCoordinates> WanCoordinates()

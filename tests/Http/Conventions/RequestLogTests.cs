@@ -7,6 +7,9 @@ using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
+using Praetor.Tests.Executable;
+using Praetor.Tests.Host;
+using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Conventions;
@@ -74,6 +77,22 @@ public sealed class RequestLogTests
         Assert.Equal(413, (await server.PutAsync("/v1/kv/a", new string('x', 600_000))).Status);
         string line = Assert.Single(log.All, static line => line.Contains("too large", StringComparison.Ordinal));
         Assert.StartsWith("[INFO] ", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_join_of_a_wan_pool_that_is_switched_off_is_no_error()
+    {
+        using var log = new LogLines(LogLevel.Information);
+        string address = AgentProcess.FreshAddress();
+        using var data = new TemporaryDirectory();
+        await using HostedAgent agent = await HostedAgent.StartAsync(TimeProvider.System, log, "n1", address, isServer: true, [$$"""
+            bind_addr = "{{address}}", client_addr = "{{address}}", server = true, data_dir = "{{data.Path}}", ports { serf_wan = -1 }
+            """]);
+
+        Assert.Equal(500, (await agent.SendAsync("PUT", $"/v1/agent/join/{address}?wan=1")).Status);
+
+        string line = Assert.Single(log.All, static line => line.Contains("WAN Federation is disabled", StringComparison.Ordinal));
+        Assert.StartsWith("[WARN] ", line, StringComparison.Ordinal);
     }
 
     [Fact]
