@@ -8,7 +8,9 @@ public partial class TreeTests
 {
     private static readonly string[] s_rooms = ["api", "bench", "engine", "load", "tests", "transport"];
 
-    internal static string Top([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
+    internal static string Top() => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", ".."));
+
+    private static string ThisFile([CallerFilePath] string path = "") => path;
 
     /// <summary>All files of the repository with such names, those of the top level included.</summary>
     internal static IEnumerable<string> Files(string pattern) =>

@@ -1,0 +1,31 @@
+namespace Praetor.Tests.Executable.Guides;
+
+/// <summary>The rules by which the guides are judged.</summary>
+public sealed class GuideStepTests
+{
+    [Theory]
+    [InlineData("praetor kv get a", true)]
+    [InlineData("curl -s http://127.0.0.1:8500/v1/kv/a | grep Value", true)]
+    [InlineData("praetor kv put a 1", false)]
+    [InlineData("praetor kv get a; praetor kv delete a", false)]
+    [InlineData("curl -s -X PUT http://127.0.0.1:8500/v1/kv/a", false)]
+    [InlineData("curl -s http://127.0.0.1:8500/v1/query -d {}", false)]
+    [InlineData("cat a > b", false)]
+    [InlineData("unknown", false)]
+    public void Only_reads_may_be_repeated(string command, bool isRead) => Assert.Equal(isRead, new GuideStep(command, []).IsRead);
+
+    [Fact]
+    public void A_command_without_shown_output_must_print_nothing() => Assert.False(new GuideStep("true", []).Matches(["Error"], 0));
+
+    [Theory]
+    [InlineData("true", 0)]
+    [InlineData("false; true", 1)]
+    [InlineData("false | cat", 1)]
+    [InlineData("f() { (exit 3); true; }; f", 3)]
+    [InlineData("value=$(false)", 1)]
+    public async Task A_failure_in_any_part_of_a_command_is_its_exit_code(string command, int exitCode)
+    {
+        using var shell = new GuideShell();
+        Assert.Equal(exitCode, (await shell.RunAsync(command)).ExitCode);
+    }
+}

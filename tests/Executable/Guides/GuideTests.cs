@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using Praetor.Tests.Tidy;
+
+namespace Praetor.Tests.Executable.Guides;
+
+/// <summary>
+/// Runs the README and the guides as a reader does. Each command must print what the page shows, and end with the exit code that it names.
+/// A read is repeated until its answer is there. Every other command runs once.
+/// </summary>
+public sealed class GuideTests
+{
+    public static TheoryData<string> Pages() =>
+        ["README.md", .. Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), "api", "Guides"), "*.md").Select(Relative)];
+
+    [Theory]
+    [MemberData(nameof(Pages))]
+    public async Task Commands_do_what_the_page_shows(string page)
+    {
+        string[] missing = [.. GuideShell.Tools.Where(tool => !GuideShell.IsInstalled(tool))];
+        Assert.SkipWhen(missing.Length > 0, "needs " + string.Join(' ', missing));
+        List<GuideStep> steps = GuideStep.Parse(await File.ReadAllLinesAsync(Path.Combine(TreeTests.Top(), page)));
+        Assert.NotEmpty(steps);
+
+        using var shell = new GuideShell();
+        foreach (GuideStep step in steps)
+        {
+            await RunAsync(shell, step);
+            if (step.StartsDevAgent)
+                await RunAsync(shell, s_devAgentIsReady);
+        }
+    }
+
+    /// <summary>A development agent is ready before a person has typed the next command, so pages do not wait for it.</summary>
+    private static readonly GuideStep s_devAgentIsReady =
+        new("curl -sf http://127.0.0.1:8500/v1/catalog/service/consul | grep -c ServiceName", ["1"]);
+
+    private static async Task RunAsync(GuideShell shell, GuideStep step)
+    {
+        long started = Stopwatch.GetTimestamp();
+        (List<string> printed, int exitCode) = await shell.RunAsync(step.Command);
+        while (!step.Matches(printed, exitCode) && step.IsRead && Stopwatch.GetElapsedTime(started) < GuideShell.Patience)
+        {
+            await Task.Delay(100);
+            (printed, exitCode) = await shell.RunAsync(step.Command);
+        }
+
+        Assert.True(step.Matches(printed, exitCode), $"""
+            $ {step.Command}
+            ends with {exitCode} and prints
+            {string.Join('\n', printed)}
+            but should end with {step.ExitCode} and print
+            {string.Join('\n', step.Output)}
+            """);
+    }
+
+    private static string Relative(string path) => Path.GetRelativePath(TreeTests.Top(), path);
+}
