@@ -1,10 +1,8 @@
 using System.Text.Json;
-using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
 /// <summary>What happens to clusters at night, to three real servers and two agents under load: nothing that was acknowledged is lost, and all that clients were told fits together.</summary>
-[Collection(Alone.Name)]
 public sealed class ClusterTests
 {
     [Fact]

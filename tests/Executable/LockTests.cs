@@ -1,13 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
-using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
 /// <summary>
 /// Locks while leaders die: never two holders, no delay cut short. PRAETOR_CHAOS_SECONDS makes it last; the record stands in tests/README.md.
 /// </summary>
-[Collection(Alone.Name)]
 public sealed class LockTests
 {
     private const int DefaultSeconds = 12;

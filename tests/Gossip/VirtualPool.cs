@@ -90,12 +90,16 @@ internal sealed class VirtualPool
         long endUs = NowUs + (long)within.TotalMicroseconds;
         if (holds())
             return true;
+
+        // A condition may look at every member's view of every other, so large pools ask it less often.
+        int stride = 1 + (Members.Count * Members.Count / 1000);
+        long carried = 0;
         while (_queue.TryPeek(out _, out (long AtUs, long Order) next) && next.AtUs <= endUs)
         {
             Happening happening = _queue.Dequeue();
             NowUs = Math.Max(NowUs, next.AtUs);
             Carry(happening);
-            if (happening.IsNews && holds())
+            if (++carried % stride == 0 && holds())
                 return true;
         }
 
@@ -182,8 +186,6 @@ internal sealed class Happening
     public long Token { get; init; }
 
     public long TickAtUs { get; init; }
-
-    public bool IsNews => TickAtUs == 0 || Packet is null;
 }
 
 /// <summary>A member of a virtual pool, with what its shell heard.</summary>

@@ -74,6 +74,8 @@ public sealed class CommandTests : IDisposable
     public async Task The_usage_command_counts_services_and_instances()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+        HostedAgent server = cluster.Agents[0];
+        await server.UntilAsync(async () => (await server.JsonAsync("/v1/catalog/service/consul")).GetArrayLength() == 1, "registration");
         (int code, string output, _) = await cluster.Agents[0].RunAsync("operator", "usage", "instances");
 
         Assert.Equal(0, code);

@@ -1,9 +1,6 @@
-using Praetor.Tests.Support;
-
 namespace Praetor.Tests.Executable.Datacenters;
 
 /// <summary>What an operator meets (datacenters 8; the numbers are rows of its checklist). This part: links and servers that fail.</summary>
-[Collection(Alone.Name)]
 public sealed partial class FailureTableTests(Sites sites) : IClassFixture<Sites>, IAsyncLifetime
 {
     private const string Unreachable = "^500 Remote DC has no server currently reachable";
