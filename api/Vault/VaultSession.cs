@@ -125,8 +125,9 @@ internal sealed class VaultSession : IDisposable
         }
         finally
         {
-            if (_lease.Due - Now is var wait && wait > TimeSpan.Zero)
-                _timer.Change(Within(wait, s_longestPause), Timeout.InfiniteTimeSpan);
+            // Without a valid token from a login there is nothing to keep: the next request logs in.
+            if (_login is null || (_lease.Token.Length > 0 && Now < _lease.End))
+                _timer.Change(Within(_lease.Due - Now, s_longestPause), Timeout.InfiniteTimeSpan);
             _changing.Release();
         }
     }

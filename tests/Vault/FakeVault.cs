@@ -35,6 +35,8 @@ internal sealed class FakeVault : IAsyncDisposable
     /// <summary>Makes it a standby: returns where a request for a path is redirected to.</summary>
     public Func<string, string>? Redirect { get; set; }
 
+    public Action? BeforeAnswer { get; set; }
+
     public bool IsSealed { get; set; }
 
     /// <summary>Paths of the engines.</summary>
@@ -106,6 +108,7 @@ internal sealed class FakeVault : IAsyncDisposable
         }
 
         Interlocked.Exchange(ref _answered, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        BeforeAnswer?.Invoke();
         if (Redirect is not null)
             request.SetHeader("Location", Redirect(request.Path));
         await request.SendAsync(result.Status, "application/json", System.Text.Encoding.UTF8.GetBytes(result.Answer));

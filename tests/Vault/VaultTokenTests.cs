@@ -61,6 +61,22 @@ public sealed class VaultTokenTests
     }
 
     [Fact]
+    public async Task A_cancelled_renewal_is_repeated()
+    {
+        await using VaultMesh mesh = await StartAsync();
+        await mesh.ConfigureAsync(Short);
+        mesh.Restart();
+        using var caller = new CancellationTokenSource();
+        mesh.Vault.BeforeAnswer = caller.Cancel;
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => mesh.Duty().LookAsync(caller.Token));
+
+        mesh.Time.Advance(TimeSpan.FromSeconds(1));
+
+        await mesh.Vault.UntilAsync(Renewal, 3);
+        await mesh.LeafAsync();
+    }
+
+    [Fact]
     public async Task The_token_of_replaced_settings_is_left_to_expire()
     {
         await using VaultMesh mesh = await StartAsync();
