@@ -23,6 +23,8 @@ internal sealed class ServerDuties
     private readonly ServerDirectory _directory;
     private readonly IRpcClient _calls;
     private readonly ILogger _log;
+    private readonly FeatureLevelDuty _levels;
+    private readonly HistoryDuty _history;
 
     /// <summary>Creates the duties; <see cref="Start"/> starts them.</summary>
     public ServerDuties(AgentContext context, ServerRuntime server, ServerDirectory directory, IRpcClient calls, GossipPools pools, ServerFederation federation, ServerRpcHandler callee)
@@ -30,6 +32,9 @@ internal sealed class ServerDuties
         (_context, _server, _directory, _calls) = (context, server, directory, calls);
         _log = context.LogOf("agent.server");
         AgentConfig config = context.Config;
+        _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
+        _history = new HistoryDuty(server, config.HistoryMaxBytes, context.Time, _log);
+        _history.PrecedeWrites(_levels);
         Autopilot = new Autopilot(server, () => pools.LanMembers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
             name => pools.ForceLeave(name, wanOnly: false, prune: false), context.Time, context.LogOf("agent.server.autopilot"));
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
@@ -75,8 +80,8 @@ internal sealed class ServerDuties
         ILogger raft = _context.LogOf("agent.server.raft");
         Run("leaderless report", new LeaderlessReport(_server, _directory, config.NodeId, config.BootstrapExpect, _context.Time, raft).RunAsync);
         Run("autopilot", Autopilot.RunAsync);
-        Run("feature level", new FeatureLevelDuty(_server, _directory, config.NodeId, _context.Time, _log).RunAsync);
-        Run("history", new HistoryDuty(_server, config.HistoryMaxBytes, _context.Time, _log).RunAsync);
+        Run("feature level", _levels.RunAsync);
+        Run("history", _history.RunAsync);
         if (config.Acl.Enabled)
         {
             var duty = new AclDuty(_server, config.Acl.Tokens.GetValueOrDefault("initial_management", ""), _context.Time, _context.LogOf("agent.server.acl"))

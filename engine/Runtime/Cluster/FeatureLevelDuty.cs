@@ -14,6 +14,9 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
     /// <summary>Short, because the first writes of a new cluster wait for the level.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(200);
 
+    private readonly Lock _gate = new();
+    private Task _raising = Task.CompletedTask;
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -33,7 +36,14 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         }
     }
 
-    private async Task RaiseAsync()
+    /// <summary>Raises the level now, as far as all servers support it. Callers at the same time share one attempt.</summary>
+    public Task RaiseAsync()
+    {
+        lock (_gate)
+            return _raising = _raising.IsCompleted ? TryRaiseAsync() : _raising;
+    }
+
+    private async Task TryRaiseAsync()
     {
         int level = server.Status.Servers.Min(LevelOf);
         if (level <= server.Root.FeatureLevel)

@@ -10,6 +10,23 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
 
+    private readonly Lock _gate = new();
+    private Task<bool> _setting = Task.FromResult(false);
+    private Task _starting = Task.CompletedTask;
+    private (long Term, bool HasLevel) _startedAt;
+
+    /// <summary>
+    /// Puts the size into the log before any other write of this leader, if no history is kept yet. Otherwise the first writes of a new
+    /// cluster would leave no versions, and a restore would drop those of its archive. Only the order of the log changes, so servers of
+    /// older releases apply the same.
+    /// </summary>
+    /// <param name="levels">Raises the feature level that the history needs.</param>
+    public void PrecedeWrites(FeatureLevelDuty levels)
+    {
+        if (maxBytes > 0)
+            server.Writes.StartHistory = () => StartOnceAsync(levels);
+    }
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -22,7 +39,34 @@ public sealed class HistoryDuty(ServerRuntime server, long maxBytes, TimeProvide
         }
     }
 
-    private async Task<bool> SetAsync()
+    /// <summary>Tries once per term, and again when the level is in force. Writes do not wait for a server that lacks the level.</summary>
+    private Task StartOnceAsync(FeatureLevelDuty levels)
+    {
+        if (server.ReadyTerm is not { } term)
+            return Task.CompletedTask;
+        (long, bool) now = (term, server.Root.FeatureLevel >= FeatureLevel.History);
+        lock (_gate)
+        {
+            if (_starting.IsCompleted && _startedAt != now)
+                (_startedAt, _starting) = (now, StartAsync(levels));
+            return _starting;
+        }
+    }
+
+    private async Task StartAsync(FeatureLevelDuty levels)
+    {
+        await levels.RaiseAsync().ConfigureAwait(false);
+        await SetAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>True if the size is in force. Callers at the same time share one attempt.</summary>
+    private Task<bool> SetAsync()
+    {
+        lock (_gate)
+            return _setting = _setting.IsCompleted ? TrySetAsync() : _setting;
+    }
+
+    private async Task<bool> TrySetAsync()
     {
         long before = server.Root.History.MaxBytes;
         if (before == maxBytes)

@@ -24,6 +24,9 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
 
     private readonly RequestIds _writeNumbers = new();
 
+    /// <summary>Switches the history on. While it is off, the writes of this leader wait for the returned task. Optional.</summary>
+    public Func<Task>? StartHistory { get; set; }
+
     /// <inheritdoc cref="ServerRuntime.ProposeAsync"/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<CommandResult> ProposeAsync(CommandBuffer command, CancellationToken cancellation)
@@ -80,7 +83,11 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     {
         ClientWrite.Stamp(command, time.GetUtcNow());
         int needed = LevelOf(command);
-        return needed <= consensus.Root.FeatureLevel ? Submit(command) : SubmitAtLevelAsync(command, needed);
+        StateRoot root = consensus.Root;
+        if (root.History.MaxBytes == 0 && CommandTable.KindOf(command.Span) is not (CommandKind.FeatureLevelSet or CommandKind.HistoryLimit)
+            && StartHistory?.Invoke() is { IsCompleted: false } starting)
+            return SubmitAfterAsync(starting, command, needed);
+        return needed <= root.FeatureLevel ? Submit(command) : SubmitAtLevelAsync(command, needed);
     }
 
     /// <summary>
@@ -187,6 +194,12 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     private async ValueTask<CommandResult> SubmitAtLevelAsync(CommandBuffer command, int needed) => await LevelRefusalAsync(needed).ConfigureAwait(false) is { } refusal
         ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)
         : await Submit(command).ConfigureAwait(false);
+
+    private async ValueTask<CommandResult> SubmitAfterAsync(Task first, CommandBuffer command, int needed)
+    {
+        await first.ConfigureAwait(false);
+        return await SubmitAtLevelAsync(command, needed).ConfigureAwait(false);
+    }
 
     private ValueTask<CommandResult> Submit(CommandBuffer command)
     {
