@@ -17,6 +17,19 @@ public class NodeIdFileTests
     }
 
     [Fact]
+    public void No_new_id_is_made_when_the_disk_cannot_tell_whether_there_is_one()
+    {
+        using var directory = new TemporaryDirectory();
+        string loop = Path.Combine(directory.Path, "loop");
+        File.CreateSymbolicLink(loop, loop);
+
+        (string? error, string id) = Resolve("", loop);
+
+        Assert.Contains(Path.Combine(loop, "node-id"), error, StringComparison.Ordinal);
+        Assert.Empty(id);
+    }
+
+    [Fact]
     public void A_new_id_is_made_once_and_kept()
     {
         using var directory = new TemporaryDirectory();
