@@ -157,7 +157,7 @@ internal static partial class DurableFile
 
         // Some file systems have no sync, above all for directories. They can hold other files, but not those of Raft.
         if (error != 0 && (isDataOnly || !IsUnsupported(error)))
-            throw new IOException($"sync of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}");
+            throw new IOException($"sync of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
     /// <summary>Syncs a directory, which makes created, renamed and deleted files durable. Windows has no such call.</summary>
@@ -169,9 +169,10 @@ internal static partial class DurableFile
         if (descriptor < 0)
         {
             // A directory that takes files but cannot be listed, such as a drop box for archives, cannot be synced.
-            if (Marshal.GetLastPInvokeError() == AccessDenied)
+            int error = Marshal.GetLastPInvokeError();
+            if (error == AccessDenied)
                 return;
-            throw new IOException($"open of {path} failed: {Marshal.GetLastPInvokeErrorMessage()}");
+            throw new IOException($"open of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
 
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);

@@ -68,6 +68,21 @@ public sealed class FailingDiskTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_request_whose_sync_fails_is_an_error_in_the_log()
+    {
+        using var server = new DiskServer(_disk);
+        server.Launch();
+        await server.UntilReadyAsync();
+        _disk.Fail("sync acl-tokens.json.tmp");
+
+        Assert.False(await server.SetTokenAsync("replication"));
+
+        string? Line() => Array.Find(server.Agent.Output.Split('\n'), static line => line.Contains("sync of", StringComparison.Ordinal));
+        await server.Agent.WaitAsync(() => Task.FromResult(Line() is not null), "line about the sync");
+        Assert.Contains("[ERROR]", Line(), StringComparison.Ordinal);
+    }
+
     private static bool Says(DiskServer server, string text) => server.Agent.Output.Contains(text, StringComparison.Ordinal);
 
     private async Task SweepAsync(DiskServer server, DiskFault[] faults)
