@@ -37,7 +37,7 @@ internal sealed record VaultAccess
     /// <summary>File with trusted authorities.</summary>
     public string CaFile { get; }
 
-    /// <summary>Folder with such files.</summary>
+    /// <summary>Such a file, or a folder of them with its subfolders.</summary>
     public string CaPath { get; }
 
     /// <summary>File with a client certificate.</summary>

@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Vault;
 
@@ -129,19 +130,22 @@ internal sealed class VaultConnection : IDisposable
         return new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
     }
 
+    /// <summary>Returns the CAs that verify Vault; null for those of the system.</summary>
+    internal static X509Certificate2Collection? AuthoritiesOf(VaultAccess access)
+    {
+        if (access.CaFile.Length == 0)
+            return access.CaPath.Length > 0 ? AuthorityFiles.ReadPath(access.CaPath, skipsOthers: true) : null;
+        var authorities = new X509Certificate2Collection();
+        authorities.ImportFromPem(VaultPermissions.ReadPublic(access.CaFile));
+        return authorities;
+    }
+
     private static SslClientAuthenticationOptions TlsOf(VaultAccess access, VaultPermissions files)
     {
-        var options = OfflineTrust.ClientOptions();
+        SslClientAuthenticationOptions options;
         try
         {
-            if (access.CaFile.Length > 0 || access.CaPath.Length > 0)
-            {
-                var roots = new X509Certificate2Collection();
-                foreach (string file in access.CaFile.Length > 0 ? [access.CaFile] : Directory.GetFiles(access.CaPath))
-                    roots.ImportFromPem(VaultPermissions.ReadPublic(file));
-                options = OfflineTrust.ClientOptions(roots);
-            }
-
+            options = OfflineTrust.ClientOptions(AuthoritiesOf(access));
             if (access.CertFile.Length > 0)
             {
                 string certificate = files.Read(access.CertFile);

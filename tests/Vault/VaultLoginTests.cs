@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Api.Vault;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Vault;
 
@@ -131,6 +132,22 @@ public sealed class VaultLoginTests
         mesh.Restart();
 
         Assert.EndsWith(Outside, await mesh.LeafRefusalAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task CAPath_names_a_file_or_a_directory_with_subdirectories_and_other_files()
+    {
+        await using VaultMesh mesh = await VaultMesh.StartAsync();
+        var authority = TestCertificate.Root("vault");
+        string file = mesh.Write("trust/below/ca.pem", authority.Pem);
+        mesh.Write("trust/ca.key", authority.KeyPem);
+
+        foreach (string path in new[] { mesh.PathOf("trust"), file })
+        {
+            byte[] settings = Encoding.UTF8.GetBytes($$"""{"CAPath":"{{path}}"}""");
+            var access = new VaultAccess(AuthoritySettings.Read(settings, out _));
+            Assert.Equal(authority.Certificate, Assert.Single(VaultConnection.AuthoritiesOf(access)!));
+        }
     }
 
     [Fact]

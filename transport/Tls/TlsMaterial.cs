@@ -95,7 +95,7 @@ internal sealed class TlsMaterial
     private static X509Certificate2Collection LoadAuthorities(TlsSettings settings)
     {
         X509Certificate2Collection authorities = Read(AuthorityFiles.ReadFile, settings.CaFile, "Error loading CA File");
-        authorities.AddRange(Read(AuthorityFiles.ReadPath, settings.CaPath, "Error loading from CAPath"));
+        authorities.AddRange(Read(static path => AuthorityFiles.ReadPath(path), settings.CaPath, "Error loading from CAPath"));
         return authorities.Count > 0 || settings.CaPath.Length == 0
             ? authorities
             : throw new TlsSettingsException("Error loading from CAPath: no CAs found");
