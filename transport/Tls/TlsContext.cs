@@ -14,6 +14,7 @@ namespace Praetor.Transport.Tls;
 public sealed class TlsContext
 {
     private readonly Lock _gate = new();
+    private readonly KnownIntermediates _ofCallers = new();
     private TlsMaterial _files;
     private ReceivedTls? _received;
     private TlsMaterial _material;
@@ -72,7 +73,7 @@ public sealed class TlsContext
     {
         TlsMaterial material = Volatile.Read(ref _material);
         return ListenerOptions(material, (certificate, sent) => judged(material.Settings.VerifyIncoming
-            ? TlsMaterial.FaultOf(material.Authorities, certificate, sent, TlsMaterial.ClientPurpose, out _)
+            ? TlsMaterial.FaultOf(material.Authorities, certificate, sent, TlsMaterial.ClientPurpose, out _, _ofCallers)
             : null));
     }
 
@@ -83,6 +84,7 @@ public sealed class TlsContext
         TlsMaterial material = Volatile.Read(ref _material);
         SslServerAuthenticationOptions options =
             ListenerOptions(material, (certificate, sent) => judged(RoleOf(material, certificate, sent)));
+        // A resumed session lacks the caller's intermediate certificates.
         options.AllowTlsResume = false;
         return options;
     }
@@ -117,8 +119,6 @@ public sealed class TlsContext
         CipherSuitesPolicy = material.CipherSuites,
         CertificateChainPolicy = OfflineTrust.Policy([]),
         AllowRenegotiation = false,
-        // A resumed session lacks the caller's intermediate certificates.
-        AllowTlsResume = !material.Settings.VerifyIncoming,
 #pragma warning disable CA5359 // The listener refuses the caller. SslStream would close the connection without a word.
         RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
         {

@@ -69,8 +69,8 @@ internal sealed class TlsMaterial
         FaultOf(_authorities, certificate, sent, purpose, out bool isOfMesh) ?? (isOfMesh ? s_ofMesh : null);
 
     /// <summary>Returns null if a CA has issued the certificate for this purpose. Those sent with it may be intermediates.</summary>
-    public static CertificateFault? FaultOf(
-        X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? sent, Oid purpose, out bool isOfMesh)
+    public static CertificateFault? FaultOf(X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? sent,
+        Oid purpose, out bool isOfMesh, KnownIntermediates? known = null)
     {
         isOfMesh = false;
         if (certificate is null)
@@ -79,10 +79,12 @@ internal sealed class TlsMaterial
         policy.ApplicationPolicy.Add(purpose);
         if (sent is not null)
             policy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
+        known?.AddTo(policy);
         bool hasUri = false;
         CertificateFault? fault = OfflineTrust.Judge(certificate as X509Certificate2 ?? new X509Certificate2(certificate), policy, chain =>
         {
             CertificateFault? found = OfflineTrust.FaultOf(chain, out int length);
+            known?.Remember(chain, length);
             // The listed CA does not count: an operator may use one for both purposes.
             for (int i = 0; i < length - 1; i++)
                 hasUri |= MeshCertificates.UriOf(chain.ChainElements[i].Certificate) is not null;

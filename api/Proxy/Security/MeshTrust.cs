@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Proxy.Security;
 
@@ -12,13 +13,8 @@ internal sealed record TrustBundle(string Peer, string TrustDomain, X509Certific
 /// <param name="bundles">The first one of a trust domain counts, so that a peer cannot claim the local one.</param>
 internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
 {
-    private const int MaxIntermediates = 32;
-
-    /// <summary>
-    /// The latest intermediates of verified chains, by trust domain. A resumed TLS session carries the client's leaf alone, and the runtime shares sessions within the process.
-    /// They only help to find a chain, and vouch for nothing.
-    /// </summary>
-    private static readonly ConcurrentDictionary<string, X509Certificate2[]> s_intermediates = new(StringComparer.OrdinalIgnoreCase);
+    /// <summary>By trust domain. Static, because the runtime shares TLS sessions within the process.</summary>
+    private static readonly ConcurrentDictionary<string, KnownIntermediates> s_intermediates = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the rules for one handshake. TLS adds the key usage that the other side needs.</summary>
     public static X509ChainPolicy PolicyOf(IEnumerable<X509Certificate2> roots) => OfflineTrust.Policy([.. roots]);
@@ -32,7 +28,7 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
     {
         X509ChainPolicy policy = PolicyOf(bundles.SelectMany(static bundle => bundle.Roots));
         foreach (TrustBundle bundle in bundles)
-            policy.ExtraStore.AddRange(s_intermediates.GetValueOrDefault(bundle.TrustDomain) ?? []);
+            s_intermediates.GetValueOrDefault(bundle.TrustDomain)?.AddTo(policy);
         return policy;
     }
 
@@ -58,19 +54,8 @@ internal sealed class MeshTrust(IReadOnlyList<TrustBundle> bundles)
             return null;
         }
 
-        for (int at = 1; at < length - 1; at++)
-            Remember(id!.TrustDomain, chain!.ChainElements[at].Certificate);
+        s_intermediates.GetOrAdd(id!.TrustDomain, static _ => new()).Remember(chain!, length);
         fault = null;
         return id;
-    }
-
-    private static void Remember(string trustDomain, X509Certificate2 intermediate)
-    {
-        lock (s_intermediates)
-        {
-            X509Certificate2[] known = s_intermediates.GetValueOrDefault(trustDomain) ?? [];
-            if (!OfflineTrust.Contains(known, intermediate))
-                s_intermediates[trustDomain] = [X509CertificateLoader.LoadCertificate(intermediate.RawData), .. known.Take(MaxIntermediates - 1)];
-        }
     }
 }
