@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Core;
 using Praetor.Transport.Tls;
 using TlsSettings = Praetor.Transport.Tls.TlsSettings;
 
@@ -48,6 +50,16 @@ internal sealed class AgentCertificates
         catch (TlsSettingsException refused)
         {
             return refused.Message;
+        }
+    }
+
+    /// <summary>Logs the loaded keys that are too short. They do not stop the agent, because it may never use them.</summary>
+    public void WarnOfShortKeys(ILogger log)
+    {
+        foreach (TlsContext tls in new[] { Rpc, Https }.DistinctBy(static each => each.Settings.KeyFile))
+        {
+            if (tls.Certificate is { } own && KeyPair.WarningOf(own.TargetCertificate) is { } warning)
+                HostLog.ConfigWarning(log, $"key_file {tls.Settings.KeyFile}: {warning}");
         }
     }
 

@@ -63,6 +63,7 @@ public sealed class AgentHost : IAsyncDisposable
             var autoReload = new AutoReload(context);
             AgentProxies? proxies = await AgentProxies.OpenAsync(context).ConfigureAwait(false);
             AgentCertificates certificates = AgentCertificates.Load(config);
+            certificates.WarnOfShortKeys(context.Log);
             ClientEnrollment? enrollment = await ClientEnrollment.StartAsync(context, certificates, cancellation).ConfigureAwait(false);
             config = context.Config;
             Telemetry telemetry = await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);

@@ -35,6 +35,7 @@ internal sealed class ConfigReload(AgentContext context, AgentCertificates certi
     {
         if (certificates.Reload(config) is { } unusable)
             return unusable;
+        certificates.WarnOfShortKeys(context.Log);
         PendingKeys = ReloadableKeys.Pending(context.Config.Keys.Root, config.Keys.Root);
         if (PendingKeys.Count > 0)
             HostLog.NeedsRestart(context.Log, string.Join(", ", PendingKeys));

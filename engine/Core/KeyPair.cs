@@ -8,7 +8,7 @@ namespace Praetor.Core;
 /// <summary>Reads the certificates that this process presents, with their private keys.</summary>
 public static class KeyPair
 {
-    /// <summary>The TLS libraries of current systems refuse shorter keys at each handshake.</summary>
+    /// <summary>The TLS libraries of current systems refuse shorter keys, unless their security level is lowered.</summary>
     public const int MinRsaBits = 2048;
 
     /// <summary>Object id of Ed25519 keys.</summary>
@@ -32,13 +32,19 @@ public static class KeyPair
             throw new CryptographicException("tls: private key does not match public key", mismatch);
         }
 
-        using RSA? rsa = leaf.GetRSAPublicKey();
-        if (rsa is { KeySize: < MinRsaBits })
-            throw new CryptographicException(FormattableString.Invariant($"the RSA key has only {rsa.KeySize} bits: {WayOut}"));
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPem(chain);
         intermediates.RemoveAt(0);
         return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
+    }
+
+    /// <summary>Returns a warning if the key of a certificate is too short; otherwise null.</summary>
+    public static string? WarningOf(X509Certificate2 certificate)
+    {
+        using RSA? rsa = certificate.GetRSAPublicKey();
+        return rsa is { KeySize: < MinRsaBits }
+            ? FormattableString.Invariant($"the RSA key has only {rsa.KeySize} bits, so TLS handshakes fail on most systems: {WayOut}")
+            : null;
     }
 
     /// <summary>Returns the refusal of a private key in PEM that the runtime cannot sign with; null for other keys and texts.</summary>

@@ -1,6 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Executable;
@@ -193,6 +197,25 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_agent_with_a_short_RSA_key_runs_and_warns_at_its_start_and_at_a_reload()
+    {
+        using var rsa = RSA.Create(1024);
+        using X509Certificate2 weak = new CertificateRequest("CN=weak", rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+        string key = FileOf("dc1-server-consul-0-key.pem");
+        await File.WriteAllTextAsync(FileOf("dc1-server-consul-0.pem"), weak.ExportCertificatePem(), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(key, rsa.ExportRSAPrivateKeyPem(), TestContext.Current.CancellationToken);
+        using var log = new LogLines(LogLevel.Warning);
+
+        await using HostedAgent agent = await StartAsync(log: log);
+        Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/agent/reload", "")).Status);
+
+        string warning = $"key_file {key}: the RSA key has only 1024 bits, so TLS handshakes fail on most systems: "
+            + "use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate";
+        Assert.Equal(2, log.All.Count(line => line.Contains(warning, StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task A_request_without_TLS_gets_an_explanation()
     {
         await using HostedAgent agent = await StartAsync();
@@ -217,9 +240,10 @@ public sealed class HttpsTests : IAsyncLifetime
         Assert.Equal((0, ""), await RunAsync(("CONSUL_HTTP_SSL_VERIFY", "false")));
     }
 
-    private async Task<HostedAgent> StartAsync(string more = "")
+    private async Task<HostedAgent> StartAsync(string more = "", ILoggerFactory? log = null)
     {
-        HostedAgent agent = await HostedAgent.StartAsync("alone", _address, isServer: true, [$$"""
+        HostedAgent agent = await HostedAgent.StartAsync(
+            TimeProvider.System, log ?? NullLoggerFactory.Instance, "alone", _address, isServer: true, [$$"""
             node_name = "alone", bind_addr = "{{_address}}", client_addr = "{{_address}}", server = true, bootstrap = true, data_dir = "{{FileOf("data")}}"
             ports { https = 8501 }
             tls { https { ca_file = "{{FileOf("consul-agent-ca.pem")}}" cert_file = "{{FileOf("dc1-server-consul-0.pem")}}" key_file = "{{FileOf("dc1-server-consul-0-key.pem")}}" {{more}} } }

@@ -132,17 +132,48 @@ public sealed class OfflineTrustTests
     }
 
     [Fact]
-    public void A_key_that_cannot_be_used_is_refused_with_its_cause_and_the_way_out()
+    public void A_key_that_cannot_be_used_is_refused_with_its_cause_and_the_way_out() => Assert.Equal(
+        "Ed25519 private keys are not supported: use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate",
+        Assert.Throws<CryptographicException>(() => KeyPair.Read(_issuing.Pem, TestCertificate.Ed25519Key)).Message);
+
+    [Fact]
+    public void The_leaf_of_a_resumed_session_is_verified_with_the_intermediates_of_trusted_chains_only()
     {
-        using var rsa = RSA.Create(1024);
-        using X509Certificate2 weak = new CertificateRequest("CN=weak", rsa, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
-            .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
-        const string WayOut = "use an ECDSA key or an RSA key of at least 2048 bits, with a new certificate";
+        using var files = new Storage.TemporaryDirectory();
+        string Write(string name, string text)
+        {
+            File.WriteAllText(Path.Combine(files.Path, name), text);
+            return Path.Combine(files.Path, name);
+        }
 
-        Assert.Equal($"the RSA key has only 1024 bits: {WayOut}", Refusal(weak.ExportCertificatePem(), rsa.ExportRSAPrivateKeyPem()));
-        Assert.Equal($"Ed25519 private keys are not supported: {WayOut}", Refusal(_issuing.Pem, TestCertificate.Ed25519Key));
+        TestCertificate own = _issuing.Leaf(Host), team = _issuing.Authority("team"), sibling = _company.Authority("sibling");
+        TestCertificate user = team.Leaf("user"), stranger = sibling.Leaf("stranger");
+        var settings = new TlsSettings
+        {
+            CaFile = Write("ca", _issuing.Pem),
+            CertFile = Write("cert", own.Pem),
+            KeyFile = Write("key", own.KeyPem),
+            VerifyIncoming = true,
+        };
+        var tls = TlsContext.Load(settings);
 
-        static string Refusal(string chain, string key) => Assert.Throws<CryptographicException>(() => KeyPair.Read(chain, key)).Message;
+        Assert.False(Admits(user));
+        Assert.True(Admits(user, team));
+        Assert.True(Admits(user));
+        Assert.False(Admits(stranger, sibling, _company));
+        Assert.False(Admits(stranger));
+        tls.Reload(settings with { CaFile = Write("ca", sibling.Pem) });
+        Assert.False(Admits(user));
+
+        bool Admits(TestCertificate leaf, params TestCertificate[] more)
+        {
+            CertificateFault? fault = CertificateFault.Missing;
+            SslServerAuthenticationOptions options = tls.ServerOptions(judged => fault = judged);
+            using X509Chain sent = ChainOf(more);
+            options.RemoteCertificateValidationCallback!(this, leaf.Certificate, sent, SslPolicyErrors.None);
+            Assert.True(options.AllowTlsResume);
+            return fault is null;
+        }
     }
 
     [Fact]
@@ -158,10 +189,28 @@ public sealed class OfflineTrustTests
             Assert.Equal(_issuing.Certificate, Assert.Single(TlsContext.Load(new TlsSettings { CaPath = path }).Authorities));
     }
 
+    [Fact]
+    public void A_path_of_CAs_with_too_many_entries_is_an_error()
+    {
+        using var files = new Storage.TemporaryDirectory();
+        string below = Directory.CreateDirectory(Path.Combine(files.Path, "a")).FullName;
+        for (int at = 0; at < AuthorityFiles.MaxEntries; at++)
+            File.WriteAllBytes(Path.Combine(below, $"file{at}"), []);
+
+        Assert.Equal($"{files.Path}: more than 10000 files and directories",
+            Assert.Throws<IOException>(() => AuthorityFiles.ReadPath(files.Path)).Message);
+    }
+
+    private static X509Chain ChainOf(TestCertificate[] sent)
+    {
+        var chain = new X509Chain();
+        chain.ChainPolicy.ExtraStore.AddRange(Array.ConvertAll(sent, static each => each.Certificate));
+        return chain;
+    }
+
     private static string? FaultOf(TestCertificate listed, TestCertificate leaf, params TestCertificate[] more)
     {
-        using var sent = new X509Chain();
-        sent.ChainPolicy.ExtraStore.AddRange(Array.ConvertAll(more, static each => each.Certificate));
+        using X509Chain sent = ChainOf(more);
         return TlsMaterial.FaultOf([listed.Certificate], leaf.Certificate, sent, TlsMaterial.ServerPurpose, out _)?.Text;
     }
 
