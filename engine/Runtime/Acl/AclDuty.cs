@@ -73,9 +73,14 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
         return [.. IsPrimary ? MissingOfPrimary(tables, now) : [], .. expired.Length > 0 ? [new DeleteTokens(expired).Encode()] : Array.Empty<CommandBuffer>()];
     }
 
-    /// <summary>The read-only policy is the last of what must exist: a restore waits for it.</summary>
+    /// <summary>
+    /// The management policy comes first, so that its token never exists without rights. The read-only policy comes last: a restore
+    /// waits for it.
+    /// </summary>
     private IEnumerable<CommandBuffer> MissingOfPrimary(AclTables tables, DateTimeOffset now)
     {
+        if (MissingPolicy(tables, AclBuiltIn.GlobalManagement) is { } management)
+            yield return management.Encode();
         if (tables.FindToken(AclBuiltIn.AnonymousAccessor) is null)
             yield return new SetToken(new AclToken { AccessorId = AclBuiltIn.AnonymousAccessor, SecretId = AclBuiltIn.AnonymousSecret, Description = "Anonymous Token", CreateTime = now }, AclWrite.Put).Encode();
         if (initialManagement.Length > 0 && tables.FindSecret(initialManagement) is null)
@@ -91,12 +96,16 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
             yield return tables.BootstrapIndex == 0 ? new BootstrapAcl(token, 0).Encode() : new SetToken(token, AclWrite.Put).Encode();
         }
 
-        foreach (AclPolicy policy in new[] { AclBuiltIn.GlobalManagement, AclBuiltIn.GlobalReadOnly })
-        {
-            // Operators may change its name and description, but not its rules.
-            AclPolicyRecord? stored = tables.FindPolicy(policy.Id);
-            if (stored?.Rules != policy.Rules.Text)
-                yield return new SetPolicy((stored ?? AclPolicyRecord.Of(policy)) with { Rules = policy.Rules.Text }, AclWrite.Put).Encode();
-        }
+        if (MissingPolicy(tables, AclBuiltIn.GlobalReadOnly) is { } readOnly)
+            yield return readOnly.Encode();
+    }
+
+    /// <summary>Operators may change the name and description of a built-in policy, but not its rules.</summary>
+    private static SetPolicy? MissingPolicy(AclTables tables, AclPolicy policy)
+    {
+        AclPolicyRecord? stored = tables.FindPolicy(policy.Id);
+        return stored?.Rules == policy.Rules.Text
+            ? null
+            : new SetPolicy((stored ?? AclPolicyRecord.Of(policy)) with { Rules = policy.Rules.Text }, AclWrite.Put);
     }
 }
