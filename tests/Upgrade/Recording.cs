@@ -34,13 +34,13 @@ internal sealed class Recording : IDisposable
     public static string Previous => File.ReadAllText(Path.Combine(Folder, "previous-release"))[..8];
 
     /// <summary>The management token.</summary>
-    public string Token => _facts.GetProperty("Token").GetString()!;
+    public string Token => _facts.GetProperty(nameof(Token)).GetString()!;
 
     /// <summary>The header with that token.</summary>
     public string Management => $"X-Consul-Token: {Token}";
 
     /// <summary>Kinds of objects that need a higher level are newer than the release.</summary>
-    public int FeatureLevel => _facts.GetProperty("FeatureLevel").GetInt32();
+    public int FeatureLevel => _facts.GetProperty(nameof(FeatureLevel)).GetInt32();
 
     private static string Folder => Path.Combine(TreeTests.Top(), "tests", "Upgrade");
 
