@@ -65,6 +65,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
 
             Assert.True(code == 1 && errors.Contains(archive, StringComparison.Ordinal), $"{rule}: exit code {code}, {errors}");
             Assert.Equal(rule != rules[^1], await File.ReadAllTextAsync(archive) == "previous");
+            Assert.False(File.Exists(archive + ".unverified"), rule);
         }
     }
 

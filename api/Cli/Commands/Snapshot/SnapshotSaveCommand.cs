@@ -79,10 +79,11 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        FileStream? saved = null;
         try
         {
             var archive = await answer.OpenAsync(cancellation).ConfigureAwait(false);
-            var saved = new FileStream(unverified, options);
+            saved = new FileStream(unverified, options);
             await using (saved.ConfigureAwait(false))
             {
                 await archive.CopyToAsync(saved, cancellation).ConfigureAwait(false);
@@ -101,6 +102,12 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or HttpRequestException)
         {
             return $"Error writing unverified snapshot file: {GoFile.Explain(unverified, e)}";
+        }
+        finally
+        {
+            // What a failed save has written holds secrets, and would keep a full disk full.
+            if (saved is not null)
+                DurableFile.Discard(unverified);
         }
     }
 }
