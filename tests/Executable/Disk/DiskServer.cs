@@ -56,7 +56,8 @@ internal sealed class DiskServer(FailingDisk disk) : IDisposable
             "-server", "-bootstrap-expect=1", "-node=n1", $"-data-dir={disk.Path}", $"-bind={Address}", $"-client={Address}",
             $"-hcl={Settings}\n{(takesSnapshots ? FrequentSnapshots : "")}",
         ];
-        (string, string)[] limit = HasLittleMemory ? [("DOTNET_GCHeapHardLimit", "0x7F00000")] : [];
+        // Hexadecimal. The native runtime ignores a value that begins with "0x".
+        (string, string)[] limit = HasLittleMemory ? [("DOTNET_GCHeapHardLimit", "7F00000")] : [];
         _agent = AgentProcess.LaunchAgent(Address, flags, [.. disk.Environment, .. limit]);
         _agent.Http.DefaultRequestHeaders.Add("X-Consul-Token", Root);
     }

@@ -115,7 +115,7 @@ public sealed class PeeringLifeTests(PeeredClusters both) : IClassFixture<Peered
     [InlineData("Protocol", "null", "500 this peering token was made by Consul")]
     [InlineData("EstablishmentSecret", "null", NewTokenNeeded)]
     [InlineData("PeerID", "\"other\"", NewTokenNeeded)]
-    [InlineData("ServerName", "\"server.dc9.peering.other.consul\"", "NameMismatch")]
+    [InlineData("ServerName", "\"server.dc9.peering.other.consul\"", "not server.dc9.peering.other.consul")]
     [InlineData("ServerAddresses", "[\"127.0.0.1:1\"]", "failed to exchange peering secret through address \"127.0.0.1:1\": Connection refused")]
     public async Task A_changed_token_is_refused(string field, string value, string answer)
     {
