@@ -119,6 +119,19 @@ public partial class TreeTests
         Assert.Empty(others);
     }
 
+    /// <summary>The build enforces the other rules of .editorconfig. <c>dotnet format style</c> mends this one.</summary>
+    [Fact]
+    public void Usings_are_sorted_with_System_first()
+    {
+        static bool IsSorted(string[] names) => names.SequenceEqual(names
+            .OrderBy(name => name.Split('.')[0] != "System")
+            .ThenBy(name => name.Replace('.', ' '), StringComparer.OrdinalIgnoreCase));
+
+        string[] unsorted = [.. Sources(s_rooms)
+            .Where(path => !IsSorted([.. Using().Matches(File.ReadAllText(path)).Select(match => match.Groups[1].Value)]))];
+        Assert.Empty(unsorted);
+    }
+
     [Fact]
     public void Namespaces_follow_the_folders()
     {
@@ -157,6 +170,9 @@ public partial class TreeTests
 
     [GeneratedRegex(@"^[\w ]*\bpartial (?:(?:class|record|struct|interface) )+(\w+)", RegexOptions.Multiline)]
     private static partial Regex PartialType();
+
+    [GeneratedRegex(@"^using ([\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex Using();
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Namespace();
