@@ -158,7 +158,7 @@ def main() -> int:
     parser.add_argument("binary")
     parser.add_argument("cases", nargs="*", metavar="CASE", default=cases)
     parser.add_argument("--seconds", type=float, default=6, help="length of a round; more than 4, or no client is ever slowed")
-    parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--rounds", type=int, default=8)
     given = parser.parse_intermixed_args()
     if not set(given.cases) <= set(cases) or given.seconds <= 0 or given.rounds < 1:
         parser.error(f"the cases are {', '.join(cases)}; seconds and rounds must be positive")
