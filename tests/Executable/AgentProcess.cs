@@ -80,6 +80,8 @@ public sealed partial class AgentProcess : IDisposable
         var start = new ProcessStartInfo(words[0]) { RedirectStandardOutput = true, RedirectStandardError = true };
         foreach (string argument in words.Skip(1))
             start.ArgumentList.Add(argument);
+        // Agents of tests end before the JIT gains from a profile.
+        start.Environment["DOTNET_TieredPGO"] = "0";
         foreach ((string name, string value) in environment)
             start.Environment[name] = value;
         var agent = new AgentProcess(address, Process.Start(start)!);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Core.Gossip;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Gossip;
 
@@ -7,6 +8,8 @@ namespace Praetor.Tests.Gossip;
 /// What the pool promises at size, on virtual time. PRAETOR_GOSSIP_MEMBERS and PRAETOR_GOSSIP_MINUTES make the long test longer (its record stands in the
 /// room's README).
 /// </summary>
+/// <remarks>A thousand members keep a million others in memory, which makes each garbage collection slow for all tests.</remarks>
+[Collection(Alone.Name)]
 public sealed class LargePoolTests
 {
     private static readonly int s_members = Setting("PRAETOR_GOSSIP_MEMBERS", 200);
