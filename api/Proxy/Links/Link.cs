@@ -69,8 +69,16 @@ internal sealed class Link(Socket socket) : IDisposable
     /// <summary>Tells the peer that no more bytes follow. Reading goes on.</summary>
     public async Task EndWritingAsync(CancellationToken cancellation)
     {
-        if (_stream is SslStream secured)
-            await secured.ShutdownAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            if (_stream is SslStream secured)
+                await secured.ShutdownAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not SystemException)
+        {
+            // .NET throws an internal exception if the reader takes the peer's close_notify at this moment. The end of TCP replaces ours.
+        }
+
         socket.Shutdown(SocketShutdown.Send);
     }
 
