@@ -166,9 +166,9 @@ internal sealed partial class CatalogBatch
     /// <summary>Restores a check from a snapshot.</summary>
     public void RestoreCheck(CheckRecord check)
     {
-        _checks.Set(CatalogKey.Of(check.Node, check.CheckId), check);
-        if (check.ServiceName.Length > 0)
-            _checksByService.Set(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId), check);
+        byte[] key = CatalogKey.Of(check.Node, check.CheckId);
+        _checks.TryGet(key, out CheckRecord? old);
+        PutCheck(key, check, old);
         _checksChanged = true;
     }
 

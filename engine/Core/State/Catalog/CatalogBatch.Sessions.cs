@@ -30,10 +30,12 @@ internal sealed partial class CatalogBatch
     {
         if (sessionName.Length == 0 || !_nodes.TryGet(CatalogKey.Of(node), out NodeEntry? entry))
             return;
-        foreach (CheckRecord check in Collect(_checks.Scan(CatalogKey.Below(node))))
+        foreach (CheckRecord check in Collect(_checksBySession.Scan(CatalogKey.Below(node, sessionName))))
         {
-            if (check.Type == CheckTypes.Session && check.Definition?.SessionName == sessionName)
+            if (SessionNameOf(check) == sessionName)
                 WriteCheck(index, entry.Node, check with { Status = status, Output = output });
         }
     }
+
+    private static string? SessionNameOf(CheckRecord check) => check.Type == CheckTypes.Session ? check.Definition?.SessionName : null;
 }

@@ -19,6 +19,8 @@ internal sealed partial class CatalogBatch
     private readonly OrderedIndexBatch<ServiceRecord> _services;
     private readonly OrderedIndexBatch<CheckRecord> _checks;
     private readonly OrderedIndexBatch<CheckRecord> _checksByService;
+    private readonly OrderedIndexBatch<CheckRecord> _checksByInstance;
+    private readonly OrderedIndexBatch<CheckRecord> _checksBySession;
     private readonly InstanceGroupsBatch _groups;
     private readonly InstanceGroupsBatch _endpoints;
     private readonly VirtualIpBatch _virtualIps;
@@ -44,6 +46,8 @@ internal sealed partial class CatalogBatch
         _services = tables.ServicesByNode.Begin();
         _checks = tables.ChecksByNode.Begin();
         _checksByService = tables.ChecksByService.Begin();
+        _checksByInstance = tables.ChecksByInstance.Begin();
+        _checksBySession = tables.ChecksBySession.Begin();
         _groups = new InstanceGroupsBatch(tables.ByName, changes, WatchKind.Service, WatchKind.ServiceWithoutChecks);
         _endpoints = new InstanceGroupsBatch(tables.Endpoints, changes, WatchKind.Endpoints, WatchKind.EndpointsWithoutChecks);
         _virtualIps = new VirtualIpBatch(tables.VirtualIps, changes);
@@ -67,6 +71,8 @@ internal sealed partial class CatalogBatch
             ServicesByNode = _services.Commit(),
             ChecksByNode = _checks.Commit(),
             ChecksByService = _checksByService.Commit(),
+            ChecksByInstance = _checksByInstance.Commit(),
+            ChecksBySession = _checksBySession.Commit(),
             ByName = _groups.Commit(),
             Endpoints = _endpoints.Commit(),
             VirtualIps = _virtualIps.Commit(),
@@ -193,21 +199,41 @@ internal sealed partial class CatalogBatch
                 return;
             check = check with { CreateIndex = old.CreateIndex };
             if (old.ServiceId != check.ServiceId || old.ServiceName != check.ServiceName)
-            {
-                _checksByService.Remove(CatalogKey.Of(old.ServiceName, node.Name, old.CheckId));
                 TouchServicesOf(index, old);
-            }
         }
 
         // A new check that passes is no news.
         if (check.Status != (old?.Status ?? CheckStatus.Passing) && _state?.History.IsOn == true)
             _state.History.Add(HistoryKey.OfCheck(node.Name, check.CheckId), PastStatus.Of(check, index, _state.Writer ?? default));
-        _checks.Set(key, check);
-        if (check.ServiceName.Length > 0)
-            _checksByService.Set(CatalogKey.Of(check.ServiceName, node.Name, check.CheckId), check);
+        PutCheck(key, check, old);
         if (check.Status == CheckStatus.Critical)
             _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
         ChecksWritten(index, check);
+    }
+
+    /// <summary>Writes a check to all indexes of checks, in place of <paramref name="old"/>.</summary>
+    private void PutCheck(byte[] key, CheckRecord check, CheckRecord? old)
+    {
+        string? session = SessionNameOf(check);
+        if (old is not null && (old.ServiceId != check.ServiceId || old.ServiceName != check.ServiceName || SessionNameOf(old) != session))
+            DropCheck(old);
+        _checks.Set(key, check);
+        _checksByInstance.Set(CatalogKey.InInstance(check), check);
+        if (check.ServiceName.Length > 0)
+            _checksByService.Set(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId), check);
+        if (session is not null)
+            _checksBySession.Set(CatalogKey.Of(check.Node, session, check.CheckId), check);
+    }
+
+    /// <summary>Removes a check from all indexes of checks.</summary>
+    private void DropCheck(CheckRecord check)
+    {
+        _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
+        _checksByInstance.Remove(CatalogKey.InInstance(check));
+        if (check.ServiceName.Length > 0)
+            _checksByService.Remove(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId));
+        if (SessionNameOf(check) is { } session)
+            _checksBySession.Remove(CatalogKey.Of(check.Node, session, check.CheckId));
     }
 
     private void RemoveNode(long index, NodeRecord node)
@@ -229,12 +255,10 @@ internal sealed partial class CatalogBatch
 
     private void RemoveService(long index, ServiceRecord service)
     {
-        foreach (CheckRecord check in Collect(_checks.Scan(CatalogKey.Below(service.Node))))
-        {
-            if (string.Equals(check.ServiceId, service.Id, StringComparison.OrdinalIgnoreCase))
-                RemoveCheck(index, check);
-        }
-
+        var checks = new List<CheckRecord>();
+        CatalogTables.AddChecksOfInstance(_checksByInstance.Scan(CatalogKey.BelowInstance(service.Node, service.Id)), service.Id, checks);
+        foreach (CheckRecord check in checks)
+            RemoveCheck(index, check);
         RemoveUnchecked(index, service);
     }
 
@@ -252,11 +276,9 @@ internal sealed partial class CatalogBatch
     private void RemoveCheck(long index, CheckRecord check)
     {
         _losses.Enqueue(new CatalogLoss(check.Node, check.CheckId));
-        _checks.Remove(CatalogKey.Of(check.Node, check.CheckId));
+        DropCheck(check);
         if (_state?.History.IsOn == true)
             _state.History.Forget(HistoryKey.OfCheck(check.Node, check.CheckId), isPrefix: false);
-        if (check.ServiceName.Length > 0)
-            _checksByService.Remove(CatalogKey.Of(check.ServiceName, check.Node, check.CheckId));
         ChecksWritten(index, check);
     }
 
@@ -282,7 +304,12 @@ internal sealed partial class CatalogBatch
 
         if (check.ServiceName.Length > 0)
             _groups.Touch(index, check.ServiceName, checksOnly: true);
-        if (!_endpoints.IsEmpty && FindService(check.Node, check.ServiceId)?.MeshDestination is { } destination)
+        if (FindService(check.Node, check.ServiceId) is not { } service)
+            return;
+        // A check keeps its ServiceName when its instance is registered again under another name.
+        if (service.Name != check.ServiceName)
+            _groups.Touch(index, service.Name, checksOnly: true);
+        if (service.MeshDestination is { } destination)
             _endpoints.Touch(index, destination, checksOnly: true);
     }
 

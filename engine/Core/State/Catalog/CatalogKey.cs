@@ -26,6 +26,15 @@ internal static class CatalogKey
     /// <summary>Common prefix of all keys that begin with these two names.</summary>
     public static byte[] Below(string first, string second) => Join([first, second], separatorAtEnd: true);
 
+    /// <summary>Key of a check among those of its instance.</summary>
+    public static byte[] InInstance(CheckRecord check) => Of(check.Node, Folded(check.ServiceId), check.CheckId);
+
+    /// <summary>Common prefix of the keys of an instance's checks. Outside ASCII, it may also cover those of a similar id.</summary>
+    public static byte[] BelowInstance(string node, string serviceId) => Below(node, Folded(serviceId));
+
+    // A check belongs to an instance if their ids are equal in upper case. Some letters have two lower-case forms, such as sigma.
+    private static string Folded(string serviceId) => Ascii.IsValid(serviceId) ? serviceId : serviceId.ToUpperInvariant();
+
     private static byte[] Join(ReadOnlySpan<string> names, bool separatorAtEnd)
     {
         int length = 0;

@@ -30,6 +30,12 @@ public sealed class CatalogTables
     /// <summary>Key: (service name, node, check id).</summary>
     internal OrderedIndex<CheckRecord> ChecksByService { get; init; } = OrderedIndex<CheckRecord>.Empty;
 
+    /// <summary>Key: (node, service id, check id). The service id of a node's own checks is empty.</summary>
+    internal OrderedIndex<CheckRecord> ChecksByInstance { get; init; } = OrderedIndex<CheckRecord>.Empty;
+
+    /// <summary>Only the checks that show whether a session exists. Key: (node, session name, check id).</summary>
+    internal OrderedIndex<CheckRecord> ChecksBySession { get; init; } = OrderedIndex<CheckRecord>.Empty;
+
     /// <summary>Instances by service name.</summary>
     internal InstanceGroups ByName { get; init; } = InstanceGroups.Empty;
 
@@ -115,6 +121,26 @@ public sealed class CatalogTables
 
     /// <summary>Checks of a node and of its services, sorted by lower-case check id.</summary>
     public IEnumerable<CheckRecord> ChecksOfNode(string node) => Visible(Values(ChecksByNode.Scan(CatalogKey.Below(node))));
+
+    /// <summary>
+    /// Checks of one instance, or for an empty id the node's own checks, sorted by lower-case check id. Costs only its result.
+    /// </summary>
+    public IEnumerable<CheckRecord> ChecksOfInstance(string node, string serviceId)
+    {
+        var checks = new List<CheckRecord>();
+        AddChecksOfInstance(ChecksByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)), serviceId, checks);
+        return Visible(checks);
+    }
+
+    /// <summary>Adds the checks of an instance to a list, from a scan of <see cref="CatalogKey.BelowInstance"/>.</summary>
+    internal static void AddChecksOfInstance(OrderedIndexScan<CheckRecord> scan, string serviceId, List<CheckRecord> checks)
+    {
+        foreach ((_, CheckRecord check) in scan)
+        {
+            if (string.Equals(check.ServiceId, serviceId, StringComparison.OrdinalIgnoreCase))
+                checks.Add(check);
+        }
+    }
 
     /// <summary>Finds a service instance, or returns null.</summary>
     public ServiceRecord? FindService(string node, string serviceId) =>

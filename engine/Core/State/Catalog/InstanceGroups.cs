@@ -28,8 +28,6 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
     private readonly OrderedIndexBatch<ServiceRecord> _members = table.Members.Begin();
     private readonly OrderedIndexBatch<ServiceGroup> _groups = table.Groups.Begin();
 
-    public bool IsEmpty => _members.Count == 0;
-
     public InstanceGroups Commit()
     {
         OrderedIndex<ServiceRecord> members = _members.Commit();

@@ -28,29 +28,31 @@ internal sealed class ServiceGroup(string name, long index, long indexWithoutChe
     private ServiceInstance[] Build(CatalogTables tables, InstanceGroups owner)
     {
         var instances = new List<ServiceInstance>();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, ServiceRecord> pair in owner.Members.Scan(CatalogKey.Below(Name)))
+        var checks = new List<CheckRecord>();
+        NodeRecord? node = null;
+        int nodeChecks = 0;
+        foreach ((_, ServiceRecord service) in owner.Members.Scan(CatalogKey.Below(Name)))
         {
-            ServiceRecord service = pair.Value;
-            if (tables.FindNode(service.Node) is not { } node)
-                continue;
-            instances.Add(new ServiceInstance(node, service, ChecksFor(tables, service)));
+            // Instances come node by node, so the node's own checks stay at the start of the list.
+            if (node is null || node.Name != service.Node)
+            {
+                node = tables.FindNode(service.Node);
+                if (node is null)
+                    continue;
+                checks.Clear();
+                AddChecks(tables, service.Node, "", checks);
+                nodeChecks = checks.Count;
+            }
+
+            checks.RemoveRange(nodeChecks, checks.Count - nodeChecks);
+            if (service.Id.Length > 0)
+                AddChecks(tables, service.Node, service.Id, checks);
+            instances.Add(new ServiceInstance(node, service, [.. checks]));
         }
 
         return [.. instances];
     }
 
-    private static CheckRecord[] ChecksFor(CatalogTables tables, ServiceRecord service)
-    {
-        var ofNode = new List<CheckRecord>();
-        var ofService = new List<CheckRecord>();
-        foreach (CheckRecord check in tables.ChecksOfNode(service.Node))
-        {
-            if (check.ServiceId.Length == 0)
-                ofNode.Add(check);
-            else if (string.Equals(check.ServiceId, service.Id, StringComparison.OrdinalIgnoreCase))
-                ofService.Add(check);
-        }
-
-        return [.. ofNode, .. ofService];
-    }
+    private static void AddChecks(CatalogTables tables, string node, string serviceId, List<CheckRecord> checks) =>
+        CatalogTables.AddChecksOfInstance(tables.ChecksByInstance.Scan(CatalogKey.BelowInstance(node, serviceId)), serviceId, checks);
 }
