@@ -1,3 +1,4 @@
+using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Catalog;
@@ -11,22 +12,12 @@ namespace Praetor.Api.Http.Catalog;
 /// <param name="onlyPassing">Whether instances with a check that is not passing go.</param>
 public sealed class InstanceSelection(IReadOnlyList<string> tags, NodeMetaFilter nodeMeta, Predicate<ServiceInstance> filter, bool onlyPassing)
 {
+    private readonly TagSelection _tags = new(tags);
+
     /// <summary>True if the instance stays.</summary>
     public bool Keeps(ServiceInstance instance) =>
-        HasTags(instance.Service)
+        _tags.Matches(instance.Service.Tags)
         && nodeMeta.Matches(instance.Node)
         && filter(instance)
         && (!onlyPassing || instance.AllPassing);
-
-    /// <summary>All tags asked for; an empty one matches only an empty tag.</summary>
-    private bool HasTags(ServiceRecord service)
-    {
-        for (int i = 0; i < tags.Count; i++)
-        {
-            if (service.Tags is null || !service.Tags.Contains(tags[i], StringComparer.OrdinalIgnoreCase))
-                return false;
-        }
-
-        return true;
-    }
 }

@@ -9,6 +9,9 @@ namespace Praetor.Api.Http.Catalog;
 /// <summary>catalog/services: every service name with the tags of its instances, in the order in which they are first met.</summary>
 internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<ServiceNodeRow> filter, string shareKey) : BlockingQuery
 {
+    /// <summary>Below this many tags of a service, searching their list is faster than building a set.</summary>
+    private const int FewTags = 16;
+
     private readonly NodeMetaFilter _nodeMeta = NodeMetaFilter.Read(parameters);
 
     /// <summary>True if node metadata or a filter selects the instances. A change of a node may then change the answer, too.</summary>
@@ -44,6 +47,7 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
     private SortedList<string, List<string>> Collect(CatalogTables catalog)
     {
         var tagsByName = new Dictionary<string, List<string>>(StringComparer.Ordinal);
+        var seen = new Dictionary<string, HashSet<string>>(StringComparer.Ordinal);
         NodeRecord? node = null;
         foreach (ServiceRecord service in catalog.Services())
         {
@@ -56,11 +60,14 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
                 tagsByName[service.Name] = tags = [];
             foreach (string tag in service.Tags ?? [])
             {
-                if (!tags.Contains(tag))
+                if (tags.Count < FewTags ? !tags.Contains(tag) : SetOf(service.Name, tags).Add(tag))
                     tags.Add(tag);
             }
         }
 
         return new SortedList<string, List<string>>(tagsByName, StringComparer.Ordinal);
+
+        HashSet<string> SetOf(string name, List<string> tags) =>
+            seen.TryGetValue(name, out HashSet<string>? set) ? set : seen[name] = new HashSet<string>(tags, StringComparer.Ordinal);
     }
 }

@@ -184,6 +184,20 @@ public class CatalogReadsTests(CatalogServer catalog) : IClassFixture<CatalogSer
     }
 
     [Fact]
+    public async Task A_service_with_many_tags_lists_each_once_in_the_order_of_its_instances()
+    {
+        await using TestServer server = await CatalogServer.StartAsync();
+        static string Tags(int first, int count) => string.Join(',', Enumerable.Range(first, count).Select(static i => $"\"t{i}\""));
+        foreach ((string node, string tags) in new[] { ("a", Tags(0, 20)), ("b", Tags(10, 30)), ("c", Tags(0, 40) + ",\"T0\"") })
+        {
+            await CatalogServer.RegisterAsync(server,
+                $$$"""{"Node":"{{{node}}}","Address":"10.0.0.1","Service":{"Service":"web","Tags":[{{{tags}}}]}}""");
+        }
+
+        Assert.Equal($$"""{"web":[{{Tags(0, 40)}},"T0"]}""", (await server.GetAsync("/v1/catalog/services")).Body);
+    }
+
+    [Fact]
     public async Task Pretty_output_is_indented_and_kept_apart_from_compact_output()
     {
         string compact = (await catalog.Server.GetAsync("/v1/catalog/service/db")).Body;

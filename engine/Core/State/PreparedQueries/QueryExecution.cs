@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
 
@@ -76,18 +77,20 @@ public static class QueryExecution
         return new QueryResult(found, tries) { Peer = peer };
     }
 
-    private static ServiceInstance[] Find(StateRoot root, QueriedService service) =>
-        [.. (service.Connect ? MeshView.Endpoints(root, service.Name).View : root.Catalog.Service(service.Name)).Instances.Where(instance => Keeps(service, instance))];
-
-    private static bool Keeps(QueriedService wanted, ServiceInstance instance) =>
-        IsHealthy(wanted, instance)
-        && HasAll(wanted.NodeMeta, instance.Node.Meta)
-        && HasAll(wanted.ServiceMeta, instance.Service.Meta)
-        && HasTags(wanted.Tags, instance.Service.Tags);
-
-    private static bool IsHealthy(QueriedService wanted, ServiceInstance instance)
+    private static ServiceInstance[] Find(StateRoot root, QueriedService wanted)
     {
-        if (wanted.IgnoreCheckIds is not { Count: > 0 } ignored)
+        ServiceView view = wanted.Connect ? MeshView.Endpoints(root, wanted.Name).View : root.Catalog.Service(wanted.Name);
+        TagSelection? tags = wanted.Tags is { Count: > 0 } ? TagSelection.WithNegations(wanted.Tags) : null;
+        HashSet<string>? ignored = wanted.IgnoreCheckIds is { Count: > 0 } ? new(wanted.IgnoreCheckIds, StringComparer.Ordinal) : null;
+        return Array.FindAll(view.Instances, instance => IsHealthy(wanted, ignored, instance)
+            && HasAll(wanted.NodeMeta, instance.Node.Meta)
+            && HasAll(wanted.ServiceMeta, instance.Service.Meta)
+            && tags?.Matches(instance.Service.Tags) != false);
+    }
+
+    private static bool IsHealthy(QueriedService wanted, HashSet<string>? ignored, ServiceInstance instance)
+    {
+        if (ignored is null)
             return wanted.OnlyPassing ? instance.AllPassing : instance.NotCritical;
         return Array.TrueForAll(instance.Checks, check => ignored.Contains(check.CheckId)
             || (wanted.OnlyPassing ? check.Status == CheckStatus.Passing : check.Status != CheckStatus.Critical));
@@ -95,10 +98,6 @@ public static class QueryExecution
 
     private static bool HasAll(IReadOnlyDictionary<string, string>? wanted, IReadOnlyDictionary<string, string>? meta) =>
         wanted is null || wanted.All(pair => meta is not null && meta.TryGetValue(pair.Key, out string? value) && value == pair.Value);
-
-    private static bool HasTags(IReadOnlyList<string>? wanted, IReadOnlyList<string>? tags) => wanted is null || wanted.All(tag => tag.StartsWith('!')
-        ? tags is null || !tags.Contains(tag[1..], StringComparer.OrdinalIgnoreCase)
-        : tags is not null && tags.Contains(tag, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>Returns the node to sort from, or null.</summary>
     private static string? NodeOf(StateRoot root, QuerySource source, string near) => (source.Near.Length > 0 ? source.Near : near) switch
