@@ -23,13 +23,9 @@ public sealed class TelemetryTests : IDisposable
         await server.GetAsync("/v1/catalog/service/consul");
         await server.GetAsync("/v1/health/service/nothing");
         await cluster.Agents[1].GetAsync("/v1/kv/a");
-        await server.UntilAsync(async () => (await server.GetAsync("/v1/agent/metrics?format=prometheus")).Body.Contains("consul_memberlist_gossip_count", StringComparison.Ordinal), "a round of gossip");
 
-        string text = (await server.GetAsync("/v1/agent/metrics?format=prometheus")).Body;
-        string ofAgent = (await cluster.Agents[1].GetAsync("/v1/agent/metrics?format=prometheus")).Body;
-
-        foreach (string name in new[]
-        {
+        string[] names =
+        [
             "consul_raft_apply ", "consul_raft_commitTime_count ", "consul_raft_leader_dispatchLog_count ", "consul_raft_fsm_apply_count ", "consul_raft_state_leader 1", "consul_kvs_apply_count ",
             "consul_fsm_kvs_count{op=\"set\"} ", "consul_fsm_register_count ", "consul_catalog_register_count ", "consul_health_service_query{service=\"consul\"} 1",
             "consul_health_service_query_tag{service=\"consul\",tag=\"x\"} 1", "consul_catalog_service_query{service=\"consul\"} 1", "consul_api_http_count{method=\"PUT\",path=\"v1.kv._\"} ",
@@ -41,9 +37,9 @@ public sealed class TelemetryTests : IDisposable
             "consul_state_connect_instances{datacenter=\"dc1\",kind=\"connect-native\"} 0", "consul_host_memory_total ", "consul_host_cpu_total ", "consul_host_uptime ", "consul_version{pre_release=\"\",version=\"1.21.4\"} 1",
             "consul_rpc_query ", "consul_client_rpc ", "consul_txn_apply_count 0", "consul_raft_leader_lastContact_count 0", "consul_raft_leader_lastContact{quantile=\"0.5\"} NaN", "consul_rpc_consistentRead_count ",
             "process_resident_memory_bytes ", "process_virtual_memory_bytes ", "process_open_fds ", "process_max_fds ", "process_start_time_seconds ", "process_cpu_seconds_total ",
-        })
-            Assert.Contains("\n" + name, text, StringComparison.Ordinal);
-        Assert.Contains("\nconsul_client_rpc ", ofAgent, StringComparison.Ordinal);
+        ];
+        string text = await UntilReportedAsync([server], names);
+        await UntilReportedAsync([cluster.Agents[1]], ["consul_client_rpc "]);
         Assert.Contains("# TYPE consul_raft_commitTime summary\nconsul_raft_commitTime{quantile=\"0.5\"} ", text, StringComparison.Ordinal);
     }
 
@@ -53,7 +49,6 @@ public sealed class TelemetryTests : IDisposable
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 3, clients: 0, """{"telemetry": {"prometheus_retention_time": "60s", "disable_hostname": true}}""");
         for (int i = 0; i < 20; i++)
             await cluster.Agents[i % 3].SendAsync("PUT", $"/v1/kv/{i}", "x");
-        async Task<string> AllAsync() => string.Concat(await Task.WhenAll(cluster.Agents.Select(static async agent => (await agent.GetAsync("/v1/agent/metrics?format=prometheus")).Body)));
 
         string[] names =
         [
@@ -61,7 +56,7 @@ public sealed class TelemetryTests : IDisposable
             "consul_raft_rpc_processHeartbeat_count ", "consul_raft_rpc_requestVote_count ", "consul_raft_transition_heartbeat_timeout ", "consul_raft_thread_main_saturation_count ",
             "consul_memberlist_probeNode_count{network=\"lan\"} ", "consul_memberlist_pushPullNode_count{network=\"lan\"} ", "consul_memberlist_msg_alive{network=\"lan\"} ",
         ];
-        await cluster.Agents[0].UntilAsync(async () => await AllAsync() is var text && names.All(name => text.Contains("\n" + name, StringComparison.Ordinal)), "all names");
+        await UntilReportedAsync(cluster.Agents, names);
     }
 
     [Fact]
@@ -108,6 +103,24 @@ public sealed class TelemetryTests : IDisposable
         while (!line.Contains("seen", StringComparison.Ordinal));
         using HttpResponseMessage unknown = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=x", TestContext.Current.CancellationToken);
         Assert.Equal((HttpStatusCode.BadRequest, "Unknown log level: x"), (unknown.StatusCode, await unknown.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)));
+    }
+
+    /// <summary>Waits until the agents together report lines with all of these beginnings, and returns what they report.</summary>
+    private static async Task<string> UntilReportedAsync(List<HostedAgent> agents, string[] names)
+    {
+        string text = "";
+        foreach (string name in names)
+            await agents[0].UntilAsync(async () => IsReported(name) || await IsReportedNowAsync(name), name);
+        return text;
+
+        bool IsReported(string name) => text.Contains("\n" + name, StringComparison.Ordinal);
+
+        async Task<bool> IsReportedNowAsync(string name)
+        {
+            Reply[] replies = await Task.WhenAll(agents.Select(static agent => agent.GetAsync("/v1/agent/metrics?format=prometheus")));
+            text = string.Concat(replies.Select(static reply => reply.Body));
+            return IsReported(name);
+        }
     }
 
     private async Task<HostedAgent> StartAsync(string settings)
