@@ -5,7 +5,9 @@ public static class DrivenScenarios
 {
     private static readonly Func<Scenario>[] s_all =
     [
-        static () => new KvPut(), static () => new KvGet(), static () => new KvGet(stale: true), static () => new HealthService(), static () => new CatalogService(),
+        static () => new KvPut(), static () => new KvGet(), static () => new KvGet(stale: true),
+        static () => new HealthService(), static () => new HealthService("stale"), static () => new HealthService("cached"),
+        static () => new CatalogService(),
         static () => new DnsScenario(), static () => new Mixed(), static () => new TxnPut(), static () => new SessionRenew(),
         static () => new RegisterStorm(), static () => new RegisterNew(),
     ];

@@ -41,13 +41,16 @@ public sealed class KvGet(bool stale = false) : Scenario
 }
 
 /// <summary>Healthy instances of services of 50.</summary>
-public sealed class HealthService : Scenario
+/// <param name="mode">"stale" or "cached"; empty for the default consistency.</param>
+public sealed class HealthService(string mode = "") : Scenario
 {
-    /// <inheritdoc/>
-    public override string Name => "health-service";
+    private readonly string _query = mode.Length > 0 ? $"?passing&{mode}" : "?passing";
 
     /// <inheritdoc/>
-    public override string Description => "health/service/webN?passing, 50 instances";
+    public override string Name => mode.Length > 0 ? $"health-{mode}" : "health-service";
+
+    /// <inheritdoc/>
+    public override string Description => $"health/service/webN{_query}, 50 instances";
 
     /// <inheritdoc/>
     public override DataSet Needs => DataSet.Services;
@@ -55,7 +58,7 @@ public sealed class HealthService : Scenario
     /// <inheritdoc/>
     public override int WriteRequest(RequestWriter writer, long number)
     {
-        Requests.Health(writer, number);
+        Requests.Health(writer, number, _query);
         return 0;
     }
 }

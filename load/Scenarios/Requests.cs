@@ -24,7 +24,8 @@ internal static class Requests
 
     public static void GetKey(RequestWriter writer, long number, string query = "") => writer.Get(KeyPrefix, (number % KeysRead) + 1, query);
 
-    public static void Health(RequestWriter writer, long number) => writer.Get("/v1/health/service/web", number % Services, "?passing");
+    public static void Health(RequestWriter writer, long number, string query = "?passing") =>
+        writer.Get("/v1/health/service/web", number % Services, query);
 
     public static void Catalog(RequestWriter writer, long number) => writer.Get("/v1/catalog/service/web", number % Services);
 
