@@ -28,6 +28,9 @@ public abstract class WatchableQuery
     /// <summary>Further topics, which depend on the state when the wait begins. Only a few reads need several.</summary>
     public virtual IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => [];
 
+    /// <summary>For further topics that change during a wait: an object that is replaced when they may have changed. Optional.</summary>
+    public virtual object? TopicsVersion(StateRoot root) => null;
+
     /// <summary>X-Consul-Index of the result (0 is shown as 1).</summary>
     public abstract long IndexOf(StateRoot root);
 

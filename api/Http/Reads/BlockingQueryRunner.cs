@@ -76,6 +76,8 @@ internal static class BlockingQueryRunner
                 return root;
             wasMissing = missing;
             TimeSpan remaining = limit - services.Time.GetElapsedTime(started);
+            if (remaining > TimeSpan.Zero && watched.Renew(runtime.Watches, query, root))
+                continue;
             WakeReason reason = remaining > TimeSpan.Zero
                 ? await watched.WaitAsync(remaining, aborted).ConfigureAwait(false)
                 : WakeReason.TimedOut;

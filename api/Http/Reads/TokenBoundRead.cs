@@ -21,6 +21,8 @@ internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, StateRo
         ? [.. read.FurtherTopics(root), WatchTopic.Named(WatchKind.Token, caller.AccessorId), WatchTopic.Table(WatchTable.AclPolicies), WatchTopic.Table(WatchTable.AclRoles)]
         : _token is null ? read.FurtherTopics(root) : [.. read.FurtherTopics(root), WatchTopic.Named(WatchKind.Token, caller.AccessorId)];
 
+    public override object? TopicsVersion(StateRoot root) => read.TopicsVersion(root);
+
     /// <summary>Beyond every index once the wait has to end.</summary>
     public override long IndexOf(StateRoot root) => HasEnded(root.Acl) ? long.MaxValue : read.IndexOf(root);
 

@@ -8,6 +8,7 @@ namespace Praetor.Api.Http.Reads;
 internal sealed class WatchedTopics : IDisposable
 {
     private readonly List<WatchTicket> _tickets = new(1);
+    private object? _version;
 
     private WatchedTopics()
     {
@@ -21,8 +22,7 @@ internal sealed class WatchedTopics : IDisposable
         try
         {
             watched._tickets.Add(hub.Register(read.Topic));
-            foreach (WatchTopic topic in read.FurtherTopics(root))
-                watched._tickets.Add(hub.Register(topic, watched._tickets[0]));
+            watched.RegisterFurther(hub, read, root);
             return watched;
         }
         catch
@@ -30,6 +30,19 @@ internal sealed class WatchedTopics : IDisposable
             watched.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Replaces the further topics if they may have changed, and then returns true: the caller must read the root again.</summary>
+    /// <exception cref="TooManyWaitersException">The limit is reached.</exception>
+    public bool Renew(WatchHub hub, WatchableQuery read, StateRoot root)
+    {
+        if (ReferenceEquals(_version, read.TopicsVersion(root)))
+            return false;
+        for (int i = 1; i < _tickets.Count; i++)
+            _tickets[i].Dispose();
+        _tickets.RemoveRange(1, _tickets.Count - 1);
+        RegisterFurther(hub, read, root);
+        return true;
     }
 
     /// <summary>Waits until a topic changes or the time is up, or throws <see cref="OperationCanceledException"/>. Only one wait at a time.</summary>
@@ -40,5 +53,12 @@ internal sealed class WatchedTopics : IDisposable
     {
         foreach (WatchTicket ticket in _tickets)
             ticket.Dispose();
+    }
+
+    private void RegisterFurther(WatchHub hub, WatchableQuery read, StateRoot root)
+    {
+        _version = read.TopicsVersion(root);
+        foreach (WatchTopic topic in read.FurtherTopics(root))
+            _tickets.Add(hub.Register(topic, _tickets[0]));
     }
 }

@@ -41,6 +41,18 @@ public enum WatchKind : byte
 
     /// <summary>All config entries of a kind.</summary>
     ConfigEntryKind,
+
+    /// <summary>
+    /// A service name as its callers need it: mesh endpoints, virtual address, links of terminating gateways, and the entries of its chain.
+    /// One topic covers all that, because a proxy has hundreds of upstreams.
+    /// </summary>
+    Upstream,
+
+    /// <summary>The destinations that intentions allow to one source, or those that they deny.</summary>
+    IntentionSource,
+
+    /// <summary>The registration of one proxy or gateway, by <c>node/id</c>, or those of all mesh gateways, by their kind.</summary>
+    Proxy,
 }
 
 /// <summary>The topic of a watch. Two topics are equal if their kind and bytes are equal.</summary>

@@ -16,6 +16,9 @@ public sealed class ChainCache
 
     private long _size;
 
+    // The dictionary takes all its locks to count.
+    private int _count;
+
     private readonly ConcurrentDictionary<ChainRequest, CompiledChain> _chains = new();
 
     /// <summary>Returns a compiled chain.</summary>
@@ -30,9 +33,10 @@ public sealed class ChainCache
         DiscoveryChain? chain = ChainCompiler.Compile(reads, request, out string refusal);
         var compiled = new CompiledChain(chain, refusal, reads.All, version);
         long size = SizeOf(request, compiled);
-        if (_chains.Count >= Capacity || Interlocked.Add(ref _size, size) > MaxSize)
+        if ((known is null && Interlocked.Increment(ref _count) > Capacity) || Interlocked.Add(ref _size, size) > MaxSize)
         {
             _chains.Clear();
+            Interlocked.Exchange(ref _count, 1);
             Interlocked.Exchange(ref _size, size);
         }
 
@@ -68,6 +72,9 @@ public sealed class CompiledChain : IEquatable<CompiledChain>
 
     /// <summary>The entries that the chain was compiled from.</summary>
     public IEnumerable<ConfigEntry> Entries => _reads.Select(static read => read.Entry).OfType<ConfigEntry>();
+
+    /// <summary>The entries that the compilation looked for, the missing ones included.</summary>
+    internal IReadOnlyList<EntryRead> Reads => _reads;
 
     /// <summary>Returns the chain as a reader may see it: it ends at each service that the reader may not read.</summary>
     internal CompiledChain VisibleTo(Func<string, bool> mayRead, IConfigEntries entries, ChainRequest request)

@@ -55,6 +55,9 @@ public sealed class CentralConfig
     /// <summary>The extensions of the entries and of the registration. A registration cannot remove one that an entry requires.</summary>
     internal EnvoyExtension[] AllExtensions => [.. Extensions() ?? [], .. _own.EnvoyExtensions ?? []];
 
+    private ILookup<string, UpstreamSettings> Overrides => field ??=
+        (_service?.UpstreamConfig?.Overrides ?? []).ToLookup(static settings => settings.Name, StringComparer.OrdinalIgnoreCase);
+
     /// <summary>True for proxies and gateways.</summary>
     public static bool Concerns(ServiceRecord service) => service.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(service.Kind);
 
@@ -78,7 +81,7 @@ public sealed class CentralConfig
     {
         if (!IsService(upstream))
             return new CallSettings(MembersOf(upstream.ConfigJson)) { MeshGatewayMode = upstream.MeshGatewayMode };
-        UpstreamSettings? forService = _service?.UpstreamConfig?.Overrides?.FirstOrDefault(settings => IsFor(settings, upstream));
+        UpstreamSettings? forService = Overrides[upstream.DestinationName].FirstOrDefault(settings => IsFor(settings, upstream));
         string protocol = upstream.DestinationPeer.Length == 0 ? ProtocolOf(_entries, upstream.DestinationName) : _all?.Protocol ?? "";
         if (forService is not null || upstream is not { ConfigJson: null, MeshGatewayMode: "" })
             return CallsTo(upstream, forService, protocol);
@@ -120,8 +123,9 @@ public sealed class CentralConfig
     private ServiceUpstream[]? Upstreams()
     {
         ServiceUpstream[] registered = [.. _own.Upstreams ?? []];
+        ILookup<string, ServiceUpstream> named = registered.ToLookup(static each => each.DestinationName, StringComparer.OrdinalIgnoreCase);
         IEnumerable<ServiceUpstream> central = Proxy.Mode != Transparent ? [] : (_service?.UpstreamConfig?.Overrides ?? [])
-            .Where(settings => !Array.Exists(registered, upstream => IsFor(settings, upstream)))
+            .Where(settings => !named[settings.Name].Any(upstream => IsFor(settings, upstream)))
             .Select(static settings => new ServiceUpstream { DestinationType = "service", DestinationName = settings.Name, DestinationPeer = settings.Peer, IsCentral = true });
         ServiceUpstream[] all = [.. registered.Concat(central).Select(Completed)];
         return all.Length == 0 ? _own.Upstreams : all;

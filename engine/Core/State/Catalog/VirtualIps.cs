@@ -51,6 +51,9 @@ public sealed class VirtualIps
     /// <summary>Maximum number of addresses that an operator may give to a service.</summary>
     public const int MaxManual = 8;
 
+    /// <summary>Name of the <see cref="WatchKind.Upstream"/> topic for the addresses of all imported services.</summary>
+    internal const string ImportsTopic = "\0";
+
     /// <summary>No addresses.</summary>
     public static readonly VirtualIps Empty = new();
 
@@ -89,6 +92,13 @@ public sealed class VirtualIps
             if (!PeeringTable.IsQualified(pair.Value.Service))
                 yield return pair.Value;
         }
+    }
+
+    /// <summary>Returns the addresses of all imported services, which have qualified names.</summary>
+    internal IEnumerable<VirtualIp> Imported()
+    {
+        foreach (KeyValuePair<ReadOnlyMemory<byte>, VirtualIp> pair in ByService.Scan([0]))
+            yield return pair.Value;
     }
 
     /// <summary>Checksum of the manual addresses. Unlike <see cref="Index"/>, it is equal on all servers.</summary>
@@ -214,6 +224,7 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
             {
                 losers.Add(loser.Service);
                 Put(loser with { Manual = [.. loser.Manual.Where(each => each != address)] });
+                Changed(index, loser.Service);
             }
         }
 
@@ -224,9 +235,8 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
             _byManual.Set(CatalogKey.Of(address), ip.Service);
         if (!ip.Manual.SequenceEqual(distinct))
         {
-            // Each address that another service lost is new here.
             Put(ip with { Manual = distinct });
-            Changed(index);
+            Changed(index, service);
         }
 
         unassignedFrom = [.. losers];
@@ -270,7 +280,7 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
             return Put(known with { Uses = known.Uses + 1 });
         if (TakeNumber() is not { } number)
             return null;
-        Changed(index);
+        Changed(index, destination);
         return Put(new VirtualIp(destination, number, 1, []));
     }
 
@@ -288,15 +298,16 @@ internal sealed class VirtualIpBatch(VirtualIps table, ChangeSet changes)
         foreach (string address in ip.Manual)
             _byManual.Remove(CatalogKey.Of(address));
         _free.Set(KeyOf(ip.Number), 0);
-        Changed(index);
+        Changed(index, destination);
     }
 
     /// <summary>Clients can see the change.</summary>
-    private void Changed(long index)
+    private void Changed(long index, string service)
     {
         _index = index;
         HasChanged = true;
         changes.TableChanged(WatchTable.VirtualIps);
+        changes.NameChanged(WatchKind.Upstream, PeeringTable.IsQualified(service) ? VirtualIps.ImportsTopic : CatalogKey.Lower(service));
     }
 
     private uint? TakeNumber()
