@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
 using Praetor.Core.Filtering;
 using Praetor.Core.State.Catalog;
 
@@ -70,6 +72,13 @@ public sealed class EntryProblems(bool compiles = true)
             _texts.Add(text);
     }
 
+    /// <summary>As above. The text is only built if the condition holds, because an entry can have thousands of parts.</summary>
+    public void AddIf(bool isWrong, [InterpolatedStringHandlerArgument(nameof(isWrong))] ref ProblemText text)
+    {
+        if (isWrong)
+            _texts.Add(text.Finish());
+    }
+
     /// <summary>Reports a list of rules that is too long.</summary>
     public void CheckCount<T>(string list, IReadOnlyCollection<T>? rules) =>
         AddIf(rules?.Count > MaxRules, $"{list} has {rules?.Count} elements, more than {MaxRules} are not supported");
@@ -99,4 +108,26 @@ public sealed class EntryProblems(bool compiles = true)
         else if (compiles && !Filter.TryCompile(expression, CatalogSelectors.CheckServiceNode, out _, out FilterRefusal? wrong))
             Add($"{field} is not a valid expression: {wrong.Text}");
     }
+}
+
+/// <summary>The interpolated text of a problem. The compiler leaves out its parts unless there is a problem.</summary>
+[InterpolatedStringHandler]
+public ref struct ProblemText
+{
+    private DefaultInterpolatedStringHandler _text;
+
+    /// <summary>Called by the compiler.</summary>
+    public ProblemText(int literalLength, int formattedCount, bool isWrong, out bool isNeeded)
+    {
+        isNeeded = isWrong;
+        _text = isWrong ? new(literalLength, formattedCount, CultureInfo.InvariantCulture) : default;
+    }
+
+    /// <summary>Called by the compiler.</summary>
+    public void AppendLiteral(string value) => _text.AppendLiteral(value);
+
+    /// <summary>Called by the compiler.</summary>
+    public void AppendFormatted<T>(T value, string? format = null) => _text.AppendFormatted(value, format);
+
+    internal string Finish() => _text.ToStringAndClear();
 }

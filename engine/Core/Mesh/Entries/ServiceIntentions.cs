@@ -62,7 +62,9 @@ public sealed class ServiceIntentions : ConfigEntry
         {
             IntentionSource source = Sources[i];
             source.Validate($"Sources[{i}]", Name == Wildcard, problems);
-            problems.AddIf(!seen.Add((source.Peer, source.Name)), source.Peer.Length == 0
+            if (seen.Add((source.Peer, source.Name)))
+                continue;
+            problems.Add(source.Peer.Length == 0
                 ? $"Sources[{i}] defines {GoQuote.Quote(source.Name)} more than once"
                 : $"Sources[{i}] defines peer({GoQuote.Quote(source.Peer)}) {GoQuote.Quote(source.Name)} more than once");
         }
