@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Mesh.Binding;
-using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
+using Praetor.Core.State.ConfigEntries;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -13,10 +14,17 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="log">Log.</param>
 public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger log)
 {
+    private const int BurstWrites = 20;
+
+    private static readonly TimeSpan s_leastGap = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_longestWait = TimeSpan.FromHours(1);
 
     private readonly EntryWrites _writes = new(server);
+    private readonly EntryFollower _followed = new();
+
+    // What the last finished round has read; null if a round is due.
+    private BindingInputs? _inputs;
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -27,21 +35,37 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             Task leadershipChange = server.NextLeadershipChange;
             if (!server.IsReadyLeader)
             {
+                // A follower keeps no old entries alive.
+                _inputs = null;
+                _followed.MoveTo(EntryTable.Empty);
                 await leadershipChange.WaitAsync(cancellation).ConfigureAwait(false);
                 continue;
             }
 
-            bool isDone = !HasGateways(server.Root) || await TryBindAsync(cancellation).ConfigureAwait(false);
+            bool isDone = !HasNews() || await TryBindAsync(cancellation).ConfigureAwait(false);
+            if (!isDone)
+                _inputs = null;
             // An earlier leader that leads again has been woken by the changes of others.
             await entries.WaitAsync(isDone ? s_longestWait : s_retryPause, cancellation).ConfigureAwait(false);
         }
     }
 
-    private static bool HasGateways(StateRoot root) =>
-        root.ConfigEntries.All(ApiGateway.Description.Name).Any() || root.ConfigEntries.All(BoundApiGateway.Description.Name).Any()
-        || root.ConfigEntries.All(HttpRoute.Description.Name).Any() || root.ConfigEntries.All(TcpRoute.Description.Name).Any();
+    /// <summary>True if an entry has changed that can change a binding or a status. Intentions, for example, cannot.</summary>
+    private bool HasNews()
+    {
+        if (_inputs is null)
+            return true;
+        bool hasNews = false;
+        foreach ((_, EntryRecord? before, EntryRecord? after) in _followed.MoveTo(server.Root.ConfigEntries))
+        {
+            EntryRecord changed = (after ?? before)!;
+            hasNews = hasNews || _inputs.Contains(changed.Kind, changed.Name);
+        }
 
-    /// <summary>Writes one entry after the other until all are as they must be. Returns false if this server cannot write at the moment.</summary>
+        return hasNews;
+    }
+
+    /// <summary>Judges and writes until all entries are as they must be. Returns false if this server cannot write at the moment.</summary>
     private async Task<bool> TryBindAsync(CancellationToken cancellation)
     {
         try
@@ -49,29 +73,43 @@ public sealed class BindingDuty(ServerRuntime server, TimeProvider time, ILogger
             bool hasChanged = true;
             while (hasChanged && server.IsReadyLeader)
             {
-                WantedEntry? change = null;
-                CommandResult result = await _writes.ApplyAsync(root =>
-                {
-                    change = GatewayBinding.FirstChange(root.ConfigEntries, server.Datacenter, time.GetUtcNow());
-                    return change is null ? EntryChange.None
-                        : change.Entry is null ? EntryChange.Delete(change.Kind, change.Name)
-                        : EntryChange.Set(change.Entry);
-                }, caller: null, cancellation).ConfigureAwait(false);
-                if (change is not null && result.Refusal is { } refusal)
-                {
-                    // It stays as it is until an entry changes.
-                    MeshLog.EntryNotUpdated(log, change.Kind.Name, change.Name, refusal);
-                    return true;
-                }
-
-                hasChanged = change is not null;
+                EntryTable entries = (await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false)).ConfigEntries;
+                _followed.MoveTo(entries);
+                _inputs = new BindingInputs(entries);
+                WantedEntry[] changes = [.. GatewayBinding.Changes(_inputs, server.Datacenter, time.GetUtcNow())];
+                hasChanged = await WriteAsync(entries, changes, cancellation).ConfigureAwait(false);
             }
 
-            return true;
+            return !hasChanged;
         }
         catch (Exception lost) when (FailedWrite.CanRetry(lost))
         {
             return false;
         }
+    }
+
+    /// <summary>Writes each change unless a client has changed its entry meanwhile. False if there were none but refused ones.</summary>
+    private async Task<bool> WriteAsync(EntryTable judged, WantedEntry[] changes, CancellationToken cancellation)
+    {
+        bool hasChanged = false;
+        long burstStart = time.GetTimestamp();
+        for (int i = 0; i < changes.Length && server.IsReadyLeader; i++)
+        {
+            (EntryKind kind, string name, ConfigEntry? entry) = changes[i];
+            long expected = judged.Find(kind.Name, name)?.ModifyIndex ?? 0;
+            EntryChange change = entry is null ? EntryChange.Delete(kind, name, expected) : EntryChange.Set(entry, expected);
+            CommandResult result = await _writes.ApplyAsync(_ => change, caller: null, cancellation).ConfigureAwait(false);
+            // A refused entry stays as it is until an entry changes.
+            if (result.Refusal is { } refusal)
+                MeshLog.EntryNotUpdated(log, kind.Name, name, refusal);
+            hasChanged |= result.Refusal is null;
+            if (i % BurstWrites < BurstWrites - 1)
+                continue;
+            // Writes of entries conflict with each other. Without a gap, a client at another server would lose every attempt.
+            await Task.Delay((time.GetElapsedTime(burstStart) / 4) + s_leastGap, time, cancellation).ConfigureAwait(false);
+            burstStart = time.GetTimestamp();
+        }
+
+        return hasChanged;
     }
 }

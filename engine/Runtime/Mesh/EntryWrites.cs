@@ -22,6 +22,10 @@ public sealed class EntryWrites(ServerRuntime runtime)
     private readonly SemaphoreSlim _turn = new(1);
     private readonly SemaphoreSlim _checking = new(1);
 
+    // Guarded by _checking.
+    private readonly EntryFollower _linked = new();
+    private readonly ServiceLinks _links = new();
+
     /// <summary>Makes and writes a change.</summary>
     /// <param name="change">Makes the change from the state. It is called again for each attempt.</param>
     /// <param name="caller">The client that wants it; null for a duty of the servers, which needs no right.</param>
@@ -111,13 +115,25 @@ public sealed class EntryWrites(ServerRuntime runtime)
             return (null, done with { Outcome = CommandOutcome.NotApplied });
         if (change.Entry?.Level > root.FeatureLevel)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = FeatureLevel.Refusal(change.Entry.Level, root.FeatureLevel) });
-        if (EntryGraph.Refusal(root.ConfigEntries, kind, change.Name, change.Entry, runtime.Datacenter) is { } conflict)
+        if (EntryGraph.Refusal(root.ConfigEntries, kind, change.Name, change.Entry, runtime.Datacenter, LinksOf(root)) is { } conflict)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = conflict });
 
         long checkedAt = root.ConfigEntries.Index;
         return (change.Entry is null
             ? Encode(new DeleteEntry(kind.Name, change.Name, checkedAt), caller, root)
             : Encode(new SetEntry(EntryRecord.Of(change.Entry), checkedAt), caller, root), done);
+    }
+
+    /// <summary>Brings the links between services to the entries of a root.</summary>
+    private ServiceLinks LinksOf(StateRoot root)
+    {
+        foreach ((_, EntryRecord? before, EntryRecord? after) in _linked.MoveTo(root.ConfigEntries))
+        {
+            if (ServiceLinks.HasLinks((after ?? before)!.Kind))
+                _links.Replace(before?.Entry, after?.Entry);
+        }
+
+        return _links;
     }
 
     /// <summary>An entry with the same name in another case is replaced, so the caller needs the right to that name, too.</summary>

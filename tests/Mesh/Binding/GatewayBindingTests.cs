@@ -62,12 +62,24 @@ public class GatewayBindingTests
     public void A_condition_keeps_its_time_while_it_holds_and_a_deleted_gateway_leaves_nothing_bound()
     {
         Entries entries = Bound(Gateway, Route, HttpApi);
-        Assert.Null(GatewayBinding.FirstChange(entries, "dc1", s_now.AddHours(1)));
+        Assert.Empty(GatewayBinding.Changes(entries, "dc1", s_now.AddHours(1)));
         entries.Remove(ApiGateway.Description, "gw");
         entries.Settle(s_now.AddHours(1));
         Assert.Null(entries.Find(BoundApiGateway.Description, "gw"));
         EntryCondition[] conditions = [.. entries.Find(HttpRoute.Description, "r")!.Status!.Conditions!];
         Assert.Equal(["2026-01-02T03:04:05Z", "2026-01-02T04:04:05Z"], conditions.Select(static condition => condition.LastTransitionTime));
+    }
+
+    [Fact]
+    public void One_judgement_finds_the_changes_of_all_routes_and_notes_what_it_depends_on()
+    {
+        IEnumerable<string> routes =
+            Enumerable.Range(0, 50).Select(static i => Route.Replace("\"r\"", $"\"r{i}\"", StringComparison.Ordinal));
+        var inputs = new BindingInputs(new Entries([Gateway, HttpApi, .. routes]));
+
+        Assert.Equal(52, GatewayBinding.Changes(inputs, "dc1", s_now).Count());
+        Assert.True(inputs.Contains("http-route", "new") && inputs.Contains("service-resolver", "API"));
+        Assert.False(inputs.Contains("service-defaults", "other") || inputs.Contains("service-intentions", "api"));
     }
 
     private static Entries Bound(params string[] documents)
@@ -94,14 +106,15 @@ public class GatewayBindingTests
         /// <summary>Each entry is stored as a document, and must then be as wanted.</summary>
         public void Settle(DateTimeOffset now)
         {
-            for (int writes = 0; GatewayBinding.FirstChange(this, "dc1", now) is { } change; writes++)
+            foreach (WantedEntry change in GatewayBinding.Changes(this, "dc1", now).ToList())
             {
-                Assert.True(writes < 20, $"{change.Kind.Name} {change.Name} changes again and again");
                 if (change.Entry is null)
                     Remove(change.Kind, change.Name);
                 else
                     _entries[(change.Kind.Name, change.Name)] = TestEntries.Read(Encoding.UTF8.GetString(change.Kind.Encode(change.Entry)));
             }
+
+            Assert.Empty(GatewayBinding.Changes(this, "dc1", now));
         }
     }
 }

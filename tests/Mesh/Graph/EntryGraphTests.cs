@@ -64,6 +64,19 @@ public class EntryGraphTests
         Assert.Equal(refusal, EntryGraph.Refusal(new TestEntries(entries[..^1]), written.Kind, written.Name, written, "dc1") ?? "");
     }
 
+    [Fact]
+    public void Kept_links_follow_an_entry_that_leads_elsewhere()
+    {
+        ConfigEntry router = TestEntries.Read(Router);
+        var links = new ServiceLinks();
+        links.Replace(null, router);
+        Assert.Equal(["API", "web"], links.Reaching("API"));
+
+        links.Replace(router, TestEntries.Read(Router.Replace("api", "db", StringComparison.Ordinal)));
+        Assert.Equal(["api"], links.Reaching("api"));
+        Assert.Equal(["db", "web"], links.Reaching("db"));
+    }
+
     /// <summary>The deleted entry comes last.</summary>
     public static TheoryData<string, string[]> Deletions => new()
     {

@@ -21,6 +21,11 @@ public static class EntryStatuses
         _ => null,
     };
 
+    /// <summary>True if an entry has exactly these conditions, whatever their times.</summary>
+    internal static bool Has(ConfigEntry entry, IReadOnlyList<EntryCondition> conditions) =>
+        Of(entry)?.Conditions is { } known && known.Count == conditions.Count
+        && known.Select((each, i) => IsSame(each, conditions[i])).All(static isSame => isSame);
+
     /// <summary>Returns a copy of an entry with other conditions. Those that were already there keep their time.</summary>
     internal static ConfigEntry With(ConfigEntry entry, IReadOnlyList<EntryCondition> conditions)
     {

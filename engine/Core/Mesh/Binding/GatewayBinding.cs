@@ -19,6 +19,7 @@ public sealed class GatewayBinding
     private readonly IConfigEntries _entries;
     private readonly string _now;
     private readonly IReadOnlyList<BoundRoute> _routes;
+    private readonly Dictionary<string, List<BoundRoute>> _routesByGateway = new(StringComparer.OrdinalIgnoreCase);
 
     // Which gateways have taken a route: the names of their listeners.
     private readonly HashSet<(BoundRoute Route, string Gateway, string Listener)> _bound = [];
@@ -28,32 +29,39 @@ public sealed class GatewayBinding
         _entries = entries;
         _now = GoTime.Format(now);
         _routes = BoundRoute.All(entries, datacenter);
+        foreach (BoundRoute route in _routes)
+        {
+            foreach (EntryReference parent in route.Parents)
+            {
+                if (!_routesByGateway.TryGetValue(parent.Name, out List<BoundRoute>? routes))
+                    _routesByGateway.Add(parent.Name, routes = []);
+                if (routes.Count == 0 || routes[^1] != route)
+                    routes.Add(route);
+            }
+        }
     }
 
-    /// <summary>Returns the first entry that is not as it must be, or null.</summary>
+    /// <summary>
+    /// Judges all routes once, and returns the entries that are not as they must be: gateways first. Writing one changes no other result.
+    /// </summary>
     /// <param name="entries">All entries.</param>
     /// <param name="datacenter">The datacenter of the servers.</param>
     /// <param name="now">Time of new conditions.</param>
-    public static WantedEntry? FirstChange(IConfigEntries entries, string datacenter, DateTimeOffset now) =>
-        new GatewayBinding(entries, datacenter, now).All().FirstOrDefault(wanted => !IsStored(entries, wanted));
+    public static IEnumerable<WantedEntry> Changes(IConfigEntries entries, string datacenter, DateTimeOffset now) =>
+        new GatewayBinding(entries, datacenter, now).Changes();
 
-    private static bool IsStored(IConfigEntries entries, WantedEntry wanted)
-    {
-        ConfigEntry? stored = entries.FindAny(wanted.Kind, wanted.Name);
-        return wanted.Entry is null || stored is null
-            ? wanted.Entry is null && stored is null
-            : wanted.Kind.Encode(wanted.Entry).AsSpan().SequenceEqual(wanted.Kind.Encode(stored));
-    }
-
-    private IEnumerable<WantedEntry> All()
+    private IEnumerable<WantedEntry> Changes()
     {
         // Routes come last: their status depends on what the gateways have taken.
         foreach (ApiGateway gateway in _entries.All(ApiGateway.Description))
         {
             var conditions = new List<EntryCondition>();
             BoundApiGateway bound = Bind(gateway, conditions);
-            yield return new WantedEntry(bound.Kind, bound.Name, bound);
-            yield return new WantedEntry(gateway.Kind, gateway.Name, EntryStatuses.With(gateway, conditions));
+            if (_entries.FindAny(bound.Kind, bound.Name) is not { } stored
+                || !bound.Kind.Encode(bound).AsSpan().SequenceEqual(bound.Kind.Encode(stored)))
+                yield return new WantedEntry(bound.Kind, bound.Name, bound);
+            if (StatusChange(gateway, conditions) is { } change)
+                yield return change;
         }
 
         foreach (BoundApiGateway bound in _entries.All(BoundApiGateway.Description))
@@ -63,30 +71,39 @@ public sealed class GatewayBinding
         }
 
         foreach (BoundRoute route in _routes)
-            yield return new WantedEntry(route.Entry.Kind, route.Entry.Name, EntryStatuses.With(route.Entry, [.. ConditionsOf(route)]));
+        {
+            if (StatusChange(route.Entry, [.. ConditionsOf(route)]) is { } change)
+                yield return change;
+        }
     }
+
+    private static WantedEntry? StatusChange(ConfigEntry entry, IReadOnlyList<EntryCondition> conditions) =>
+        EntryStatuses.Has(entry, conditions) ? null : new WantedEntry(entry.Kind, entry.Name, EntryStatuses.With(entry, conditions));
 
     private BoundApiGateway Bind(ApiGateway gateway, List<EntryCondition> conditions)
     {
         bool isValid = true;
         var listeners = new List<BoundApiListener>();
-        var services = new SortedList<string, List<EntryReference>>(StringComparer.Ordinal);
+        var services = new Dictionary<string, List<EntryReference>>(StringComparer.Ordinal);
+        var listed = new HashSet<BoundRoute>();
+        List<BoundRoute> candidates = _routesByGateway.GetValueOrDefault(gateway.Name) ?? [];
         foreach (ApiListener listener in gateway.Listeners ?? [])
         {
             var resource = new EntryReference { Kind = gateway.Kind.Name, Name = gateway.Name, SectionName = listener.Name };
             EntryReference? missing = (listener.Tls?.Certificates ?? []).FirstOrDefault(IsMissing);
             isValid &= missing is null;
             // Without its certificates, a listener would accept plain connections.
-            BoundRoute[] routes = missing is null ? [.. _routes.Where(route => IsFor(route, gateway, listener))] : [];
+            BoundRoute[] routes = missing is null ? [.. candidates.Where(route => IsFor(route, gateway, listener))] : [];
             foreach (BoundRoute route in routes)
             {
                 _bound.Add((route, gateway.Name, listener.Name));
+                if (!listed.Add(route))
+                    continue;
                 foreach (string service in route.Services)
                 {
                     if (!services.TryGetValue(service, out List<EntryReference>? known))
                         services.Add(service, known = []);
-                    if (!known.Exists(each => each.Kind == route.Entry.Kind.Name && each.Name == route.Entry.Name))
-                        known.Add(route.Reference);
+                    known.Add(route.Reference);
                 }
             }
 

@@ -32,13 +32,15 @@ public sealed class EntryGraph
     /// <param name="name">Its name.</param>
     /// <param name="written">The new entry, which is valid on its own; null if it is deleted.</param>
     /// <param name="datacenter">The datacenter of the servers.</param>
-    public static string? Refusal(IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter) =>
-        new EntryGraph(before, kind, name, written, datacenter).Refusal();
+    /// <param name="links">The links of <paramref name="before"/>. Without them, all entries are read.</param>
+    public static string? Refusal(
+        IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter, ServiceLinks? links = null) =>
+        new EntryGraph(before, kind, name, written, datacenter).Refusal(links);
 
-    private string? Refusal()
+    private string? Refusal(ServiceLinks? links)
     {
         if (_kind == ServiceDefaults.Description || _kind == ServiceRouter.Description || _kind == ServiceSplitter.Description || _kind == ServiceResolver.Description)
-            return MutualTlsRefusal() ?? ServicesRefusal(ServiceLinks.Backward(_after).Reach(_name));
+            return MutualTlsRefusal() ?? ServicesRefusal((links ?? ServiceLinks.Of(_before)).Reaching(_name));
         if (_kind == ProxyDefaults.Description)
             return MutualTlsRefusal() ?? ServicesRefusal(AllServices());
         if (_kind == ServiceIntentions.Description)
@@ -153,8 +155,8 @@ public sealed class EntryGraph
         if (exported.Count == 0)
             return null;
         IEnumerable<string> names = exported.Any(static service => service.Name == HostNames.Wildcard) ? AllServices() : exported.Select(static service => service.Name);
-        ServiceLinks links = ServiceLinks.Forward(_after);
-        return names.Where(name => isAffected(name)).Select(name => ExportRefusal(name, links.Reach(name))).FirstOrDefault(static refusal => refusal is not null);
+        return names.Where(name => isAffected(name)).Select(name => ExportRefusal(name, ServiceLinks.ReachedFrom(_after, name)))
+            .FirstOrDefault(static refusal => refusal is not null);
     }
 
     private string? ExportRefusal(string service, IEnumerable<string> reached)

@@ -2,31 +2,59 @@ using Praetor.Core.Mesh.Entries;
 
 namespace Praetor.Core.Mesh.Graph;
 
-/// <summary>Which services lead to which others by their routers, splitters and resolvers. Names ignore case.</summary>
-internal sealed class ServiceLinks
+/// <summary>Which services lead to which others by their routers, splitters and resolvers. Names ignore case. Not thread-safe.</summary>
+public sealed class ServiceLinks
 {
     private static readonly EntryKind[] s_kinds = [ServiceRouter.Description, ServiceSplitter.Description, ServiceResolver.Description];
 
-    private readonly Dictionary<string, List<string>> _next = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, HashSet<ConfigEntry>> _entriesByTarget = new(StringComparer.OrdinalIgnoreCase);
 
-    private ServiceLinks()
+    /// <summary>True for the kinds whose entries lead to other services.</summary>
+    public static bool HasLinks(string kind) => Array.Exists(s_kinds, each => each.Name == kind);
+
+    /// <summary>Follows a change of one entry of such a kind.</summary>
+    /// <param name="before">The entry that was given last; null if it is new.</param>
+    /// <param name="after">The new entry; null if it is deleted.</param>
+    public void Replace(ConfigEntry? before, ConfigEntry? after)
     {
+        foreach (string service in before?.ReferencedServices ?? [])
+        {
+            if (_entriesByTarget.TryGetValue(service, out HashSet<ConfigEntry>? known) && known.Remove(before!) && known.Count == 0)
+                _entriesByTarget.Remove(service);
+        }
+
+        foreach (string service in after?.ReferencedServices ?? [])
+        {
+            if (!_entriesByTarget.TryGetValue(service, out HashSet<ConfigEntry>? known))
+                _entriesByTarget.Add(service, known = []);
+            known.Add(after!);
+        }
     }
 
-    /// <summary>From each service to those that its calls can reach.</summary>
-    public static ServiceLinks Forward(IConfigEntries entries) => Of(entries, static (from, to) => (from, to));
+    /// <summary>Reads the links of all entries.</summary>
+    internal static ServiceLinks Of(IConfigEntries entries)
+    {
+        var links = new ServiceLinks();
+        foreach (ConfigEntry entry in s_kinds.SelectMany(entries.AllOf))
+            links.Replace(null, entry);
+        return links;
+    }
 
-    /// <summary>From each service to those whose calls can reach it.</summary>
-    public static ServiceLinks Backward(IConfigEntries entries) => Of(entries, static (from, to) => (to, from));
+    /// <summary>Returns a service and all that its calls can reach, sorted by name.</summary>
+    internal static SortedSet<string> ReachedFrom(IConfigEntries entries, string service) =>
+        Reach(service, from => s_kinds.SelectMany(kind => entries.FindAny(kind, from)?.ReferencedServices ?? []));
 
-    /// <summary>Returns a service and all others that follow from it, sorted by name.</summary>
-    public SortedSet<string> Reach(string service)
+    /// <summary>Returns a service and all whose calls can reach it, sorted by name. Its own entries do not change the result.</summary>
+    internal SortedSet<string> Reaching(string service) =>
+        Reach(service, to => _entriesByTarget.GetValueOrDefault(to)?.Select(static entry => entry.Name) ?? []);
+
+    private static SortedSet<string> Reach(string service, Func<string, IEnumerable<string>> nextOf)
     {
         var reached = new SortedSet<string>(StringComparer.OrdinalIgnoreCase) { service };
         var open = new Queue<string>([service]);
         while (open.TryDequeue(out string? from))
         {
-            foreach (string next in _next.GetValueOrDefault(from) ?? [])
+            foreach (string next in nextOf(from))
             {
                 if (reached.Add(next))
                     open.Enqueue(next);
@@ -34,22 +62,5 @@ internal sealed class ServiceLinks
         }
 
         return reached;
-    }
-
-    private static ServiceLinks Of(IConfigEntries entries, Func<string, string, (string, string)> direct)
-    {
-        var links = new ServiceLinks();
-        foreach (ConfigEntry entry in s_kinds.SelectMany(entries.AllOf))
-        {
-            foreach (string service in entry.ReferencedServices)
-            {
-                (string from, string to) = direct(entry.Name, service);
-                if (!links._next.TryGetValue(from, out List<string>? known))
-                    links._next.Add(from, known = []);
-                known.Add(to);
-            }
-        }
-
-        return links;
     }
 }
