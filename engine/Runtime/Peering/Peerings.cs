@@ -36,12 +36,15 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
         using var timer = new PeeringTimer(meter, "generate_token");
         Check(name, meta);
         PeeringToken.CheckAddresses(manualAddresses);
-        StateRoot current = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        Refuse(CannotAccept);
+        await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        await server.Writes.WaitForStateAsync(IsSetUp, cancellation).ConfigureAwait(false);
+        StateRoot current = server.Root;
         PeerFacts facts = PeerAddresses.FactsOf(current, server.Datacenter);
-        Refuse(CannotAccept ?? (facts.Roots.Count == 0 ? PeeringCertificate.NoAuthority
+        Refuse(facts.Roots.Count == 0 ? PeeringCertificate.NoAuthority
             : facts.Addresses.Count + manualAddresses.Count > 0 ? null
             : PeerAddresses.IsThroughGateways(current) ? "servers are configured to PeerThroughMeshGateways, but no mesh gateway instances are registered"
-            : "a grpc bind port must be specified in the configuration for all servers"));
+            : "a grpc bind port must be specified in the configuration for all servers");
         string secret = Guid.NewGuid().ToString();
         PeeringRecord? written = await server.WritePeeringAsync(root =>
         {
@@ -82,6 +85,10 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
             ? peering.Ended(PeeringState.Deleting) with { DeletedAt = time.GetUtcNow() }
             : null, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>The first leader creates the authority and registers the servers just after its election.</summary>
+    private static bool IsSetUp(StateRoot root) =>
+        root.CertificateAuthority.ActiveRoot is not null && root.Catalog.Service(ServiceRecord.OfServers).Instances.Any();
 
     private static PeeringRecord New(string name, IReadOnlyDictionary<string, string>? meta) => new() { Id = Guid.NewGuid().ToString(), Name = name, Meta = meta };
 

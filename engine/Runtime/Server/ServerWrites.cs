@@ -191,6 +191,10 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         return isInForce ? null : FeatureLevel.Refusal(needed, consensus.Root.FeatureLevel);
     }
 
+    /// <summary>Waits until the state has what a write needs, at most for the hold time.</summary>
+    public Task WaitForStateAsync(Func<StateRoot, bool> isReached, CancellationToken cancellation) =>
+        consensus.WaitForStateAsync(static (root, isReached) => isReached(root), isReached, consensus.Hold(), cancellation);
+
     private async ValueTask<CommandResult> SubmitAtLevelAsync(CommandBuffer command, int needed) => await LevelRefusalAsync(needed).ConfigureAwait(false) is { } refusal
         ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)
         : await Submit(command).ConfigureAwait(false);

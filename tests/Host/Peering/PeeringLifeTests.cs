@@ -34,6 +34,17 @@ public sealed class PeeringLifeTests(PeeredClusters both) : IClassFixture<Peered
     }
 
     [Fact]
+    public async Task The_first_request_to_a_new_cluster_gets_a_token()
+    {
+        await using AgentCluster cluster = AgentCluster.Empty();
+        HostedAgent server = await cluster.AddAsync(isServer: true, expect: 1, """{"performance": {"rpc_hold_timeout": "50s"}}""");
+
+        string answer = Line(await server.SendAsync("POST", "/v1/peering/token", """{"PeerName": "a"}"""));
+
+        Assert.StartsWith("200 {\"PeeringToken\"", answer, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_token_makes_the_earlier_one_void()
     {
         string first = await both.East.TokenAsync("void");
