@@ -31,6 +31,8 @@ public class DevAgent : IAsyncLifetime
         if (Token.Length > 0)
             _process.Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);
         await _process.WaitAsync(async () => (await _process.Http.GetStringAsync("/v1/status/leader")).Contains(':', StringComparison.Ordinal), "a leader");
+        // Sessions need the node. The log tells of it whatever the rights are.
+        await _process.WaitAsync(() => Task.FromResult(_process.Output.Contains("marking health alive", StringComparison.Ordinal)), "node");
         if (Token.Length > 0)
             await _process.WaitAsync(async () => (await _process.Http.GetStringAsync("/v1/acl/token/self")).Length > 0, "the first token");
         await FillAsync();

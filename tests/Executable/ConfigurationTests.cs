@@ -31,7 +31,7 @@ public sealed class ConfigurationTests : IDisposable
                 }
                 """);
             await agents[1].WaitAsync(async () => await ServiceAsync(agents[1]) is [{ } web] && web.GetProperty("ServicePort").GetInt32() == 80 && web.GetProperty("ServiceTags")[0].GetString() == "v1", "the service");
-            Assert.Equal(2, (await JsonAsync(agents[2], "/v1/health/checks/web")).GetArrayLength());
+            await agents[2].WaitAsync(async () => (await JsonAsync(agents[2], "/v1/health/checks/web")).GetArrayLength() == 2, "checks");
 
             await ReloadWithAsync(agents[0], "service {\n  name = \"web\"\n  port = 81\n}");
             await agents[1].WaitAsync(async () => await ServiceAsync(agents[1]) is [{ } web] && web.GetProperty("ServicePort").GetInt32() == 81, "the change");

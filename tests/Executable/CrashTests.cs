@@ -105,7 +105,8 @@ public sealed class CrashTests : IDisposable
         await File.WriteAllBytesAsync(segment, bytes);
 
         using AgentProcess again = await AgentProcess.StartAsync(_data.Path);
-        Assert.Contains("log tail cut at the last good batch", again.Output, StringComparison.Ordinal);
+        const string Warning = "log tail cut at the last good batch";
+        await again.WaitAsync(() => Task.FromResult(again.Output.Contains(Warning, StringComparison.Ordinal)), Warning);
         Assert.Equal("value 10", await again.Http.GetStringAsync("/v1/kv/k/10?raw"));
     }
 

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
 using Praetor.Tests.Agent.Checks;
+using Praetor.Tests.Executable.Datacenters;
 using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Executable;
@@ -49,6 +50,9 @@ public sealed class HealthCheckTests : IDisposable
     public async Task A_blocking_query_returns_only_when_the_check_changes()
     {
         using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
+        // The registration of the node wakes blocking queries, too.
+        await agent.UntilAsync("GET health/node/n1", "serfHealth");
+        await agent.UntilAsync("GET catalog/node/n1", "consul-network-segment");
         var isUp = true;
         await using var service = new CannedServer(_ => Volatile.Read(ref isUp) ? CannedServer.Answer("200 OK") : CannedServer.Answer("503 Service Unavailable"));
         Assert.True(await agent.PutAsync("/v1/agent/service/register", $$$"""{"Name":"web","Check":{"HTTP":"{{{service.Url}}}","Interval":"1s"}}"""));

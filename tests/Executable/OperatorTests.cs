@@ -48,7 +48,7 @@ public sealed class OperatorTests : IDisposable
 
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/catalog/services")) is var services
             && services.Contains("\"api\"", StringComparison.Ordinal) && !services.Contains("\"web\"", StringComparison.Ordinal), "service of the new file");
-        Assert.Contains("agent: Caught: signal=hangup", agent.Output, StringComparison.Ordinal);
+        await agent.WaitAsync(() => SaysAsync(agent, "agent: Caught: signal=hangup"), "line about the signal");
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
+using Praetor.Tests.Executable.Datacenters;
 using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Executable;
@@ -15,6 +16,7 @@ public sealed partial class SignalTests
     {
         using var data = new TemporaryDirectory();
         using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
+        await agent.UntilAsync("GET health/node/n1", "serfHealth");
         // As shells do it for jobs that end in '&'.
         string script = $"trap '' INT; exec '{AgentProcess.Program}' lock -http-addr={agent.Address}:8500 job 'sleep 600'";
         using Process command = Process.Start("sh", ["-c", script]);

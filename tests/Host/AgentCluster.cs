@@ -15,8 +15,10 @@ namespace Praetor.Tests.Host;
 /// <summary>Whole agents in this process that form one datacenter, each at an address 127.x.y.n of its own with the standard ports, and gossip that is quick to judge.</summary>
 internal sealed class AgentCluster : IAsyncDisposable
 {
-    /// <summary>A dead member is declared failed within a second, so that tests need not wait as operators do.</summary>
-    private const string QuickGossip = """{"gossip_lan": {"probe_interval": "100ms", "probe_timeout": "50ms", "suspicion_mult": 2, "gossip_interval": "20ms"}}""";
+    /// <summary>A dead member is declared failed after two seconds. A pause of a busy machine is shorter.</summary>
+    private const string QuickGossip = """
+        {"gossip_lan": {"probe_interval": "100ms", "probe_timeout": "50ms", "suspicion_mult": 20, "gossip_interval": "20ms"}}
+        """;
 
     private readonly TemporaryDirectory _data = new();
     private readonly string _prefix;
@@ -79,7 +81,10 @@ internal sealed class AgentCluster : IAsyncDisposable
         return Agents[Agents.IndexOf(old)] = await HostedAgent.StartAsync(_time, old.Name, old.Address, old.IsServer, [QuickGossip, _settings, Own(old.Name, old.Address, old.IsServer, 0)]);
     }
 
-    /// <summary>Waits until every agent sees all of them alive and a write passes through it.</summary>
+    /// <summary>
+    /// Waits until every agent sees all of them alive and a write passes through it, and until the leader has registered each as healthy
+    /// and has stored the settings of autopilot.
+    /// </summary>
     public async Task WaitUntilWholeAsync()
     {
         foreach (HostedAgent agent in Agents)
@@ -87,6 +92,10 @@ internal sealed class AgentCluster : IAsyncDisposable
             await agent.UntilAsync(async () => await agent.CountAsync("alive") == Agents.Count, "all members alive");
             await agent.UntilAsync(async () => (await agent.SendAsync("PUT", $"/v1/kv/whole/{agent.Name}", "yes")).Status == 200, "an accepted write");
         }
+
+        foreach (HostedAgent agent in Agents)
+            await agent.UntilBodyAsync($"/v1/health/node/{agent.Name}", "Agent alive and reachable");
+        await Agents[0].UntilBodyAsync("/v1/operator/autopilot/configuration", "CleanupDeadServers");
     }
 
     /// <summary>The server that leads, as an agent sees it; by default the first. A busy machine can cause an election at any time.</summary>
@@ -229,6 +238,14 @@ internal sealed class HostedAgent : IAsyncDisposable
             Assert.True(DateTime.UtcNow < end, $"{Name}: no {what}");
             await Task.Delay(20);
         }
+    }
+
+    /// <summary>Reads a path until its body contains a text, and returns that answer.</summary>
+    public async Task<Reply> UntilBodyAsync(string path, string part)
+    {
+        Reply? reply = null;
+        await UntilAsync(async () => (reply = await GetAsync(path)).Body.Contains(part, StringComparison.Ordinal), $"{part} in {path}");
+        return reply!;
     }
 
     /// <summary>Goes away without a word, as a killed process does.</summary>

@@ -107,6 +107,7 @@ public sealed class CommandTests : IDisposable
         HostedAgent agent = cluster.Agents[0];
         await agent.SendAsync("PUT", "/v1/kv/a", "<x>");
         await agent.SendAsync("PUT", "/v1/event/fire/deploy", "v1");
+        await agent.UntilBodyAsync("/v1/event/list", "deploy");
 
         Assert.Equal((0, "null\n", ""), await agent.RunAsync("watch", "-type=key", "-key=none"));
         (_, string key, _) = await agent.RunAsync("watch", "-type=key", "-key=a");

@@ -45,6 +45,9 @@ public sealed class EventTests(SharedCluster cluster) : IClassFixture<SharedClus
         foreach (HostedAgent each in cluster.Agents)
             await each.UntilAsync(async () => (await ListAsync(each, "last")).Count > 0, "the last event");
 
+        // Gossip keeps no order.
+        await cluster.Agents[1].UntilBodyAsync("/v1/event/list", "by-node");
+        await agent.UntilBodyAsync("/v1/event/list", "by-service");
         Assert.Equal(["s2"], await HearersAsync("by-node"));
         Assert.Equal(["c1"], await HearersAsync("by-service"));
         Assert.Empty(await HearersAsync("by-tag"));

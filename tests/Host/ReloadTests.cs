@@ -39,10 +39,10 @@ public sealed class ReloadTests : IDisposable
     public async Task A_reload_changes_node_meta_metric_filters_and_the_log_level()
     {
         await using HostedAgent agent = await StartAsync("node_meta { a = \"1\" }");
-        await agent.UntilAsync(async () => await MetaAsync(agent) == "1", "the first meta");
+        await agent.UntilBodyAsync("/v1/catalog/nodes", "\"a\":\"1\"");
 
         await ReloadAsync(agent, """node_meta { a = "2" }, telemetry { prefix_filter = ["-consul.kvs"] }""");
-        await agent.UntilAsync(async () => await MetaAsync(agent) == "2", "the new meta");
+        await agent.UntilBodyAsync("/v1/catalog/nodes", "\"a\":\"2\"");
         long before = await CountOfAsync(agent);
         await WriteKeysAsync(agent);
         Assert.Equal(before, await CountOfAsync(agent));
@@ -135,9 +135,6 @@ public sealed class ReloadTests : IDisposable
         for (int i = 0; i < 20; i++)
             Assert.Equal(200, (await agent.SendAsync("PUT", $"/v1/kv/k{i}", "x")).Status);
     }
-
-    private static async Task<string?> MetaAsync(HostedAgent agent) =>
-        (await agent.JsonAsync("/v1/catalog/nodes"))[0].GetProperty("Meta").TryGetProperty("a", out JsonElement value) ? value.GetString() : null;
 
     private static async Task<bool> HasServiceAsync(HostedAgent agent, string name) => (await agent.JsonAsync("/v1/agent/services")).TryGetProperty(name, out _);
 

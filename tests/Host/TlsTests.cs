@@ -37,6 +37,7 @@ public sealed class TlsTests
         })]);
 
         await cluster.Agents[0].UntilAsync(async () => await cluster.Agents[0].StatusOfAsync("bare") == "alive", "the member");
+        await bare.UntilAsync(async () => (await bare.GetAsync("/v1/kv/sealed")).Body != "No known Consul servers", "known server");
         Reply refused = await bare.GetAsync("/v1/kv/sealed");
 
         Assert.Equal(500, refused.Status);

@@ -12,7 +12,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
 
     public HostedAgent Server { get; }
 
-    /// <summary>Starts a server and waits until it accepts its management token.</summary>
+    /// <summary>Starts a server and waits until it accepts its management token and has registered its node.</summary>
     /// <param name="settings">More settings, as a JSON object.</param>
     public static async Task<GuardedAgent> StartAsync(string settings = "{}")
     {
@@ -20,6 +20,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
         HostedAgent server = await cluster.AddAsync(isServer: true, expect: 1, """{"acl": {"enabled": true, "default_policy": "deny", "tokens": {"initial_management": "root"}}}""", more: settings);
         var agent = new GuardedAgent(cluster, server);
         await server.UntilAsync(async () => (await agent.SendAsync("root", "PUT", "/v1/kv/ready", "yes")).Status == 200, "a management token");
+        await server.UntilBodyAsync("/v1/health/node/s1?token=root", "serfHealth");
         return agent;
     }
 

@@ -21,6 +21,7 @@ public sealed class FailingDatacenterTests
             Assert.Equal((200, "v"), StatusOf(await agent.GetAsync("/v1/kv/x?dc=dc2&raw")));
 
         // Row 12: without a leader, only stale reads are answered.
+        await far.Agents[2].UntilBodyAsync("/v1/kv/x?stale", "\"Key\":\"x\"");
         await far.Agents[1].StopAsync();
         Assert.Equal((200, "v"), StatusOf(await agent.GetAsync("/v1/kv/x?dc=dc2&raw&stale")));
         await agent.UntilAsync(async () => StatusOf(await agent.GetAsync("/v1/kv/x?dc=dc2&raw")) == (500, "No cluster leader"), "refusal without a leader");

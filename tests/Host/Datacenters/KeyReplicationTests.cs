@@ -55,7 +55,8 @@ public sealed class KeyReplicationTests
 
         Assert.Equal(200, (await source.SendAsync("PUT", "/v1/snapshot", archive)).Status);
         await UntilKeysAsync(copy, "1");
-        Assert.Contains("replication works again: table=kv:copy/ datacenter=dc1", string.Concat(log.All), StringComparison.Ordinal);
+        const string Recovered = "replication works again: table=kv:copy/ datacenter=dc1";
+        await copy.UntilAsync(() => Task.FromResult(string.Concat(log.All).Contains(Recovered, StringComparison.Ordinal)), Recovered);
     }
 
     [Fact]

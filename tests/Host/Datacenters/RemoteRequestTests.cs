@@ -25,6 +25,8 @@ public sealed class RemoteRequestTests(TwoDatacenters cluster) : IClassFixture<T
     public async Task Top_of_another_datacenter_names_the_agent_that_a_client_asked()
     {
         await cluster.OtherServer.GetAsync("/v1/session/list?dc=dc2");
+        // A request is counted after its answer.
+        await cluster.FarServer.UntilBodyAsync("/v1/agent/top?limit=1000", "GET /v1/session/list");
 
         Assert.Matches("(?s)^Clients of s1 in dc2.* s2 +[^ ]+ +GET /v1/session/list ", (await cluster.Client.RunAsync("top", "-datacenter=dc2", "-limit=1000")).Output);
     }

@@ -8,7 +8,9 @@ namespace Praetor.Tests.Host.Datacenters;
 /// </summary>
 public sealed class TwoDatacenters : IAsyncLifetime
 {
-    private const string QuickGossip = """{"gossip_wan": {"probe_interval": "200ms", "probe_timeout": "100ms", "gossip_interval": "50ms", "suspicion_mult": 2}}""";
+    private const string QuickGossip = """
+        {"gossip_wan": {"probe_interval": "200ms", "probe_timeout": "100ms", "gossip_interval": "50ms", "suspicion_mult": 10}}
+        """;
 
     private AgentCluster? _first;
     private AgentCluster? _second;

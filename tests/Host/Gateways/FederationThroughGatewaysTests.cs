@@ -1,4 +1,3 @@
-using Praetor.Tests.Host.Peering;
 using static Praetor.Tests.Host.Gateways.GatedDatacenters;
 using static Praetor.Tests.Host.Gateways.GatewaySteps;
 

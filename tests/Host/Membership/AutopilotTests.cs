@@ -51,11 +51,12 @@ public sealed class AutopilotTests(SharedCluster cluster) : IClassFixture<Shared
     {
         foreach (HostedAgent agent in cluster.Agents)
         {
-            await agent.UntilAsync(async () => (await agent.GetAsync("/v1/operator/autopilot/health")).Status == 200, "healthy servers");
-            JsonElement health = await agent.JsonAsync("/v1/operator/autopilot/health");
+            // One answer is judged: on a busy machine the next may show a server that lags.
+            Reply reply = await agent.UntilBodyAsync("/v1/operator/autopilot/health", "\"FailureTolerance\":1");
+            JsonElement health = JsonElement.Parse(reply.Body);
 
             Assert.True(health.GetProperty("Healthy").GetBoolean());
-            Assert.Equal(1, health.GetProperty("FailureTolerance").GetInt32());
+            Assert.Equal(200, reply.Status);
             JsonElement[] servers = [.. health.GetProperty("Servers").EnumerateArray()];
             Assert.Equal(["s1", "s2", "s3"], servers.Select(static server => server.GetProperty("Name").GetString()).Order());
             Assert.Single(servers, static server => server.GetProperty("Leader").GetBoolean());
@@ -70,6 +71,8 @@ public sealed class AutopilotTests(SharedCluster cluster) : IClassFixture<Shared
     [Fact]
     public async Task The_state_names_leader_voters_and_the_meta_of_nodes()
     {
+        foreach (HostedAgent server in cluster.Agents.Take(3))
+            await server.UntilBodyAsync($"/v1/catalog/node/{server.Name}", "consul-network-segment");
         HostedAgent leader = await cluster.LeaderAsync();
         JsonElement state = await cluster.Client.JsonAsync("/v1/operator/autopilot/state");
 
@@ -105,12 +108,15 @@ public sealed class AutopilotTests(SharedCluster cluster) : IClassFixture<Shared
     [InlineData("json", "{\n    \"Healthy\": true,\n")]
     public async Task The_command_shows_the_state(string format, string beginning)
     {
-        await cluster.Client.UntilAsync(async () => (await cluster.Client.GetAsync("/v1/operator/autopilot/health")).Status == 200, "healthy servers");
+        (int Code, string Output, string Error) run = default;
 
-        (int code, string output, string error) = await cluster.Client.RunAsync("operator", "autopilot", "state", "-format", format);
+        await cluster.Client.UntilAsync(async () =>
+        {
+            run = await cluster.Client.RunAsync("operator", "autopilot", "state", "-format", format);
+            return run.Output.StartsWith(beginning, StringComparison.Ordinal);
+        }, beginning);
 
-        Assert.Equal((0, ""), (code, error));
-        Assert.StartsWith(beginning, output, StringComparison.Ordinal);
+        Assert.Equal((0, ""), (run.Code, run.Error));
     }
 
     private static async Task<(int Status, string Body)> PutAsync(HostedAgent agent, string path, string body)

@@ -15,6 +15,8 @@ public sealed class KeyringTests
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 3, clients: 1, settings: Encrypted(Old));
         HostedAgent agent = cluster.Agents[^1];
+        foreach (HostedAgent server in cluster.Agents.Take(3))
+            await server.UntilAsync(async () => (await server.JsonAsync("/v1/agent/members?wan=1")).GetArrayLength() == 3, "WAN pool");
 
         Assert.Equal((0, "==> Installing new gossip encryption key...\n", ""), await agent.RunAsync("keyring", "-install", New));
         Assert.Equal((0, "==> Changing primary gossip encryption key...\n", ""), await agent.RunAsync("keyring", "-use", New));

@@ -114,7 +114,7 @@ public sealed class MembershipTests
 
         Assert.Equal((0, "Graceful leave complete\n", ""), await agent.RunAsync("leave"));
 
-        Assert.Equal("left", await server.StatusOfAsync("c1"));
+        await server.UntilAsync(async () => await server.StatusOfAsync("c1") == "left", "left member");
         await server.UntilAsync(async () => await SerfHealthAsync(server, "c1") is null, "deregistered node");
         await agent.Host.Left.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
@@ -166,7 +166,7 @@ public sealed class MembershipTests
 
         await cluster.Agents[2].StopAsync();
         await first.UntilAsync(async () => await VotersAsync(first) == 2, "two voters");
-        Assert.Equal("left", await first.StatusOfAsync("s3"));
+        await first.UntilAsync(async () => await first.StatusOfAsync("s3") == "left", "left member");
         cluster.Agents.RemoveAt(2);
         await cluster.AddAsync(isServer: true, expect: 3, name: "s3");
 

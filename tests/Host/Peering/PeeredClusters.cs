@@ -51,8 +51,6 @@ internal static class PeeringSteps
 
     public static Task UntilStateAsync(this HostedAgent agent, string name, string state) => agent.UntilBodyAsync($"/v1/peering/{name}", $"\"State\":\"{state}\"");
 
-    public static Task UntilBodyAsync(this HostedAgent agent, string path, string part) => agent.UntilAsync(async () => (await agent.GetAsync(path)).Body.Contains(part, StringComparison.Ordinal), $"{part} in {path}");
-
     /// <summary>Registers web with a check on the node n1, and exports it to this peer alone.</summary>
     public static async Task ExportWebAsync(this HostedAgent agent, string peer, string status = "passing")
     {
