@@ -33,6 +33,8 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         if (keys.Text("limits.request_limits.mode", "disabled") is var mode and not ("disabled" or "permissive" or "enforcing"))
             keys.Report($"limits.request_limits.mode: invalid mode: {Quoted(mode)}");
+        if (LimitSettings.MemoryPercentOf(keys) is > 99 and var percent)
+            keys.Report($"limits.state.memory_percent cannot be {percent}. Must be between 0 and 99");
         if (keys.Text("dns_config.recursor_strategy", "sequential") is var strategy and not ("sequential" or "random"))
             keys.Report($"dns_config.recursor_strategy: invalid strategy: {Quoted(strategy)}");
     }

@@ -1,3 +1,5 @@
+using Praetor.Core.State.Limits;
+
 namespace Praetor.Api.Config;
 
 /// <summary>Consensus and RPC (config 5.4).</summary>
@@ -59,6 +61,11 @@ public sealed class LimitSettings(ConfigReader keys)
     public string RequestMode { get; } = keys.Text("limits.request_limits.mode", "disabled");
     public double ReadRate { get; } = keys.Number("limits.request_limits.read_rate", -1);
     public double WriteRate { get; } = keys.Number("limits.request_limits.write_rate", -1);
+
+    /// <summary>Limits of the state (config 5.13).</summary>
+    public StateLimits State { get; } = new(limit => keys.Long($"limits.state.{limit.Name}", limit.Default), MemoryPercentOf(keys));
+
+    internal static int MemoryPercentOf(ConfigReader keys) => keys.Integer("limits.state.memory_percent", StateLimits.DefaultMemoryPercent);
 }
 
 /// <summary>Access control (config 5.5).</summary>

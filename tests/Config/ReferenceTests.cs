@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Limits;
 
 namespace Praetor.Tests.Config;
 
@@ -173,6 +174,9 @@ public sealed class ReferenceTests
         new("limits.kv_max_value_size", ConfigType.Uint, static c => c.Limits.KvMaxValueSizeBytes, "524288", "9"),
         new("limits.txn_max_ops", ConfigType.Uint, static c => c.Limits.TxnMaxOps, "128", "9"),
         new("limits.txn_max_req_len", ConfigType.Uint, static c => c.Limits.TxnMaxRequestBytes, "524288", "9"),
+        new("limits.state.memory_percent", ConfigType.Uint, static c => c.Limits.State.MemoryPercent, "75", "9", IsReloadable: true),
+        .. StateLimit.All.Select(static limit => new Row(
+            $"limits.state.{limit.Name}", ConfigType.Uint, c => c.Limits.State[limit], $"{limit.Default}", "9", IsReloadable: true)),
         new("limits.request_limits.mode", ConfigType.String, static c => c.Limits.RequestMode, "disabled", "\"enforcing\"", IsReloadable: true),
         new("limits.request_limits.read_rate", ConfigType.Float, static c => c.Limits.ReadRate, "-1", "9", IsReloadable: true),
         new("limits.request_limits.write_rate", ConfigType.Float, static c => c.Limits.WriteRate, "-1", "9", IsReloadable: true),

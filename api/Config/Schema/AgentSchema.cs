@@ -1,3 +1,4 @@
+using Praetor.Core.State.Limits;
 using static Praetor.Api.Config.Schema.ConfigKeys;
 
 namespace Praetor.Api.Config.Schema;
@@ -70,7 +71,8 @@ internal static partial class AgentSchema
             Strings("last_contact_threshold", "server_stabilization_time", "redundancy_zone_tag", "upgrade_version_tag")),
         .. Block("limits", Ints("http_max_conns_per_client", "rpc_max_burst", "rpc_max_conns_per_client"), Floats("rpc_rate"),
             Uints("kv_max_value_size", "txn_max_req_len", "txn_max_ops"), Strings("https_handshake_timeout", "rpc_handshake_timeout", "rpc_client_timeout"),
-            Bools("fairness"), Block("request_limits", Strings("mode"), Floats("read_rate", "write_rate"))),
+            Bools("fairness"), Block("request_limits", Strings("mode"), Floats("read_rate", "write_rate")),
+            Block("state", Uints(["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)]))),
         .. Block("config_entries", OpaqueLists("bootstrap")),
         .. Block("xds", Floats("update_max_per_second")),
         .. Block("history", Strings("max_bytes")),

@@ -1,6 +1,7 @@
 using Praetor.Api.Config;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
@@ -79,6 +80,8 @@ internal static class ServerStart
         AddressOf = directory.AddressOf,
         RpcHoldTime = context.Config.Raft.RpcHoldTimeout,
         CallTimeout = () => context.CallTimeout,
+        Admission = new WriteAdmission(
+            () => context.Current.Limits.State, new ProcessHeap(), context.Time, context.LogOf("agent.server.limits"), context.Meter),
         Raft = RaftOf(context.Config),
         Snapshots = SnapshotsOf(context.Config),
         Seed = Environment.TickCount ^ context.Config.NodeId.GetHashCode(StringComparison.Ordinal),

@@ -3,6 +3,7 @@ using Praetor.Core.Consensus;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -49,6 +50,9 @@ public sealed record ServerOptions
     /// Maximum time to wait for another server's answer (limits.rpc_client_timeout). Called for each call, on any thread.
     /// </summary>
     public Func<TimeSpan> CallTimeout { get; init; } = static () => TimeSpan.FromSeconds(60);
+
+    /// <summary>Refuses writes beyond the limits of the state. Optional.</summary>
+    public WriteAdmission? Admission { get; init; }
 
     /// <summary>Settings of Raft.</summary>
     public RaftOptions Raft { get; init; } = new();

@@ -5,6 +5,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.Uploads;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -40,7 +41,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
             {
                 try
                 {
-                    CommandResult result = await ProposeHere(command).ConfigureAwait(false);
+                    CommandResult result = await ProposeWithinLimits(command).ConfigureAwait(false);
                     consensus.Meters?.Written(kind, ServerMeters.Since(begun));
                     return result;
                 }
@@ -50,7 +51,10 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                 }
             }
 
-            CommandResult elsewhere = isInPieces ? await NewUpload().SendAsync(command.Memory, cancellation).ConfigureAwait(false) : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
+            CommandResult elsewhere = isInPieces
+                ? await UploadRefusalAsync(command, 0).ConfigureAwait(false)
+                    ?? await NewUpload().SendAsync(command.Memory, cancellation).ConfigureAwait(false)
+                : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
             consensus.Meters?.Written(kind, ServerMeters.Since(begun));
             return elsewhere;
         }
@@ -60,7 +64,10 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     public async ValueTask<CommandResult> ProposeWithValueAsync(CommandBuffer write, Stream value, int maxBytes, CancellationToken cancellation)
     {
         using (write)
-            return await NewUpload().SendAsync(write.Memory, value, maxBytes, cancellation).ConfigureAwait(false);
+        {
+            return await UploadRefusalAsync(write, maxBytes).ConfigureAwait(false)
+                ?? await NewUpload().SendAsync(write.Memory, value, maxBytes, cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <inheritdoc cref="ServerRuntime.MayUsePieces"/>
@@ -77,6 +84,27 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     private bool IsAboveLevel(CommandBuffer command) => LevelOf(command) > consensus.Root.FeatureLevel;
 
     private UploadSender NewUpload() => new(ProposeForUploadAsync, Guid.NewGuid().ToString());
+
+    /// <summary>As <see cref="ProposeHere"/>, unless a limit of the state refuses the command.</summary>
+    public ValueTask<CommandResult> ProposeWithinLimits(CommandBuffer command)
+    {
+        ValueTask<string?> refusal = RefusalAsync(command, 0);
+        return !refusal.IsCompletedSuccessfully ? ProposeUnlessRefusedAsync(command, refusal)
+            : refusal.Result is { } text ? new ValueTask<CommandResult>(Refused(text))
+            : ProposeHere(command);
+    }
+
+    private async ValueTask<CommandResult> ProposeUnlessRefusedAsync(CommandBuffer command, ValueTask<string?> refusal) =>
+        await refusal.ConfigureAwait(false) is { } text ? Refused(text) : await ProposeHere(command).ConfigureAwait(false);
+
+    /// <summary>The leader sees only the pieces of an upload, so the server that sends them checks the limits.</summary>
+    private async ValueTask<CommandResult?> UploadRefusalAsync(CommandBuffer command, int valueBytes) =>
+        await RefusalAsync(command, valueBytes).ConfigureAwait(false) is { } text ? Refused(text) : null;
+
+    private ValueTask<string?> RefusalAsync(CommandBuffer command, int valueBytes) =>
+        options.Admission is { } admission ? admission.RefusalAsync(command.Span, consensus.Root, valueBytes) : default;
+
+    private CommandResult Refused(string text) => new(consensus.Root.ClientIndex, CommandOutcome.Refused, text);
 
     /// <summary>Proposes a command on this server, which must lead. The command must stay unchanged until the result arrives.</summary>
     public ValueTask<CommandResult> ProposeHere(CommandBuffer command)
@@ -132,10 +160,18 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                 consensus.ThrowIfStopped();
                 try
                 {
+                    CommandResult result;
                     if (consensus.IsReadyLeader)
-                        return await ProposeHere(forwarded).ConfigureAwait(false);
-                    if (leader.Elsewhere is { } other)
-                        return ResultCodec.Decode((await SendAsync(other, forwarded.Memory, span, cancellation).ConfigureAwait(false)).Span);
+                        result = await ProposeWithinLimits(forwarded).ConfigureAwait(false);
+                    else if (leader.Elsewhere is { } other)
+                        result = ResultCodec.Decode(
+                            (await SendAsync(other, forwarded.Memory, span, cancellation).ConfigureAwait(false)).Span);
+                    else
+                        continue;
+                    // A limit is checked before the log, so its refusal says nothing about an earlier attempt.
+                    if (mayBeWritten && WriteAdmission.HasRefused(result))
+                        break;
+                    return result;
                 }
                 catch (ServerErrorException refused) when (refused.Code is (byte)ServerError.Overloaded)
                 {
@@ -175,7 +211,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         {
             consensus.ThrowIfStopped();
             if (consensus.IsReadyLeader)
-                return await ProposeHere(command).ConfigureAwait(false);
+                return await ProposeWithinLimits(command).ConfigureAwait(false);
         }
         while (await leader.WaitForChangeAsync(hold, cancellation).ConfigureAwait(false));
         throw new NoLeaderException();

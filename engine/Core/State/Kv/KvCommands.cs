@@ -19,6 +19,10 @@ public readonly ref struct SetKey(ReadOnlySpan<byte> key, ulong flags, long? cas
     private readonly ReadOnlySpan<byte> _key = key;
     private readonly ReadOnlySpan<byte> _value = value;
 
+    internal ReadOnlySpan<byte> Key => _key;
+
+    internal int ValueLength => _value.Length;
+
     public static CommandKind Kind => CommandKind.KvSet;
 
     public static CommandTimers Timers => new("kvs.apply", "fsm.kvs", "set");

@@ -10,6 +10,8 @@ public readonly ref struct SetLeasedKey(int ttlMs, SetKey write) : IClientComman
 {
     private readonly SetKey _write = write;
 
+    internal SetKey Set => _write;
+
     public static CommandKind Kind => CommandKind.KvSetLeased;
 
     public static int Level => FeatureLevel.Leases;

@@ -9,7 +9,9 @@ namespace Praetor.Core.State.Txn;
 public readonly ref struct RunTxn(IReadOnlyList<TxnOp> ops) : IClientCommand<RunTxn>
 {
     /// <summary>The bytes from which the operations were decoded; empty if they were not.</summary>
-    private ReadOnlySpan<byte> Encoded { get; init; }
+    internal ReadOnlySpan<byte> Encoded { get; private init; }
+
+    internal IReadOnlyList<TxnOp> Ops => ops;
 
     public static CommandKind Kind => CommandKind.Txn;
 

@@ -1,0 +1,304 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.State.Acl;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
+using Praetor.Core.State.Peering;
+using Praetor.Core.State.PreparedQueries;
+using Praetor.Core.State.Txn;
+
+namespace Praetor.Core.State.Limits;
+
+/// <summary>The memory that a write needs.</summary>
+public enum MemoryNeed
+{
+    /// <summary>It adds nothing that matters.</summary>
+    None,
+
+    /// <summary>It adds state, but an operator may need it to free memory.</summary>
+    Reserve,
+
+    /// <summary>It adds state.</summary>
+    Ordinary,
+}
+
+/// <summary>
+/// What a command would add to a state (config 5.13). A server asks before it proposes the command. Applying never asks, so servers
+/// with different limits hold the same state. Pure.
+/// </summary>
+public sealed class Growth
+{
+    /// <summary>A stored object may always grow to this size, so that a renewal may carry a longer value.</summary>
+    private const int SmallBytes = 1024;
+
+    /// <summary>No source of an intention has a shorter text.</summary>
+    private const int LeastSourceBytes = 10;
+
+    private readonly StateRoot _root;
+    private readonly StateLimits _limits;
+    private readonly Dictionary<StateLimit, int> _added = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Examines an encoded command.</summary>
+    /// <param name="command">The command, with its headers.</param>
+    /// <param name="root">The state.</param>
+    /// <param name="limits">The limits.</param>
+    /// <param name="uploadBytes">Length of a value that is not part of the command.</param>
+    public Growth(ReadOnlySpan<byte> command, StateRoot root, StateLimits limits, int uploadBytes = 0)
+    {
+        (_root, _limits) = (root, limits);
+        Examine(command, uploadBytes, isOfClient: false);
+    }
+
+    /// <summary>The first limit that the command would exceed. Optional.</summary>
+    public StateLimit? Exceeded { get; private set; }
+
+    /// <summary>The memory that it needs.</summary>
+    public MemoryNeed Need { get; private set; }
+
+    /// <summary>False if a command certainly exceeds no limit. Decodes and allocates nothing: each new object takes a byte.</summary>
+    public static bool MayExceed(CommandKind kind, int lengthBytes, StateRoot root, StateLimits limits) => kind switch
+    {
+        CommandKind.KvSet or CommandKind.KvSetLeased or CommandKind.KvAcquire => root.Kv.Count >= limits.Keys,
+        CommandKind.KvDelete or CommandKind.KvRelease or CommandKind.CatalogDeregister or CommandKind.SessionDestroy => false,
+        CommandKind.SessionCreate => root.Sessions.Count >= limits[StateLimit.Sessions],
+        CommandKind.CatalogRegister or CommandKind.CatalogRegisterLeased => lengthBytes > RoomInCatalog(root.Catalog, limits),
+        CommandKind.Txn or CommandKind.Fenced => lengthBytes > Math.Min(limits.Keys - root.Kv.Count, RoomInCatalog(root.Catalog, limits)),
+        _ => true,
+    };
+
+    private static long RoomInCatalog(CatalogTables catalog, StateLimits limits) => Math.Min(
+        Math.Min(limits.Nodes - catalog.NodeCount, limits.Instances - catalog.ServiceCount),
+        Math.Min(limits.Checks - catalog.ChecksByNode.Count, limits.LeastOfInstance));
+
+    private static int SizeOf(NodeRecord node) => FieldWriter.ToBytes(to => CatalogCodec.Write(to, node, withIndexes: false)).Length;
+
+    private static int SizeOf(ServiceRecord service) =>
+        FieldWriter.ToBytes(to => CatalogCodec.Write(to, service with { Node = "" }, withIndexes: false)).Length;
+
+    private static int MetaOf(NodeRecord? node) => (node?.Meta?.Count ?? 0) + (node?.TaggedAddresses?.Count ?? 0);
+
+    private static int MetaOf(ServiceRecord? service) => (service?.Meta?.Count ?? 0) + (service?.TaggedAddresses?.Count ?? 0);
+
+    private static int LinksOf(AclGrants? grants) => grants is null ? 0
+        : grants.PolicyIds.Count + grants.ServiceIdentities.Count + grants.NodeIdentities.Count + grants.TemplatedPolicies.Count
+            + ((grants as AclToken)?.RoleIds.Count ?? 0);
+
+    private static int SourcesOf(EntryRecord? record) => (record?.Entry as ServiceIntentions)?.Sources?.Count ?? 0;
+
+    private static IEnumerable<string> GatewaysOf(ConfigEntry? route) =>
+        ((route as HttpRoute)?.Parents ?? (route as TcpRoute)?.Parents ?? []).Select(static parent => parent.Name);
+
+    /// <summary>Commands that are not named here add nothing, or belong to the servers' duties.</summary>
+    private void Examine(ReadOnlySpan<byte> command, int uploadBytes, bool isOfClient)
+    {
+        var from = new FieldReader(command);
+        switch ((CommandKind)from.Byte())
+        {
+            case CommandKind.Forwarded:
+                Examine(ForwardedCommand.Read(ref from).Command, uploadBytes, isOfClient);
+                break;
+            case CommandKind.ClientWrite:
+                Examine(ClientWrite.Read(ref from).Command, uploadBytes, isOfClient: true);
+                break;
+            case CommandKind.Fenced:
+                Examine(FencedWrite.Read(ref from).Command, uploadBytes, isOfClient);
+                break;
+            case CommandKind.KvSet:
+                Key(SetKey.Read(ref from), uploadBytes);
+                break;
+            case CommandKind.KvSetLeased:
+                Key(SetLeasedKey.Read(ref from).Set, uploadBytes);
+                break;
+            case CommandKind.KvAcquire:
+                LockFields fields = LockFields.Read(ref from);
+                Key(fields.Key, fields.Value.Length + uploadBytes);
+                break;
+            case CommandKind.CatalogRegister:
+                Register(RegisterRequest.Read(ref from));
+                break;
+            case CommandKind.CatalogRegisterLeased:
+                Register(RegisterLeased.Read(ref from).Request);
+                break;
+            case CommandKind.Txn:
+                Transaction(RunTxn.Read(ref from));
+                break;
+            case CommandKind.SessionCreate:
+                Add(StateLimit.Sessions, _root.Sessions.Count);
+                break;
+            case CommandKind.QuerySet:
+                Query(SetQuery.Read(ref from).Query);
+                break;
+            // The leader writes the status of gateways and routes without a client's header.
+            case CommandKind.ConfigEntrySet when isOfClient:
+                Entry(SetEntry.Read(ref from).Record);
+                break;
+            case CommandKind.PeeringSet when _root.Peerings.Find(SetPeering.Read(ref from).Peering.Name) is null:
+                Add(StateLimit.Peerings, _root.Peerings.Count);
+                break;
+            case CommandKind.RestorePiece:
+                Needs(MemoryNeed.Reserve);
+                break;
+            case var other:
+                AccessControl(other, ref from);
+                break;
+        }
+    }
+
+    private void AccessControl(CommandKind kind, ref FieldReader from)
+    {
+        AclTables acl = _root.Acl;
+        if (kind == SetToken.Kind)
+        {
+            AclToken token = SetToken.Read(ref from).Token;
+            MemoryNeed need = token.AuthMethod.Length > 0 ? MemoryNeed.Reserve : MemoryNeed.Ordinary;
+            AclToken? stored = Record(StateLimit.Tokens, acl.Tokens, token, need);
+            Holds(StateLimit.Links, LinksOf(stored), LinksOf(token));
+        }
+        else if (kind == SetRole.Kind)
+        {
+            AclRole role = SetRole.Read(ref from).Role;
+            Holds(StateLimit.Links, LinksOf(Record(StateLimit.Roles, acl.Roles, role)), LinksOf(role));
+        }
+        else if (kind == SetPolicy.Kind)
+            Record(StateLimit.Policies, acl.Policies, SetPolicy.Read(ref from).Policy);
+        else if (kind == SetAuthMethod.Kind)
+            Record(StateLimit.AuthMethods, acl.AuthMethods, SetAuthMethod.Read(ref from).Method);
+        else if (kind == SetBindingRule.Kind)
+            Record(StateLimit.BindingRules, acl.BindingRules, SetBindingRule.Read(ref from).Rule);
+    }
+
+    /// <summary>Returns the replaced record. A change may use the reserve, because it may lock out the client that fills memory.</summary>
+    private T? Record<T>(StateLimit limit, AclTable<T> table, T record, MemoryNeed ifNew = MemoryNeed.Ordinary)
+        where T : class, IAclRecord<T>
+    {
+        if (table.ById.TryGet(record.IdKey, out T? stored))
+            Resize(FieldWriter.ToBytes(stored.Write).Length, FieldWriter.ToBytes(record.Write).Length, MemoryNeed.Reserve);
+        else
+            Add(limit, table.Count, ifNew);
+        return stored;
+    }
+
+    private void Key(SetKey set, int uploadBytes) => Key(set.Key, set.ValueLength + uploadBytes);
+
+    private void Key(ReadOnlySpan<byte> key, int valueBytes)
+    {
+        if (_root.Kv.TryGet(key, out KvEntry? stored))
+            Resize(stored.ValueLength, valueBytes);
+        else
+            Add(StateLimit.Keys, _root.Kv.Count);
+    }
+
+    private void Transaction(RunTxn txn)
+    {
+        foreach (TxnOp op in txn.Ops)
+        {
+            if (op.Verb is TxnVerb.KvSet or TxnVerb.KvCas or TxnVerb.KvLock)
+                Key(op.Key, op.ValueIn(txn.Encoded).Length);
+            else if (op is { IsCatalogSet: true, Node: { } node })
+                Node(node);
+            else if (op is { IsCatalogSet: true, Service: { } service })
+                Service(service.Node, service);
+            else if (op is { IsCatalogSet: true, Check: { } check })
+                Check(check.Node, check);
+        }
+    }
+
+    private void Register(RegisterRequest request)
+    {
+        if (!request.SkipNodeUpdate || _root.Catalog.FindNode(request.Node.Name) is null)
+            Node(request.Node);
+        if (request.Service is { } service)
+            Service(request.Node.Name, service);
+        foreach (CheckRecord check in request.Checks)
+            Check(request.Node.Name, check);
+    }
+
+    private void Node(NodeRecord node)
+    {
+        NodeRecord? stored = _root.Catalog.FindNode(node.Name) ?? _root.Catalog.FindNodeById(node.Id);
+        if (stored is null)
+            Add(StateLimit.Nodes, _root.Catalog.NodeCount);
+        else
+            Resize(SizeOf(stored), SizeOf(node));
+        Holds(StateLimit.Meta, MetaOf(stored), MetaOf(node));
+    }
+
+    private void Service(string node, ServiceRecord service)
+    {
+        ServiceRecord? stored = _root.Catalog.FindService(node, service.Id);
+        if (stored is null)
+            Add(StateLimit.Instances, _root.Catalog.ServiceCount);
+        else
+            Resize(SizeOf(stored), SizeOf(service));
+        Holds(StateLimit.Tags, stored?.Tags?.Length ?? 0, service.Tags?.Length ?? 0);
+        Holds(StateLimit.Meta, MetaOf(stored), MetaOf(service));
+        Holds(StateLimit.Upstreams, stored?.Proxy?.Upstreams?.Length ?? 0, service.Proxy?.Upstreams?.Length ?? 0);
+    }
+
+    /// <summary>A stored check may always change: its status must arrive, whatever its output.</summary>
+    private void Check(string node, CheckRecord check)
+    {
+        if (_root.Catalog.FindCheck(node, check.CheckId) is null)
+            Add(StateLimit.Checks, _root.Catalog.ChecksByNode.Count, check.IsMaintenance ? MemoryNeed.Reserve : MemoryNeed.Ordinary);
+    }
+
+    private void Query(PreparedQuery query)
+    {
+        PreparedQuery? stored = _root.Queries.Find(query.Id);
+        if (stored is null)
+            Add(StateLimit.Queries, _root.Queries.ById.Count);
+        else
+            Resize(FieldWriter.ToBytes(stored.Write).Length, FieldWriter.ToBytes(query.Write).Length);
+        Holds(StateLimit.Tags, stored?.Service.Tags?.Count ?? 0, query.Service.Tags?.Count ?? 0);
+    }
+
+    private void Entry(EntryRecord record)
+    {
+        EntryTable entries = _root.ConfigEntries;
+        EntryRecord? stored = entries.Find(record.Kind, record.Name);
+        if (stored is null)
+            Add(StateLimit.ConfigEntries, entries.ByKey.Count);
+        else
+            Resize(stored.Document.Length, record.Document.Length);
+
+        // A short document is not parsed, and few entries are not searched.
+        bool isLong = record.Document.Length / LeastSourceBytes > _limits[StateLimit.Intentions];
+        if (isLong && record.Kind == ServiceIntentions.Description.Name)
+            Holds(StateLimit.Intentions, SourcesOf(stored), SourcesOf(record));
+        string http = HttpRoute.Description.Name, tcp = TcpRoute.Description.Name;
+        if ((record.Kind != http && record.Kind != tcp) || entries.ByKey.Count < _limits[StateLimit.Routes])
+            return;
+        StringComparer names = StringComparer.OrdinalIgnoreCase;
+        foreach (string gateway in GatewaysOf(record.Entry).Except(GatewaysOf(stored?.Entry), names))
+        {
+            int routes = entries.All(http).Concat(entries.All(tcp)).Count(route => GatewaysOf(route.Entry).Contains(gateway, names));
+            Holds(StateLimit.Routes, routes, routes + 1);
+        }
+    }
+
+    private void Add(StateLimit limit, int stored, MemoryNeed need = MemoryNeed.Ordinary)
+    {
+        int added = _added[limit] = _added.GetValueOrDefault(limit) + 1;
+        Holds(limit, stored, stored + added);
+        Needs(need);
+    }
+
+    /// <summary>What is above its limit already may stay so, or shrink.</summary>
+    private void Holds(StateLimit limit, int before, int after)
+    {
+        if (after > before && after > _limits[limit])
+            Exceeded ??= limit;
+    }
+
+    private void Resize(int beforeBytes, int afterBytes, MemoryNeed need = MemoryNeed.Ordinary)
+    {
+        if (afterBytes > Math.Max(beforeBytes, SmallBytes))
+            Needs(need);
+    }
+
+    private void Needs(MemoryNeed need) => Need = need > Need ? need : Need;
+}

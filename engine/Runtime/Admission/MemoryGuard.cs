@@ -1,0 +1,79 @@
+using Praetor.Core.State.Limits;
+
+namespace Praetor.Runtime.Admission;
+
+/// <summary>
+/// Tells whether the heap has room for more state (config 5.13). Only what survives a collection counts. It has no timer: writes make
+/// it look. Thread-safe.
+/// </summary>
+internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
+{
+    /// <summary>Bytes of commands between two looks at the heap.</summary>
+    private const int LookBytes = 64 * 1024;
+
+    /// <summary>What a write counts beside its command.</summary>
+    private const int WriteBytes = 256;
+
+    /// <summary>A result holds this many times as long as its collection took, and at least a second.</summary>
+    private const int PauseFactor = 5;
+
+    private readonly Lock _gate = new();
+    private Task<long>? _collection;
+    private long _liveBytes;
+    private long _validUntil;
+
+    // Not atomic: a lost update delays a look by one write.
+    private int _bytesUntilLook;
+
+    /// <summary>False if no write can lack memory. Called for every write.</summary>
+    public bool MayBeShort(int commandBytes, int percent)
+    {
+        if (percent == 0 || (_bytesUntilLook -= commandBytes + WriteBytes) > 0)
+            return false;
+        bool isHigh = heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
+        _bytesUntilLook = isHigh ? 0 : LookBytes;
+        return isHigh;
+    }
+
+    /// <summary>Returns why a write is refused, or null.</summary>
+    public async ValueTask<string?> RefusalAsync(MemoryNeed need, int percent)
+    {
+        long mark = MarkOf(need, percent), used = heap.UsedBytes;
+        if (need == MemoryNeed.None || used < mark)
+            return null;
+        long live = await LiveBytesAsync(mark, isUrgent: used >= mark + ((heap.LimitBytes - mark) / 4)).ConfigureAwait(false);
+        return live < mark ? null : $"the server is low on memory ({live >> 20} of {heap.LimitBytes >> 20} MiB in use); "
+            + "delete data or give the servers more memory (limits.state.memory_percent)";
+    }
+
+    /// <summary>The reserve is a third of what lies above the setting.</summary>
+    private long MarkOf(MemoryNeed need, int percent)
+    {
+        long mark = heap.LimitBytes / 100 * percent;
+        return need == MemoryNeed.Reserve ? mark + ((heap.LimitBytes - mark) / 3) : mark;
+    }
+
+    /// <summary>A write waits for a collection only if the last one found the heap full, or if little room is left.</summary>
+    private Task<long> LiveBytesAsync(long mark, bool isUrgent)
+    {
+        lock (_gate)
+        {
+            bool wasFull = _liveBytes >= mark;
+            if (time.GetTimestamp() < _validUntil && (wasFull || !isUrgent))
+                return Task.FromResult(_liveBytes);
+            if (_collection is not { IsCompleted: false })
+                _collection = Task.Run(CollectAsync);
+            return isUrgent || wasFull ? _collection : Task.FromResult(_liveBytes);
+        }
+    }
+
+    private async Task<long> CollectAsync()
+    {
+        long begun = time.GetTimestamp();
+        long live = await heap.CollectAsync().ConfigureAwait(false);
+        long now = time.GetTimestamp();
+        lock (_gate)
+            (_liveBytes, _validUntil) = (live, now + Math.Max(time.TimestampFrequency, PauseFactor * (now - begun)));
+        return live;
+    }
+}

@@ -1,0 +1,43 @@
+namespace Praetor.Runtime.Admission;
+
+/// <summary>The memory that holds the state.</summary>
+public interface IManagedHeap
+{
+    /// <summary>The most that it may hold.</summary>
+    long LimitBytes { get; }
+
+    /// <summary>What it holds now, garbage included. Cheap.</summary>
+    long UsedBytes { get; }
+
+    /// <summary>Collects garbage and returns what is left. Expensive.</summary>
+    Task<long> CollectAsync();
+}
+
+/// <summary>The heap of this process. The runtime derives its limit from a setting, the cgroup or the machine.</summary>
+public sealed class ProcessHeap : IManagedHeap
+{
+    private const int MaxPolls = 6000;
+
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
+
+    /// <inheritdoc/>
+    public long LimitBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    /// <inheritdoc/>
+    public long UsedBytes => GC.GetTotalMemory(forceFullCollection: false);
+
+    /// <summary>Collects in the background, because the pause for a large heap would cause an election.</summary>
+    public async Task<long> CollectAsync()
+    {
+        long before = LastFullCollection();
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        for (int poll = 0; poll < MaxPolls && LastFullCollection() == before; poll++)
+            await Task.Delay(s_poll, TimeProvider.System).ConfigureAwait(false);
+        // Requests have left new garbage meanwhile.
+        GC.Collect(1);
+        return UsedBytes;
+    }
+
+    private static long LastFullCollection() =>
+        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Praetor.Core;
+using Praetor.Core.State;
+using Praetor.Core.State.Limits;
+
+namespace Praetor.Runtime.Admission;
+
+/// <summary>Refuses writes that exceed a limit of the state, or that add state near the memory limit (config 5.13). Thread-safe.</summary>
+/// <param name="limits">Returns the current limits. Called for every write.</param>
+/// <param name="heap">The memory.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">Takes a line for each limit, at most every ten seconds.</param>
+/// <param name="meter">Counts refusals. Optional.</param>
+public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHeap heap, TimeProvider time, ILogger log, Meter? meter)
+{
+    private const string Prefix = "write refused: ";
+
+    private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
+
+    private readonly MemoryGuard _memory = new(heap, time);
+    private readonly LogPace _pace = new(s_names.Length, pauseMs: 10_000);
+    private readonly Counter<long>? _refused = meter?.CreateCounter<long>("state.write_refused");
+
+    /// <summary>True if a limit has refused the write.</summary>
+    internal static bool HasRefused(CommandResult result) => result.Refusal?.StartsWith(Prefix, StringComparison.Ordinal) == true;
+
+    /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once and allocates nothing.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="root">The newest state.</param>
+    /// <param name="uploadBytes">Length of a value that follows in pieces.</param>
+    internal ValueTask<string?> RefusalAsync(ReadOnlySpan<byte> command, StateRoot root, int uploadBytes = 0)
+    {
+        StateLimits current = limits();
+        bool mayBeShort = _memory.MayBeShort(command.Length + uploadBytes, current.MemoryPercent);
+        if (!mayBeShort && !Growth.MayExceed(CommandTable.KindOf(command), command.Length, root, current))
+            return default;
+        var growth = new Growth(command, root, current, uploadBytes);
+        if (growth.Exceeded is { } limit)
+            return new(Refuse(limit.Name, $"there may be at most {current[limit]} {limit.Counted} (limits.state.{limit.Name})"));
+        return mayBeShort ? MemoryRefusalAsync(growth.Need, current.MemoryPercent) : default;
+    }
+
+    [LoggerMessage(160, LogLevel.Error, "refusing writes that add state: {Reason}{More}")]
+    private static partial void LogRefusal(ILogger logger, string reason, string more);
+
+    private async ValueTask<string?> MemoryRefusalAsync(MemoryNeed need, int percent) =>
+        await _memory.RefusalAsync(need, percent).ConfigureAwait(false) is { } reason ? Refuse(s_names[0], reason) : null;
+
+    private string Refuse(string name, string reason)
+    {
+        _refused?.Add(1, KeyValuePair.Create<string, object?>("limit", name));
+        if (_pace.MayWrite(Array.IndexOf(s_names, name), (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
+            LogRefusal(log, reason, LogPace.More(leftOut));
+        return Prefix + reason;
+    }
+}

@@ -1,0 +1,173 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Acl;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Kv;
+using Praetor.Core.State.Leases;
+using Praetor.Core.State.Limits;
+using Praetor.Core.State.Peering;
+using Praetor.Core.State.Restore;
+using Praetor.Core.State.Sessions;
+using Praetor.Runtime.Admission;
+using Praetor.Tests.State;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Runtime;
+
+/// <summary>Which writes a server refuses near its memory limit, and at the limits of the state (config 5.13).</summary>
+public sealed class WriteAdmissionTests
+{
+    private readonly StateHarness _state = new();
+    private readonly Heap _heap = new();
+    private readonly ManualTime _time = new();
+    private readonly RecordedLog _log = new();
+    private readonly WriteAdmission _admission;
+    private StateLimits _limits = StateLimits.Default;
+
+    public WriteAdmissionTests() => _admission = new WriteAdmission(() => _limits, _heap, _time, _log, meter: null);
+
+    [Fact]
+    public async Task A_full_heap_refuses_new_and_larger_objects_with_one_log_line()
+    {
+        _state.Put("old", "1");
+        _heap.Fill(used: 95, live: 80);
+
+        string? refusal = await RefusalAsync(Put("new"));
+        Assert.StartsWith("write refused: the server is low on memory (80 of 100 MiB", refusal, StringComparison.Ordinal);
+        Assert.NotNull(await RefusalAsync(Put("old", 2000)));
+        Assert.NotNull(await RefusalAsync(StateHarness.Node("n").Encode()));
+        Assert.Single(_log.Lines);
+        Assert.Equal(1, _heap.Collections);
+    }
+
+    [Fact]
+    public async Task A_full_heap_admits_deletes_renewals_unlocks_and_changes_of_status()
+    {
+        _state.Put("old", "1");
+        _state.Register(StateHarness.Node("n") with { Checks = [StateHarness.Check("c", "passing")] });
+        _heap.Fill(used: 99, live: 99);
+        CheckRecord failed = StateHarness.Check("c", "critical") with { Output = new string('x', 4096) };
+
+        Assert.Null(await RefusalAsync(new DeleteTree("old"u8).Encode()));
+        Assert.Null(await RefusalAsync(new SetLeasedKey(1000, new SetKey("old"u8, 0, null, "10"u8)).Encode()));
+        Assert.Null(await RefusalAsync(new ReleaseKey(new LockFields("old"u8, 0, "s")).Encode()));
+        Assert.Null(await RefusalAsync((StateHarness.Node("n") with { Checks = [failed] }).Encode()));
+        Assert.Null(await RefusalAsync(new DestroySession("s").Encode()));
+        Assert.Null(await RefusalAsync(new ReapTombstones(1).Encode()));
+    }
+
+    [Theory]
+    [InlineData(80, false)]
+    [InlineData(90, true)]
+    public async Task Logins_and_restores_may_use_the_reserve(int live, bool isRefused)
+    {
+        _heap.Fill(used: 95, live);
+        var login = new SetToken(new AclToken { AccessorId = "a", AuthMethod = "m" }, AclWrite.Create);
+
+        Assert.Equal(isRefused, await RefusalAsync(login.Encode()) is not null);
+        Assert.Equal(isRefused, await RefusalAsync(new RestorePiece("r", 0, default).Encode()) is not null);
+    }
+
+    [Fact]
+    public async Task Garbage_causes_no_refusal()
+    {
+        _heap.Fill(used: 99, live: 10);
+
+        Assert.Null(await RefusalAsync(Put("new")));
+    }
+
+    [Fact]
+    public async Task The_first_write_after_a_cleanup_is_admitted()
+    {
+        _heap.Fill(used: 95, live: 80);
+        Assert.NotNull(await RefusalAsync(Put("new")));
+
+        _heap.Fill(used: 80, live: 10);
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Null(await RefusalAsync(Put("new")));
+    }
+
+    [Fact]
+    public async Task Far_from_the_limit_few_writes_look_at_the_heap()
+    {
+        for (int i = 0; i < 1000; i++)
+            Assert.Null(await RefusalAsync(Put("new")));
+
+        Assert.Equal((5, 0), (_heap.Looks, _heap.Collections));
+    }
+
+    [Fact]
+    public async Task An_object_above_a_lowered_limit_may_change_but_not_grow()
+    {
+        static RegisterRequest Tagged(params string[] tags) =>
+            StateHarness.Node("n") with { Service = StateHarness.Service("web") with { Tags = tags } };
+        _state.Register(Tagged("a", "b", "c"));
+        _limits = new StateLimits(static _ => 1);
+
+        Assert.Null(await RefusalAsync(Tagged("x", "y", "z").Encode()));
+        Assert.NotNull(await RefusalAsync(Tagged("a", "b", "c", "d").Encode()));
+    }
+
+    [Fact]
+    public async Task Records_of_access_control_and_peerings_have_limits()
+    {
+        _limits = new StateLimits(static _ => 1);
+        (string Limit, Func<string, CommandBuffer> Write)[] sorts =
+        [
+            ("tokens", static id => new SetToken(new AclToken { AccessorId = id, SecretId = id }, AclWrite.Put).Encode()),
+            ("policies", static id => new SetPolicy(new AclPolicyRecord { Id = id, Name = id }, AclWrite.Put).Encode()),
+            ("roles", static id => new SetRole(new AclRole { Id = id, Name = id }, AclWrite.Put).Encode()),
+            ("auth_methods", static id => new SetAuthMethod(new AuthMethod { Name = id }).Encode()),
+            ("binding_rules", static id => new SetBindingRule(new BindingRule { Id = id, AuthMethod = "a" }, AclWrite.Put).Encode()),
+            ("peerings", static id => new SetPeering(new PeeringRecord { Id = id, Name = id }).Encode()),
+        ];
+
+        foreach ((string limit, Func<string, CommandBuffer> write) in sorts)
+        {
+            Assert.Null(_state.Apply(write("a")).Refusal);
+            Assert.Null(await RefusalAsync(write("a")));
+            Assert.EndsWith($"(limits.state.{limit})", await RefusalAsync(write("b")), StringComparison.Ordinal);
+        }
+
+        var linked = new SetRole(new AclRole { Id = "a", Name = "a", PolicyIds = ["x", "y"] }, AclWrite.Put);
+        Assert.EndsWith("(limits.state.links_per_token)", await RefusalAsync(linked.Encode()), StringComparison.Ordinal);
+    }
+
+    private static CommandBuffer Put(string key, int valueBytes = 1) =>
+        new SetKey(StateHarness.Bytes(key), 0, null, new byte[valueBytes]).Encode();
+
+    private async Task<string?> RefusalAsync(CommandBuffer command)
+    {
+        using (command)
+            return await _admission.RefusalAsync(command.Span, _state.Root);
+    }
+
+    private sealed class Heap : IManagedHeap
+    {
+        private long _used;
+        private long _live;
+
+        public long LimitBytes => 100 << 20;
+
+        public int Looks { get; private set; }
+
+        public int Collections { get; private set; }
+
+        public long UsedBytes
+        {
+            get
+            {
+                Looks++;
+                return _used;
+            }
+        }
+
+        public void Fill(long used, long live) => (_used, _live) = (used << 20, live << 20);
+
+        public Task<long> CollectAsync()
+        {
+            Collections++;
+            return Task.FromResult(_live);
+        }
+    }
+}
