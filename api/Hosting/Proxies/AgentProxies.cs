@@ -16,8 +16,12 @@ internal sealed class AgentProxies : IAsyncDisposable
     private readonly ProxyFence _fence;
     private readonly Dictionary<string, FedProxy> _proxies = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _tokens = new(StringComparer.Ordinal);
-    private readonly List<Task> _ending = [];
+    private readonly Queue<Task> _ending = [];
+    private readonly Lock _gate = new();
     private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    /// <summary>Services that have changed since the last match; null if all must be matched.</summary>
+    private SortedSet<string>? _changed;
     private Task _running = Task.CompletedTask;
     private LocalAgent? _agent;
 
@@ -46,14 +50,15 @@ internal sealed class AgentProxies : IAsyncDisposable
         // Kept a second time, to drain before the parts that have started since then stop.
         _context.Keep(this);
         _agent = agent;
-        agent.Changed += Wake;
-        _context.Tokens.Changed += Wake;
+        agent.ServiceChanged += Wake;
+        _context.Tokens.Changed += WakeForAll;
         _running = BackgroundLoop.Run("proxies", async () =>
         {
+            // Also after a failure, which has lost the ids of its match.
+            WakeForAll();
             while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false) && _changes.Reader.TryRead(out _))
                 await MatchAsync(agent, ask).ConfigureAwait(false);
         }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
-        Wake();
     }
 
     public async ValueTask DisposeAsync()
@@ -67,26 +72,42 @@ internal sealed class AgentProxies : IAsyncDisposable
         await Task.WhenAll(_ending.Concat(_proxies.Values.Select(proxy => proxy.EndAsync(_context.Config.Mesh.DrainTime)))).ConfigureAwait(false);
     }
 
-    private void Wake() => _changes.Writer.TryWrite("");
+    private void Wake(string serviceId)
+    {
+        lock (_gate)
+            _changed?.Add(serviceId);
+        _changes.Writer.TryWrite("");
+    }
+
+    private void WakeForAll()
+    {
+        lock (_gate)
+            _changed = null;
+        _changes.Writer.TryWrite("");
+    }
 
     private static bool RunsHere(LocalService? service) => service is not null && ProxySource.IsForAgent(service.Record);
 
     private async Task MatchAsync(LocalAgent agent, DatacenterCall ask)
     {
+        SortedSet<string>? ids;
+        lock (_gate)
+            (ids, _changed) = (_changed, new SortedSet<string>(StringComparer.Ordinal));
         LocalSnapshot local = agent.Snapshot;
-        _ending.RemoveAll(static ending => ending.IsCompleted);
-        foreach ((string id, FedProxy proxy) in _proxies)
+        ids ??= new SortedSet<string>(_proxies.Keys.Concat(local.Services.Keys), StringComparer.Ordinal);
+        while (_ending.TryPeek(out Task? oldest) && oldest.IsCompleted)
+            _ = _ending.Dequeue();
+        foreach (string id in ids)
         {
-            if (RunsHere(local.Services.GetValueOrDefault(id)))
+            if (RunsHere(local.Services.GetValueOrDefault(id)) || !_proxies.Remove(id, out FedProxy? proxy))
                 continue;
-            _proxies.Remove(id);
             _tokens.Remove(id);
             await proxy.StopFollowingAsync().ConfigureAwait(false);
             _kept.Set(id, null);
-            _ending.Add(proxy.RetireAsync(_context.Config.Mesh.DrainTime));
+            _ending.Enqueue(proxy.RetireAsync(_context.Config.Mesh.DrainTime));
         }
 
-        foreach (LocalService service in local.Services.Values.Where(RunsHere))
+        foreach (LocalService service in ids.Select(id => local.Services.GetValueOrDefault(id)).OfType<LocalService>().Where(RunsHere))
         {
             (string id, string token) = (service.Record.Id, _context.Tokens.OfRegistration(service.Token, service.Source));
             if (_tokens.GetValueOrDefault(id) == token)

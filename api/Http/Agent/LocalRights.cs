@@ -62,14 +62,14 @@ internal sealed class LocalRights(LocalAgent agent)
     private ServiceRecord? ReplacedBy(ServiceRecord service) =>
         IsSame(service.Id, ServiceRecord.OfServers)
             ? new ServiceRecord { Id = service.Id, Name = ServiceRecord.OfServers }
-            : agent.Snapshot.Services.Values.FirstOrDefault(other => IsSame(other.Record.Id, service.Id))?.Record;
+            : agent.Snapshot.FindServiceIgnoringCase(service.Id)?.Record;
 
     /// <summary>The same for a check. The servers write the health of the node itself.</summary>
     private void RequireReplacement(Caller caller, string id)
     {
         if (IsSame(id, MemberReconciliation.SerfCheckId))
             caller.RefuseIfMissing(CatalogRights.OfNode(caller.Authorizer, agent.Options.NodeName));
-        else if (agent.Snapshot.Checks.Values.FirstOrDefault(other => IsSame(other.Record.CheckId, id)) is { } check)
+        else if (agent.Snapshot.FindCheckIgnoringCase(id) is { } check)
             caller.RefuseIfMissing(CatalogRights.OfCheck(caller.Authorizer, check.Record));
     }
 

@@ -35,7 +35,7 @@ internal sealed class ServiceHealthEndpoints(LocalAgent agent)
             return request.RespondErrorAsync(500, "Missing service Name");
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, name));
         LocalSnapshot local = agent.Snapshot;
-        var found = local.Services.Values.Where(service => service.Record.Name == name)
+        var found = local.ServicesNamed(name)
             .Select(service => (Service: service, Checks: AggregatedHealth.ChecksOf(local, service.Record.Id)))
             .Select(one => (one.Service, one.Checks, Status: AggregatedHealth.Of(one.Checks))).ToList();
         if (found.Count == 0)

@@ -61,11 +61,11 @@ public sealed class LocalAgent : IAsyncDisposable
         _reaper = new CriticalReaper(this, parts.Time, parts.Logger, parts.Meter);
     }
 
-    /// <summary>Raised after a service or check has changed. Handlers must not block.</summary>
-    public event Action? Changed
+    /// <summary>Raised with the id of a service after it was registered or deregistered. Handlers must not block.</summary>
+    public event Action<string>? ServiceChanged
     {
-        add => _state.SyncNeeded += value;
-        remove => _state.SyncNeeded -= value;
+        add => _state.ServiceChanged += value;
+        remove => _state.ServiceChanged -= value;
     }
 
     /// <summary>The node, and how it treats its services and checks.</summary>

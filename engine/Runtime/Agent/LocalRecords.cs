@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
 
@@ -30,6 +29,10 @@ public sealed record LocalService
 
     /// <summary>Opaque hex: equal for equal content, locality aside (http-agent 2.7).</summary>
     public string ContentHash => _contentHash ??= Agent.ContentHash.Of(Record);
+
+    /// <summary>Id of the service whose checks this proxy exposes; null if it exposes none.</summary>
+    internal string? ExposedServiceId =>
+        Record is { Kind: ServiceKinds.ConnectProxy, Proxy: { ExposeChecks: true, DestinationServiceId: { Length: > 0 } id } } ? id : null;
 
     /// <summary>Just registered: its tags win over tags edited in the catalog, until they were pushed (http-agent 4.2).</summary>
     internal bool HasFreshTags { get; init; }
@@ -67,16 +70,4 @@ public sealed record LocalCheck
 
     /// <summary>Rises with every change that concerns the catalog, deferred outputs aside.</summary>
     internal long Version { get; init; }
-}
-
-/// <summary>Everything on this agent at one moment, by id (ordinal order). Immutable.</summary>
-public sealed record LocalSnapshot(ImmutableSortedDictionary<string, LocalService> Services, ImmutableSortedDictionary<string, LocalCheck> Checks)
-{
-    /// <summary>Nothing.</summary>
-    public static readonly LocalSnapshot Empty = new(
-        ImmutableSortedDictionary.Create<string, LocalService>(StringComparer.Ordinal),
-        ImmutableSortedDictionary.Create<string, LocalCheck>(StringComparer.Ordinal));
-
-    /// <summary>Checks of one service, in id order.</summary>
-    public IEnumerable<LocalCheck> ChecksOfService(string serviceId) => Checks.Values.Where(check => check.Record.ServiceId == serviceId);
 }

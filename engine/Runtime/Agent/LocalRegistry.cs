@@ -13,8 +13,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
 {
     private readonly RegistrationFiles _files = new(parts.Store, parts.Logger);
 
-    /// <summary>True once a proxy exposed the checks of its service. Most agents have none, and need not look for such checks after each change.</summary>
-    private bool _exposesChecks;
+    /// <summary>Ids that the current change concerns. Only these are exposed anew, or undone.</summary>
+    private readonly SortedSet<string> _touchedServices = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _touchedChecks = new(StringComparer.Ordinal);
 
     /// <summary>The last results of TTL checks, and of checks in the mesh, before the restart; only while the agent starts.</summary>
     private Dictionary<string, StoredCheckState> _savedStates = [];
@@ -29,7 +30,6 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
             return refusal;
         foreach (StoredService stored in _files.Services())
         {
-            _exposesChecks |= stored.Record.Proxy?.ExposeChecks == true;
             if (state.Snapshot.Services.ContainsKey(stored.Record.Id))
                 _files.RemoveService(stored.Record.Id);
             else
@@ -38,10 +38,11 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
 
         foreach (StoredCheck stored in _files.Checks())
             await RestoreAsync(stored).ConfigureAwait(false);
-        if (await ExposeAsync().ConfigureAwait(false) is { } notExposed)
-            return notExposed.Text;
+        _touchedChecks.UnionWith(state.Snapshot.Checks.Keys);
+        AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);
+        ForgetTouched();
         _savedStates = [];
-        return null;
+        return notExposed?.Text;
     }
 
     /// <summary>
@@ -60,7 +61,9 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
             await DropServiceAsync(service.Record.Id).ConfigureAwait(false);
         foreach (LocalCheck check in before.Checks.Values.Where(check => Goes(check.Source) && !checks.Contains(check.Record.CheckId)))
             await DropCheckAsync(check.Record.CheckId).ConfigureAwait(false);
-        return (await ExposeAsync().ConfigureAwait(false))?.Text;
+        AgentRefusal? notExposed = await ExposeAsync().ConfigureAwait(false);
+        ForgetTouched();
+        return notExposed?.Text;
 
         bool Goes(DefinitionSource source) => source == DefinitionSource.File || !parts.Store.IsPersistent;
     }
@@ -90,7 +93,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
         var check = new LocalCheck { Record = record with { Node = options.NodeName }, Token = token };
         if (!state.Put(check))
             return AgentRefusal.NoService(record.ServiceId);
-        _files.Put(check);
+        await RunAsync(check, isNew: true).ConfigureAwait(false);
         return await KeepAsync(before).ConfigureAwait(false);
     }
 
@@ -184,7 +187,6 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
     private async Task<HashSet<string>> PutPartAsync(ServicePart part, RegistrationSource source)
     {
         ServiceRecord record = part.Record;
-        _exposesChecks |= record.Proxy?.ExposeChecks == true;
         LocalSnapshot before = state.Snapshot;
         if (!before.Services.ContainsKey(record.Id) && !ServiceRules.IsDnsName(record.Name))
             AgentLog.NotDnsName(parts.Logger, record.Name);
@@ -197,6 +199,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
             Source = source.Defined,
         }, before))];
         HashSet<string> named = [.. checks.Select(check => check.Record.CheckId)];
+        Touch(before.Services.GetValueOrDefault(record.Id));
+        Touch(service);
         state.Put(service, checks);
         _files.Put(service);
         foreach (LocalCheck check in checks)
@@ -208,6 +212,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
 
     private async Task RunAsync(LocalCheck check, bool isNew)
     {
+        _touchedChecks.Add(check.Record.CheckId);
         _files.Put(check);
         if (check.Spec is not { } spec)
             return;
@@ -237,6 +242,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
 
     private async Task DropServiceAsync(string id)
     {
+        Touch(state.Snapshot.Services.GetValueOrDefault(id));
         if (state.RemoveService(id) is not { } checkIds)
             return;
         _files.RemoveService(id);
@@ -254,18 +260,33 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
 
     private async Task ForgetCheckAsync(string id)
     {
+        _touchedChecks.Add(id);
         await running.StopAsync(id).ConfigureAwait(false);
         _files.RemoveCheck(id);
         parts.Store.Remove(AgentFileKind.CheckState, id);
     }
 
-    /// <summary>Sends checks through the proxies that expose them, and all others to their services.</summary>
+    /// <summary>Notes a service that comes or goes, with the checks that it exposes.</summary>
+    private void Touch(LocalService? service)
+    {
+        if (service is null)
+            return;
+        _touchedServices.Add(service.Record.Id);
+        if (service.ExposedServiceId is { } exposed)
+            _touchedChecks.UnionWith(state.Snapshot.ChecksOfService(exposed).Select(static check => check.Record.CheckId));
+    }
+
+    private void ForgetTouched()
+    {
+        _touchedServices.Clear();
+        _touchedChecks.Clear();
+    }
+
+    /// <summary>Sends touched checks through the proxies that expose them, and the others to their services.</summary>
     /// <returns>Null, or why a check cannot be exposed.</returns>
     private async Task<AgentRefusal?> ExposeAsync()
     {
-        if (!_exposesChecks)
-            return null;
-        IReadOnlyList<LocalCheck> changes = ExposedChecks.Changes(state.Snapshot, options, out string? refusal);
+        IReadOnlyList<LocalCheck> changes = ExposedChecks.Changes(state.Snapshot, _touchedChecks, options, out string? refusal);
         foreach (LocalCheck check in changes)
         {
             state.Put(check);
@@ -280,28 +301,36 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
     /// <returns>Null, or why the change was not made.</returns>
     private async Task<AgentRefusal?> KeepAsync(LocalSnapshot before)
     {
-        if ((await ExposeAsync().ConfigureAwait(false) ?? await _files.FlushAsync().ConfigureAwait(false)) is not { } obstacle)
-            return null;
-        foreach (string id in state.Snapshot.Services.Keys.Where(id => !before.Services.ContainsKey(id)).ToList())
+        AgentRefusal? obstacle = await ExposeAsync().ConfigureAwait(false) ?? await _files.FlushAsync().ConfigureAwait(false);
+        if (obstacle is not null)
+            await UndoAsync(before).ConfigureAwait(false);
+        ForgetTouched();
+        return obstacle;
+    }
+
+    private async Task UndoAsync(LocalSnapshot before)
+    {
+        foreach (string id in _touchedServices.Where(id => !before.Services.ContainsKey(id)).ToList())
             await DropServiceAsync(id).ConfigureAwait(false);
-        foreach (string id in state.Snapshot.Checks.Keys.Where(id => !before.Checks.ContainsKey(id)).ToList())
+        foreach (string id in _touchedChecks.Where(id => !before.Checks.ContainsKey(id)).ToList())
             await DropCheckAsync(id).ConfigureAwait(false);
-        foreach (LocalService service in before.Services.Values.Where(service => !ReferenceEquals(service, state.Snapshot.Services.GetValueOrDefault(service.Record.Id))))
+        foreach (LocalService service in _touchedServices.Select(id => before.Services.GetValueOrDefault(id)).OfType<LocalService>())
         {
             state.Put(service, []);
             _files.Put(service);
         }
 
-        // Results replace a check all the time; only a registration replaces its definition.
-        foreach (LocalCheck check in before.Checks.Values.Where(check => state.Snapshot.Checks.GetValueOrDefault(check.Record.CheckId) is not { } now || !ReferenceEquals(now.Spec, check.Spec)))
+        foreach (LocalCheck check in _touchedChecks.Select(id => before.Checks.GetValueOrDefault(id)).OfType<LocalCheck>().ToList())
         {
+            // Results replace a check all the time; only a registration replaces its definition.
+            if (state.Snapshot.Checks.TryGetValue(check.Record.CheckId, out LocalCheck? now) && ReferenceEquals(now.Spec, check.Spec))
+                continue;
             state.Put(check);
             await RunAsync(check, isNew: false).ConfigureAwait(false);
         }
 
         // Files that were replaced before the disk failed are written back, too. If even that fails, the log names them.
         await _files.FlushAsync().ConfigureAwait(false);
-        return obstacle;
     }
 
     /// <summary>Who registers, and how.</summary>

@@ -29,7 +29,11 @@ internal sealed partial class LocalState
             LocalCheck updated = Updated(check, status, output);
             isChanged = updated.Version != check.Version;
             if (!ReferenceEquals(updated, check))
-                Publish(_snapshot with { Checks = _snapshot.Checks.SetItem(checkId, updated) });
+            {
+                Set(updated);
+                Publish();
+            }
+
             if (IsFirstFailure(check, status))
                 _graces[checkId] = _time.CreateTimer(_ => EndGrace(checkId), null, s_startGrace, Timeout.InfiniteTimeSpan);
             else if (status != CheckStatus.Critical)
@@ -114,9 +118,8 @@ internal sealed partial class LocalState
         {
             if (!_snapshot.Checks.TryGetValue(checkId, out LocalCheck? check) || check.Deferral != number)
                 return;
-            ForgetDeferral(checkId);
-            check = check with { Deferral = 0, InSync = false, Version = ++_version };
-            Publish(_snapshot with { Checks = _snapshot.Checks.SetItem(checkId, check) });
+            Set(check with { InSync = false, Version = ++_version });
+            Publish();
         }
 
         SyncNeeded?.Invoke();

@@ -9,18 +9,17 @@ namespace Praetor.Runtime.Agent;
 /// <param name="NodeInSync">The catalog's node record needs no rewriting.</param>
 /// <param name="DepartedServices">Ids to deregister.</param>
 /// <param name="DepartedChecks">Ids to deregister.</param>
-/// <param name="Services">Services to register.</param>
-/// <param name="Checks">Checks to register.</param>
-internal sealed record PendingSync(NodeRecord Node, bool NodeInSync, IReadOnlyList<string> DepartedServices,
-    IReadOnlyList<string> DepartedChecks, IReadOnlyList<LocalService> Services, IReadOnlyList<LocalCheck> Checks);
+/// <param name="Local">Knows the services and checks to register.</param>
+internal sealed record PendingSync(NodeRecord Node, bool NodeInSync, IEnumerable<string> DepartedServices,
+    IEnumerable<string> DepartedChecks, LocalSnapshot Local);
 
 /// <summary>The side that anti-entropy sees: what is out of sync, and what it learned.</summary>
 internal sealed partial class LocalState
 {
     private const string SerfCheckId = "serfHealth";
 
-    private readonly HashSet<string> _departedServices = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _departedChecks = new(StringComparer.Ordinal);
+    private ImmutableSortedSet<string> _departedServices = IdIndex.NoIds;
+    private ImmutableSortedSet<string> _departedChecks = IdIndex.NoIds;
     private NodeRecord _node;
     private bool _nodeInSync;
 
@@ -38,24 +37,11 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>Everything the catalog does not know. Outputs that were deferred go with their check, so their deferral ends.</summary>
+    /// <summary>Everything the catalog does not know. Nothing is copied, so a sync that fails at once costs nothing.</summary>
     public PendingSync TakePending()
     {
         lock (_gate)
-        {
-            var checks = new List<LocalCheck>();
-            foreach (LocalCheck check in _snapshot.Checks.Values)
-            {
-                if (check.InSync)
-                    continue;
-                ForgetDeferral(check.Record.CheckId);
-                checks.Add(check with { Deferral = 0 });
-            }
-
-            Publish(_snapshot with { Checks = _snapshot.Checks.SetItems(checks.Select(check => KeyValuePair.Create(check.Record.CheckId, check))) });
-            return new PendingSync(_node, _nodeInSync, [.. _departedServices], [.. _departedChecks],
-                [.. _snapshot.Services.Values.Where(service => !service.InSync)], checks);
-        }
+            return new PendingSync(_node, _nodeInSync, _departedServices, _departedChecks, _snapshot);
     }
 
     /// <summary>The catalog holds this node record now.</summary>
@@ -71,8 +57,10 @@ internal sealed partial class LocalState
         lock (_gate)
         {
             string id = pushed.Record.Id;
-            if (_snapshot.Services.TryGetValue(id, out LocalService? now) && now.Version == pushed.Version)
-                Publish(_snapshot with { Services = _snapshot.Services.SetItem(id, now with { InSync = true, HasFreshTags = false }) });
+            if (!_snapshot.Services.TryGetValue(id, out LocalService? now) || now.Version != pushed.Version)
+                return;
+            _snapshot = _snapshot.WithService(id, now with { InSync = true, HasFreshTags = false });
+            Publish();
         }
     }
 
@@ -85,8 +73,8 @@ internal sealed partial class LocalState
             if (!_snapshot.Checks.TryGetValue(id, out LocalCheck? now) || now.Version != pushed.Version)
                 return;
             bool newerOutput = now.Record.Output != pushed.Record.Output;
-            now = now with { InSync = true, Deferral = newerOutput && now.Deferral == 0 ? Defer(id) : now.Deferral };
-            Publish(_snapshot with { Checks = _snapshot.Checks.SetItem(id, now) });
+            Set(now with { InSync = true, Deferral = newerOutput && now.Deferral == 0 ? Defer(id) : now.Deferral });
+            Publish();
         }
     }
 
@@ -94,14 +82,14 @@ internal sealed partial class LocalState
     public void ServiceGone(string id)
     {
         lock (_gate)
-            _departedServices.Remove(id);
+            _departedServices = _departedServices.Remove(id);
     }
 
     /// <summary>The catalog no longer holds this check.</summary>
     public void CheckGone(string id)
     {
         lock (_gate)
-            _departedChecks.Remove(id);
+            _departedChecks = _departedChecks.Remove(id);
     }
 
     /// <summary>Learns from the catalog what is out of sync (http-agent 4.2). What changed here meanwhile keeps its own mark.</summary>
@@ -120,24 +108,22 @@ internal sealed partial class LocalState
         {
             if (ReferenceEquals(_node, node))
                 _nodeInSync = !CatalogComparison.NodeDiffers(node, held?.Node);
-            var newServices = _snapshot.Services.ToBuilder();
             foreach ((LocalService old, LocalService compared) in services)
             {
-                if (!ReferenceEquals(newServices.GetValueOrDefault(old.Record.Id), old))
+                if (ReferenceEquals(compared, old) || !ReferenceEquals(_snapshot.Services.GetValueOrDefault(old.Record.Id), old))
                     continue;
-                newServices[old.Record.Id] = compared;
+                _snapshot = _snapshot.WithService(old.Record.Id, compared);
                 if (compared.ContentHash != old.ContentHash && _serviceWaiters.Remove(old.Record.Id, out TaskCompletionSource? waiting))
                     waiters.Add(waiting);
             }
 
-            var newChecks = _snapshot.Checks.ToBuilder();
             foreach ((LocalCheck old, LocalCheck compared) in checks)
             {
-                if (ReferenceEquals(newChecks.GetValueOrDefault(old.Record.CheckId), old))
-                    newChecks[old.Record.CheckId] = compared;
+                if (!ReferenceEquals(compared, old) && ReferenceEquals(_snapshot.Checks.GetValueOrDefault(old.Record.CheckId), old))
+                    Set(compared);
             }
 
-            Publish(new LocalSnapshot(newServices.ToImmutable(), newChecks.ToImmutable()));
+            Publish();
             DepartStrangers(heldServices.Keys, heldChecks.Keys);
         }
 
@@ -150,15 +136,16 @@ internal sealed partial class LocalState
     {
         var ownServices = new HashSet<string>(_snapshot.Services.Keys, StringComparer.OrdinalIgnoreCase) { ServiceRecord.OfServers };
         var ownChecks = new HashSet<string>(_snapshot.Checks.Keys, StringComparer.OrdinalIgnoreCase) { SerfCheckId };
-        _departedServices.UnionWith(heldServices.Where(id => !ownServices.Contains(id)));
-        _departedChecks.UnionWith(heldChecks.Where(id => !ownChecks.Contains(id)));
+        _departedServices = _departedServices.Union(heldServices.Where(id => !ownServices.Contains(id)));
+        _departedChecks = _departedChecks.Union(heldChecks.Where(id => !ownChecks.Contains(id)));
     }
 
-    /// <summary>Notes that the catalog has to forget a check. Called under the lock.</summary>
+    /// <summary>Takes a check out, and notes that the catalog has to forget it. Called under the lock.</summary>
     private void Depart(LocalCheck check)
     {
         ForgetDeferral(check.Record.CheckId);
         ForgetGrace(check.Record.CheckId);
-        _departedChecks.Add(check.Record.CheckId);
+        _snapshot = _snapshot.WithCheck(check.Record.CheckId, null);
+        _departedChecks = _departedChecks.Add(check.Record.CheckId);
     }
 }

@@ -18,7 +18,10 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     private readonly TimeSpan _updateInterval;
     private readonly CheckRunnerOptions _checkOptions;
     private readonly Dictionary<string, TaskCompletionSource> _serviceWaiters = new(StringComparer.Ordinal);
+
+    /// <summary>What writers work on under the lock. Readers see it after <see cref="Publish"/>.</summary>
     private LocalSnapshot _snapshot = LocalSnapshot.Empty;
+    private LocalSnapshot _published = LocalSnapshot.Empty;
     private long _version;
 
     public LocalState(AgentOptions options, CheckRunnerOptions checkOptions, TimeProvider time, Random random, ILogger logger)
@@ -34,11 +37,14 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     /// <summary>Something concerns the catalog now.</summary>
     public event Action? SyncNeeded;
 
-    /// <summary>A check of that service (empty: of the node) came, went or changed its status.</summary>
-    public event Action<string>? StatusChanged;
+    /// <summary>The service with that id was put or removed.</summary>
+    public event Action<string>? ServiceChanged;
+
+    /// <summary>Woken when a service or check comes, goes or changes its status.</summary>
+    public StatusFollowers Followers { get; } = new();
 
     /// <summary>Everything as of now.</summary>
-    public LocalSnapshot Snapshot => Volatile.Read(ref _snapshot);
+    public LocalSnapshot Snapshot => Volatile.Read(ref _published);
 
     /// <summary>
     /// Puts a service with some of its checks in one step. A check that exists keeps its status and output; a service or check that
@@ -47,6 +53,7 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     public void Put(LocalService service, IReadOnlyList<LocalCheck> checks)
     {
         TaskCompletionSource? waiters = null;
+        List<string> formerServices = [];
         bool changed;
         lock (_gate)
         {
@@ -61,19 +68,25 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
             service = same
                 ? service with { InSync = old!.InSync, Version = old.Version, HasFreshTags = old.HasFreshTags }
                 : service with { InSync = false, Version = ++_version };
-            _departedServices.Remove(id);
-            var putChecks = _snapshot.Checks.ToBuilder();
+            _departedServices = _departedServices.Remove(id);
+            _snapshot = _snapshot.WithService(id, service);
             foreach (LocalCheck check in _snapshot.ChecksOfService(id))
-                putChecks[check.Record.CheckId] = Adopt(check, service.Record.Name, service.Record.Tags);
+                Set(Adopt(check, service.Record.Name, service.Record.Tags));
             foreach (LocalCheck check in checks)
-                putChecks[check.Record.CheckId] = Merge(check, putChecks.GetValueOrDefault(check.Record.CheckId));
-            Publish(new LocalSnapshot(_snapshot.Services.SetItem(id, service), putChecks.ToImmutable()));
+            {
+                if (Replace(check) is { } former)
+                    formerServices.Add(former);
+            }
+
+            Publish();
             if (!same)
                 _serviceWaiters.Remove(id, out waiters);
             changed = _version != before;
         }
 
         waiters?.TrySetResult();
+        ServiceChanged?.Invoke(service.Record.Id);
+        formerServices.ForEach(Followers.Wake);
         if (changed)
             Raise(service.Record.Id);
     }
@@ -81,6 +94,7 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
     /// <summary>Puts a check. One that exists keeps its status and output. False if its service is not here.</summary>
     public bool Put(LocalCheck check)
     {
+        string? formerService;
         bool changed;
         lock (_gate)
         {
@@ -92,11 +106,13 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
                 check = check with { Record = check.Record with { ServiceName = service.Record.Name, ServiceTags = service.Record.Tags } };
             }
 
-            check = Merge(check, _snapshot.Checks.GetValueOrDefault(check.Record.CheckId));
-            Publish(_snapshot with { Checks = _snapshot.Checks.SetItem(check.Record.CheckId, check) });
+            formerService = Replace(check);
+            Publish();
             changed = _version != before;
         }
 
+        if (formerService is not null)
+            Followers.Wake(formerService);
         if (changed)
             Raise(check.Record.ServiceId);
         return true;
@@ -111,20 +127,20 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
         {
             if (!_snapshot.Services.ContainsKey(id))
                 return null;
-            var checks = _snapshot.Checks.ToBuilder();
             foreach (LocalCheck check in _snapshot.ChecksOfService(id))
             {
-                checks.Remove(check.Record.CheckId);
                 checkIds.Add(check.Record.CheckId);
                 Depart(check);
             }
 
-            Publish(new LocalSnapshot(_snapshot.Services.Remove(id), checks.ToImmutable()));
-            _departedServices.Add(id);
+            _snapshot = _snapshot.WithService(id, null);
+            _departedServices = _departedServices.Add(id);
+            Publish();
             _serviceWaiters.Remove(id, out waiters);
         }
 
         waiters?.TrySetResult();
+        ServiceChanged?.Invoke(id);
         Raise(id);
         return checkIds;
     }
@@ -137,8 +153,8 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
         {
             if (!_snapshot.Checks.TryGetValue(id, out check))
                 return false;
-            Publish(_snapshot with { Checks = _snapshot.Checks.Remove(id) });
             Depart(check);
+            Publish();
         }
 
         Raise(check.Record.ServiceId);
@@ -170,19 +186,38 @@ internal sealed partial class LocalState : ICheckReport, IDisposable
         }
     }
 
-    private void Publish(LocalSnapshot snapshot) => Volatile.Write(ref _snapshot, snapshot);
+    private void Publish() => Volatile.Write(ref _published, _snapshot);
+
+    /// <summary>Stores a check. One that is out of sync takes its output along, so its deferral ends. Called under the lock.</summary>
+    private void Set(LocalCheck check)
+    {
+        if (check is { InSync: false, Deferral: not 0 })
+        {
+            ForgetDeferral(check.Record.CheckId);
+            check = check with { Deferral = 0 };
+        }
+
+        _snapshot = _snapshot.WithCheck(check.Record.CheckId, check);
+    }
+
+    /// <summary>Stores a registered check. Returns the service (empty: the node) that loses it, or null. Called under the lock.</summary>
+    private string? Replace(LocalCheck check)
+    {
+        LocalCheck? old = _snapshot.Checks.GetValueOrDefault(check.Record.CheckId);
+        _departedChecks = _departedChecks.Remove(check.Record.CheckId);
+        Set(Merge(check, old));
+        return old?.Record.ServiceId == check.Record.ServiceId ? null : old?.Record.ServiceId;
+    }
 
     private void Raise(string serviceId)
     {
-        StatusChanged?.Invoke(serviceId);
+        Followers.Wake(serviceId);
         SyncNeeded?.Invoke();
     }
 
     /// <summary>A registered check over the one it replaces. Called under the lock.</summary>
     private LocalCheck Merge(LocalCheck check, LocalCheck? old)
     {
-        string id = check.Record.CheckId;
-        _departedChecks.Remove(id);
         if (old is null)
             return check with { Version = ++_version, Record = check.Record with { Output = Kept(check.Record.Output) } };
         check = check with { HasResult = old.HasResult, Record = check.Record with { Status = old.Record.Status, Output = Kept(old.Record.Output) } };

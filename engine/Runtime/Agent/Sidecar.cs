@@ -66,13 +66,9 @@ public static class Sidecar
 
         if (local.Services.TryGetValue(sidecarId, out LocalService? previous) && previous.Record.Port >= min && previous.Record.Port <= max && previous.Record.Port != servicePort)
             return previous.Record.Port;
-        var used = local.Services.Values.Select(service => service.Record.Port).Append(servicePort).ToHashSet();
-        for (int port = min; port <= max; port++)
-        {
-            if (!used.Contains(port))
-                return port;
-        }
-
+        int port = local.ServicePorts.Replace(0, servicePort).FirstFree(min);
+        if (port <= max)
+            return port;
         refusal = $"no port provided for sidecar_service and none left in the configured range [{min}, {max}]";
         return null;
     }

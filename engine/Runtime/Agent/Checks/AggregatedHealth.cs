@@ -7,7 +7,8 @@ public static class AggregatedHealth
 {
     /// <summary>The checks that count for a service: its own and the node's, in id order.</summary>
     public static IReadOnlyList<CheckRecord> ChecksOf(LocalSnapshot local, string serviceId) =>
-        [.. local.Checks.Values.Select(static check => check.Record).Where(check => check.ServiceId.Length == 0 || check.ServiceId == serviceId)];
+        [.. local.ChecksOfService("").Concat(serviceId.Length > 0 ? local.ChecksOfService(serviceId) : [])
+            .Select(static check => check.Record).OrderBy(static check => check.CheckId, StringComparer.Ordinal)];
 
     /// <summary>maintenance over critical over warning over passing; no checks pass.</summary>
     public static string Of(IReadOnlyList<CheckRecord> checks)

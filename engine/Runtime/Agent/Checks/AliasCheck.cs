@@ -40,9 +40,9 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
 
     private async Task FollowLocalAsync()
     {
-        state.StatusChanged += OnStatusChanged;
-        _wake.Writer.TryWrite(true);
-        await using ITimer periodic = parts.Time.CreateTimer(_ => _wake.Writer.TryWrite(true), null, s_period, s_period);
+        state.Followers.Add(spec.AliasService, Wake);
+        Wake();
+        await using ITimer periodic = parts.Time.CreateTimer(_ => Wake(), null, s_period, s_period);
         int failures = 0;
         try
         {
@@ -55,19 +55,19 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
                     if (++failures == FailuresBeforeWarning)
                         AgentLog.AliasBlind(parts.Logger, spec.CheckId);
                     await Task.Delay(BackOff(failures), parts.Time, _stopping.Token).ConfigureAwait(false);
-                    _wake.Writer.TryWrite(true);
+                    Wake();
                     continue;
                 }
 
                 failures = 0;
                 LocalSnapshot local = state.Snapshot;
                 bool isService = local.Services.TryGetValue(spec.AliasService, out LocalService? service) && rights.ServiceRead(service.Record.Name);
-                Report(local.Checks.Values.Select(static check => check.Record).Where(check => CatalogRights.MayRead(rights, check)), isService);
+                Report(AggregatedHealth.ChecksOf(local, spec.AliasService).Where(check => CatalogRights.MayRead(rights, check)), isService);
             }
         }
         finally
         {
-            state.StatusChanged -= OnStatusChanged;
+            state.Followers.Remove(spec.AliasService, Wake);
         }
     }
 
@@ -123,9 +123,5 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         state.Report(spec.CheckId, status, CheckOutput.Shorten(output, parts.CheckOptions.OutputMaxSizeBytes));
     }
 
-    private void OnStatusChanged(string serviceId)
-    {
-        if (serviceId.Length == 0 || serviceId == spec.AliasService)
-            _wake.Writer.TryWrite(true);
-    }
+    private void Wake() => _wake.Writer.TryWrite(true);
 }

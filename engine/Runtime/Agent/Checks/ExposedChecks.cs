@@ -10,29 +10,30 @@ internal static class ExposedChecks
 {
     /// <summary>Returns the checks whose port or target must change, as they must become.</summary>
     /// <param name="local">All services and checks.</param>
+    /// <param name="checkIds">The checks that are new, or whose proxy has changed. Ports are assigned in this order.</param>
     /// <param name="options">The range of the ports.</param>
     /// <param name="refusal">Why a check has no port; null if all have one.</param>
-    public static IReadOnlyList<LocalCheck> Changes(LocalSnapshot local, AgentOptions options, out string? refusal)
+    public static IReadOnlyList<LocalCheck> Changes(LocalSnapshot local, IEnumerable<string> checkIds, AgentOptions options,
+        out string? refusal)
     {
         refusal = null;
-        Dictionary<string, ServiceRecord> proxies = ProxiesOf(local);
-        LocalCheck[] exposed = [.. local.Checks.Values.Where(static check => check.Record.ExposedPort != 0)];
-        if (proxies.Count == 0 && exposed.Length == 0)
-            return [];
-        var used = exposed.Select(static check => check.Record.ExposedPort).ToHashSet();
+        UsedPorts used = local.ExposedPorts;
         var changes = new List<LocalCheck>();
-        foreach (LocalCheck check in local.Checks.Values)
+        foreach (string id in checkIds)
         {
+            if (!local.Checks.TryGetValue(id, out LocalCheck? check))
+                continue;
             LocalCheck wanted = Direct(check);
-            if (CanPass(check) && proxies.TryGetValue(check.Record.ServiceId, out ServiceRecord? proxy))
+            if (ProxyOf(check, local) is { } proxy)
             {
-                int port = check.Record.ExposedPort != 0 ? check.Record.ExposedPort : Enumerable.Range(options.ExposeMinPort, options.ExposeMaxPort - options.ExposeMinPort + 1).FirstOrDefault(port => port > 0 && used.Add(port));
-                if (port == 0)
+                int port = check.Record.ExposedPort != 0 ? check.Record.ExposedPort : used.FirstFree(Math.Max(1, options.ExposeMinPort));
+                if (port > options.ExposeMaxPort)
                 {
                     refusal = $"no ports available to expose '{check.Record.CheckId}'";
                     return changes;
                 }
 
+                used = used.Replace(check.Record.ExposedPort, port);
                 wanted = Through(proxy, port, check);
             }
 
@@ -45,7 +46,7 @@ internal static class ExposedChecks
 
     /// <summary>Returns a check that is registered again with the port that it had, so that a repeated registration changes nothing.</summary>
     public static LocalCheck Kept(LocalCheck check, LocalSnapshot local) =>
-        local.Checks.GetValueOrDefault(check.Record.CheckId)?.Record is { ExposedPort: not 0 } old && CanPass(check) && ProxiesOf(local).TryGetValue(check.Record.ServiceId, out ServiceRecord? proxy)
+        local.Checks.GetValueOrDefault(check.Record.CheckId)?.Record is { ExposedPort: not 0 } old && ProxyOf(check, local) is { } proxy
             ? Through(proxy, old.ExposedPort, check)
             : check;
 
@@ -56,20 +57,11 @@ internal static class ExposedChecks
         Spec = check.Spec is { } spec ? spec with { ProxyHttp = "", ProxyGrpc = "" } : null,
     };
 
-    /// <summary>The proxies that expose checks, by the ids of the services behind them.</summary>
-    private static Dictionary<string, ServiceRecord> ProxiesOf(LocalSnapshot local)
-    {
-        var proxies = new Dictionary<string, ServiceRecord>(StringComparer.Ordinal);
-        foreach (LocalService service in local.Services.Values)
-        {
-            if (service.Record is { Kind: ServiceKinds.ConnectProxy, Proxy: { ExposeChecks: true, DestinationServiceId.Length: > 0 } proxy })
-                proxies.TryAdd(proxy.DestinationServiceId, service.Record);
-        }
-
-        return proxies;
-    }
-
-    private static bool CanPass(LocalCheck check) => check.Spec is { } spec && CheckRules.KindThatRuns(spec) is CheckKind.Http or CheckKind.Grpc;
+    /// <summary>The proxy through which a check must go; null if it goes to its service.</summary>
+    private static ServiceRecord? ProxyOf(LocalCheck check, LocalSnapshot local) =>
+        check.Spec is { } spec && CheckRules.KindThatRuns(spec) is CheckKind.Http or CheckKind.Grpc
+            ? local.FindExposingProxy(check.Record.ServiceId)
+            : null;
 
     private static LocalCheck Through(ServiceRecord proxy, int port, LocalCheck check)
     {

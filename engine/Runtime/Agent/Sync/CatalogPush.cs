@@ -29,13 +29,17 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
         await ForEachAsync(pending.DepartedServices, id => DropServiceAsync(pending.Node.Name, id, cancellation)).ConfigureAwait(false);
         await ForEachAsync(pending.DepartedChecks, id => DropCheckAsync(pending.Node.Name, id, cancellation)).ConfigureAwait(false);
 
-        var withService = pending.Services.ToDictionary(service => service.Record.Id,
-            service => pending.Checks.Where(check => check.Record.ServiceId == service.Record.Id && TokenOf(check) == TokenOf(service)).ToList(), StringComparer.Ordinal);
-        await ForEachAsync(pending.Services,
-            service => PushServiceAsync(pending.Node, nodeInSync, service, withService[service.Record.Id], cancellation)).ConfigureAwait(false);
+        LocalSnapshot local = pending.Local;
+        var pushed = new HashSet<string>(StringComparer.Ordinal);
+        await ForEachAsync(local.UnsyncedServices, service =>
+        {
+            List<LocalCheck> checks =
+                [.. local.ChecksOfService(service.Record.Id).Where(check => !check.InSync && TokenOf(check) == TokenOf(service))];
+            pushed.UnionWith(checks.Select(static check => check.Record.CheckId));
+            return PushServiceAsync(pending.Node, nodeInSync, service, checks, cancellation);
+        }).ConfigureAwait(false);
 
-        var pushed = withService.Values.SelectMany(checks => checks).ToHashSet(ReferenceEqualityComparer.Instance);
-        await ForEachAsync([.. pending.Checks.Where(check => !pushed.Contains(check))],
+        await ForEachAsync(local.UnsyncedChecks.Where(check => !pushed.Contains(check.Record.CheckId)),
             check => PushCheckAsync(pending.Node, nodeInSync, check, cancellation)).ConfigureAwait(false);
         return done;
     }
@@ -106,7 +110,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
         state.CheckGone(id);
     }
 
-    private static async Task ForEachAsync<T>(IReadOnlyList<T> items, Func<T, Task> push)
+    private static async Task ForEachAsync<T>(IEnumerable<T> items, Func<T, Task> push)
     {
         foreach (T[] some in items.Chunk(MaxUnderWay))
             await Task.WhenAll(some.Select(push)).ConfigureAwait(false);

@@ -1,0 +1,94 @@
+using System.Collections.Immutable;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Runtime.Agent;
+
+/// <summary>Everything on this agent at one moment, with indexes: a question about one service reads no other. Immutable.</summary>
+public sealed record LocalSnapshot
+{
+    /// <summary>Nothing.</summary>
+    public static readonly LocalSnapshot Empty = new();
+
+    private LocalSnapshot()
+    {
+    }
+
+    /// <summary>Services by id, in ordinal order.</summary>
+    public ImmutableSortedDictionary<string, LocalService> Services { get; private init; } =
+        ImmutableSortedDictionary.Create<string, LocalService>(StringComparer.Ordinal);
+
+    /// <summary>Checks by id, in ordinal order.</summary>
+    public ImmutableSortedDictionary<string, LocalCheck> Checks { get; private init; } =
+        ImmutableSortedDictionary.Create<string, LocalCheck>(StringComparer.Ordinal);
+
+    /// <summary>Ports of services.</summary>
+    internal UsedPorts ServicePorts { get; private init; } = UsedPorts.Empty;
+
+    /// <summary>Ports on which proxies expose checks.</summary>
+    internal UsedPorts ExposedPorts { get; private init; } = UsedPorts.Empty;
+
+    /// <summary>Services that the catalog does not know as they are, in id order.</summary>
+    internal IEnumerable<LocalService> UnsyncedServices => UnsyncedServiceIds.Select(id => Services[id]);
+
+    /// <summary>Checks that the catalog does not know as they are, in id order.</summary>
+    internal IEnumerable<LocalCheck> UnsyncedChecks => UnsyncedCheckIds.Select(id => Checks[id]);
+
+    private ImmutableSortedSet<string> UnsyncedServiceIds { get; init; } = IdIndex.NoIds;
+
+    private ImmutableSortedSet<string> UnsyncedCheckIds { get; init; } = IdIndex.NoIds;
+
+    private IdIndex ServicesByName { get; init; } = IdIndex.Empty;
+
+    private IdIndex ServicesByIdIgnoringCase { get; init; } = IdIndex.EmptyIgnoringCase;
+
+    private IdIndex ProxiesByExposedService { get; init; } = IdIndex.Empty;
+
+    private IdIndex ChecksByService { get; init; } = IdIndex.Empty;
+
+    private IdIndex ChecksByIdIgnoringCase { get; init; } = IdIndex.EmptyIgnoringCase;
+
+    /// <summary>Checks of one service, in id order. The empty id gives those of the node.</summary>
+    public IEnumerable<LocalCheck> ChecksOfService(string serviceId) => ChecksByService[serviceId].Select(id => Checks[id]);
+
+    /// <summary>Services with a name, in id order.</summary>
+    public IEnumerable<LocalService> ServicesNamed(string name) => ServicesByName[name].Select(id => Services[id]);
+
+    /// <summary>The first service that the catalog, which ignores case, holds under this id; null if there is none.</summary>
+    public LocalService? FindServiceIgnoringCase(string id) => ServicesByIdIgnoringCase[id].Min is { } found ? Services[found] : null;
+
+    /// <summary>The same for a check.</summary>
+    public LocalCheck? FindCheckIgnoringCase(string id) => ChecksByIdIgnoringCase[id].Min is { } found ? Checks[found] : null;
+
+    /// <summary>The first proxy that exposes the checks of a service; null if there is none.</summary>
+    internal ServiceRecord? FindExposingProxy(string serviceId) =>
+        ProxiesByExposedService[serviceId].Min is { } found ? Services[found].Record : null;
+
+    /// <summary>Puts a service, or removes it for null. Its checks stay.</summary>
+    internal LocalSnapshot WithService(string id, LocalService? service)
+    {
+        LocalService? old = Services.GetValueOrDefault(id);
+        return this with
+        {
+            Services = service is null ? Services.Remove(id) : Services.SetItem(id, service),
+            UnsyncedServiceIds = service is { InSync: false } ? UnsyncedServiceIds.Add(id) : UnsyncedServiceIds.Remove(id),
+            ServicePorts = ServicePorts.Replace(old?.Record.Port ?? 0, service?.Record.Port ?? 0),
+            ServicesByName = ServicesByName.Move(id, old?.Record.Name, service?.Record.Name),
+            ServicesByIdIgnoringCase = ServicesByIdIgnoringCase.Move(id, old?.Record.Id, service?.Record.Id),
+            ProxiesByExposedService = ProxiesByExposedService.Move(id, old?.ExposedServiceId, service?.ExposedServiceId),
+        };
+    }
+
+    /// <summary>Puts a check, or removes it for null.</summary>
+    internal LocalSnapshot WithCheck(string id, LocalCheck? check)
+    {
+        CheckRecord? old = Checks.GetValueOrDefault(id)?.Record;
+        return this with
+        {
+            Checks = check is null ? Checks.Remove(id) : Checks.SetItem(id, check),
+            UnsyncedCheckIds = check is { InSync: false } ? UnsyncedCheckIds.Add(id) : UnsyncedCheckIds.Remove(id),
+            ExposedPorts = ExposedPorts.Replace(old?.ExposedPort ?? 0, check?.Record.ExposedPort ?? 0),
+            ChecksByService = ChecksByService.Move(id, old?.ServiceId, check?.Record.ServiceId),
+            ChecksByIdIgnoringCase = ChecksByIdIgnoringCase.Move(id, old?.CheckId, check?.Record.CheckId),
+        };
+    }
+}
