@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Observing;
+using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Proxy;
 
@@ -60,6 +61,16 @@ internal sealed class MeshProxy : IAsyncDisposable
             foreach (Listener listener in _listeners.All)
                 listener.Open();
             return Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Gives clusters of the setup in force other endpoints. All their settings must be the same.</summary>
+    public void ApplyEndpoints(IReadOnlyList<PlanCluster> changed)
+    {
+        lock (_gate)
+        {
+            foreach (PlanCluster plan in _isStopping ? [] : changed)
+                _parts.Cluster(plan.Name)?.UpdateEndpoints(plan);
         }
     }
 

@@ -10,13 +10,20 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
 {
     private static readonly TimeSpan s_queryInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns a cluster with its endpoints. While they are unknown, it has those of the plan in use, which may come from before a restart.</summary>
-    public PlanCluster Complete(PlanCluster cluster, ProxyPlan plan, ProxyPlan? inUse)
+    /// <summary>Returns the clusters with their endpoints. While these are unknown, those of the plan in use stay.</summary>
+    public PlanCluster[] Complete(ProxyPlan plan, ProxyPlan? inUse)
     {
-        if ((cluster.Query.Length > 0 ? OfQuery(cluster, plan) : cluster.Remote is { } remote ? OfRemote(cluster, remote) : cluster) is { } complete)
-            return complete;
-        return inUse?.Clusters.FirstOrDefault(old => old.Name == cluster.Name) is { } before ? With(cluster, new FoundInstances(before.Endpoints, before.Tls?.Identities ?? [])) : cluster;
+        ILookup<string, PlanCluster>? before = null;
+        PlanCluster AsBefore(PlanCluster cluster) =>
+            (before ??= (inUse?.Clusters ?? []).ToLookup(static old => old.Name))[cluster.Name].FirstOrDefault() is { } old
+                ? With(cluster, new FoundInstances(old.Endpoints, old.Tls?.Identities ?? []))
+                : cluster;
+
+        return [.. plan.Clusters.Select(cluster => Find(cluster, plan) ?? AsBefore(cluster))];
     }
+
+    private PlanCluster? Find(PlanCluster cluster, ProxyPlan plan) =>
+        cluster.Query.Length > 0 ? OfQuery(cluster, plan) : cluster.Remote is { } remote ? OfRemote(cluster, remote) : cluster;
 
     private static PlanCluster With(PlanCluster cluster, FoundInstances found) =>
         cluster with { Endpoints = found.Endpoints, Tls = cluster is { Query.Length: > 0, Tls: { } tls } ? tls with { Identities = found.Identities } : cluster.Tls };

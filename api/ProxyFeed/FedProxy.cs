@@ -12,15 +12,19 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     /// <summary>A new proxy asks for its plan before the catalog has its registration. That is no reason for a warning.</summary>
     private static readonly TimeSpan s_quietStart = TimeSpan.FromSeconds(1);
 
+    /// <summary>Keeping writes the whole setup, so changed endpoints alone cause it only this often.</summary>
+    private static readonly TimeSpan s_keepInterval = TimeSpan.FromSeconds(5);
+
     private readonly MeshProxy _proxy = new(time, loggers, meter);
     private readonly ILogger _log = loggers.CreateLogger("proxy");
     private CancellationTokenSource? _stopping;
     private Task _following = Task.CompletedTask;
     private volatile ProxySetup? _inUse;
     private volatile string[] _problems = [];
-    private byte[] _encoded = [];
+    private bool _isUnkept;
+    private long _keptAt;
 
-    /// <summary>Receives each new setup as <see cref="SetupJson"/>. Optional.</summary>
+    /// <summary>Receives new setups, and the last one at a stop, as <see cref="SetupJson"/>. Optional.</summary>
     public Action<byte[]>? Keep { get; init; }
 
     /// <summary>The plan in use; null before the first.</summary>
@@ -38,14 +42,18 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     public async Task UseAsync(ProxySetup setup)
     {
         setup = setup with { Plan = fence.Confine(setup.Plan) };
-        byte[] encoded = SetupJson.Write(setup);
-        if (encoded.AsSpan().SequenceEqual(_encoded))
+        if (_inUse is not null && SetupDifference.EndpointsOnly(_inUse, setup) is { } changed)
+        {
+            _proxy.ApplyEndpoints(changed);
+            (_inUse, _isUnkept) = (setup, _isUnkept || changed.Count > 0);
             return;
+        }
+
         await _proxy.ApplyAsync(setup).ConfigureAwait(false);
         if (_inUse is null)
             FeedLog.Ready(_log, setup.Plan.Id);
-        (_inUse, _encoded) = (setup, encoded);
-        Keep?.Invoke(encoded);
+        (_inUse, _isUnkept) = (setup, true);
+        KeepSetup();
     }
 
     /// <summary>Starts to follow a source, in place of the one before. Connections stay.</summary>
@@ -68,6 +76,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         await _following.ConfigureAwait(false);
         _stopping.Dispose();
         _stopping = null;
+        KeepSetup();
     }
 
     /// <summary>Closes the listeners, gives open connections time to end, and disposes the proxy.</summary>
@@ -104,9 +113,31 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                 await inputs.EndRoundAsync().ConfigureAwait(false);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
                     Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct(StringComparer.Ordinal)]);
-                await inputs.ChangeAsync(stopping).ConfigureAwait(false);
+                await KeepWhileAsync(inputs.ChangeAsync(stopping)).ConfigureAwait(false);
             }
         }
+    }
+
+    private async Task KeepWhileAsync(Task change)
+    {
+        if (_isUnkept)
+        {
+            TimeSpan left = s_keepInterval - time.GetElapsedTime(_keptAt);
+            if (left > TimeSpan.Zero)
+                await change.WaitAsync(left, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (left <= TimeSpan.Zero || !change.IsCompleted)
+                KeepSetup();
+        }
+
+        await change.ConfigureAwait(false);
+    }
+
+    private void KeepSetup()
+    {
+        if (!_isUnkept)
+            return;
+        (_isUnkept, _keptAt) = (false, time.GetTimestamp());
+        Keep?.Invoke(SetupJson.Write(_inUse!));
     }
 
     private void Note(string id, string[] problems)

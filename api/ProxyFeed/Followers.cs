@@ -1,5 +1,6 @@
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 
@@ -15,10 +16,18 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Follows an answer with blocking queries.</summary>
-    public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) => Repeated((index, stopping) => index == 0
-        ? AskAsync(new DatacenterRequest("GET", target), stopping)
-        : AskAsync(new DatacenterRequest("GET", $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}index={index}&wait={s_wait.TotalSeconds}s") { Wait = s_wait }, stopping),
-        read, s_shortestPause);
+    public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) =>
+        Repeated((index, stopping) => AskAsync(After(target, index), stopping), read, s_shortestPause);
+
+    /// <summary>Follows a plan by its changes (mesh 14).</summary>
+    public Follower Plan(string target) => (publish, stopping) =>
+    {
+        var copy = new PlanCopy();
+        return Repeated(
+            (index, cancel) => AskAsync(After(With(target, $"since={Uri.EscapeDataString(copy.Version)}"), index), cancel),
+            answer => copy.Apply(answer.Span),
+            s_shortestPause)(publish, stopping);
+    };
 
     /// <summary>Follows an answer that no query can wait for.</summary>
     public Follower Polled(string target, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) =>
@@ -83,6 +92,12 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
                 due = regular;
         }
     };
+
+    private static DatacenterRequest After(string target, long index) =>
+        index == 0 ? new("GET", target) : new("GET", With(target, $"index={index}&wait={s_wait.TotalSeconds}s")) { Wait = s_wait };
+
+    private static string With(string target, string query) =>
+        $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{query}";
 
     /// <summary>From about 100 ms to about 3 s: a proxy with an old plan sends calls to the wrong places.</summary>
     private static TimeSpan PauseAfter(int failures) => s_shortestPause * (1 << Math.Min(failures, 6)) * (0.5 + Random.Shared.NextDouble());

@@ -36,7 +36,8 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
         }
 
         PlanCluster Confined(PlanCluster cluster) => Passes(RefusalOf(cluster.Tls?.RootsFile) ?? RefusalOf(cluster.Tls?.CertificateFile) ?? RefusalOf(cluster.Tls?.KeyFile))
-            ? cluster with { Endpoints = [.. cluster.Endpoints.Where(endpoint => Passes(RefusalOf(endpoint, plan.Kind)))] }
+            ? cluster.Endpoints.All(endpoint => RefusalOf(endpoint, plan.Kind) is null) ? cluster
+                : cluster with { Endpoints = [.. cluster.Endpoints.Where(endpoint => Passes(RefusalOf(endpoint, plan.Kind)))] }
             : new PlanCluster(cluster.Name) { Protocol = cluster.Protocol };
 
         return plan with
@@ -54,6 +55,7 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
 
     /// <summary>A host name may stand for this machine.</summary>
     private string? RefusalOf(PlanEndpoint endpoint, string kind) => endpoint.Port <= 0 ? RefusalOf(endpoint.Address)
+        : !isReserved(endpoint.Port) ? null
         : (kind == ServiceKinds.MeshGateway && IsForGateways(endpoint.Port)) || (IPAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
         : RefusalOfPort(endpoint.Port);
 

@@ -15,11 +15,12 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private readonly FarEndpoints _endpoints = new(inputs, follow);
     private readonly NamedCertificates _certificates = new(inputs, follow, fence, source.RootChangeSpread);
     private readonly string _id = Uri.EscapeDataString(source.Id);
+    private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     public ProxySetup? Compose(ProxySetup? inUse)
     {
-        Followed planned = inputs.Get("plan", "plan", follow.Blocking($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}", static answer => PlanReader.Read(answer.Span)));
+        Followed planned = inputs.Get("plan", "plan", follow.Plan($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}"));
         Followed trusted = inputs.Get("roots", "roots", follow.Blocking(TrustedRoots.Path, ReadRoots));
         if (planned.Value is not ProxyPlan plan || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
             return null;
@@ -28,18 +29,27 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         {
             if (inputs.Get("agent", "agent", follow.Polled(NodeFacts.Path + _id, NodeFacts.Read, s_factsInterval)).Value is not NodeFacts facts)
                 return null;
-            (plan, hosts) = plan.Kind == ServiceKinds.IngressGateway ? (plan, facts.HostsOf(plan)) : (facts.Expose(plan), hosts);
+            (plan, hosts) = plan.Kind == ServiceKinds.IngressGateway ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
         }
 
         ProxyPlan complete = plan with
         {
             // A proxy that only calls others has no public port.
             Listeners = [.. plan.Listeners.Where(static listener => listener.Port > 0 || listener.SocketPath.Length > 0)],
-            Clusters = [.. plan.Clusters.Select(cluster => _endpoints.Complete(cluster, plan, inUse?.Plan))],
+            Clusters = _endpoints.Complete(plan, inUse?.Plan),
         };
         SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots.Signer, hosts, inUse, out bool isPending);
         // An open port passes the proxy's check, so it must not open before it can take calls.
         return inputs.IsWaiting || (isPending && inUse is null) ? null : new ProxySetup(complete, roots.Pems, certificates);
+    }
+
+    /// <summary>Equal listeners stay the same objects, so that a changed instance is seen as only that.</summary>
+    private ProxyPlan Expose(ProxyPlan plan, NodeFacts facts)
+    {
+        ProxyPlan exposed = facts.Expose(plan);
+        if (!ReferenceEquals(_exposed.Planned, plan.Listeners) || !ReferenceEquals(_exposed.Facts, facts))
+            _exposed = (plan.Listeners, facts, exposed.Listeners);
+        return exposed with { Listeners = _exposed.All };
     }
 
     private static Roots ReadRoots(ReadOnlyMemory<byte> answer)

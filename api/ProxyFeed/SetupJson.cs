@@ -7,7 +7,7 @@ using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>A setup as bytes, to compare it and to keep it. They contain private keys.</summary>
+/// <summary>A setup as bytes, to keep it. They contain private keys.</summary>
 internal static class SetupJson
 {
     public static byte[] Write(ProxySetup setup) => CompactJson.BytesOf(json =>

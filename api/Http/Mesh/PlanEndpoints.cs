@@ -1,7 +1,9 @@
+using System.Security.Cryptography;
 using Praetor.Api.Http.Intentions;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
+using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
@@ -13,6 +15,10 @@ namespace Praetor.Api.Http.Mesh;
 /// <param name="domain">The DNS domain, without dots at its ends.</param>
 public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "consul")
 {
+    private static readonly string[] s_proxyParameters = ["service", "listen", "service-addr", "upstreams"];
+
+    private readonly RecentPlans _recent = new();
+
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
@@ -40,7 +46,16 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             }
         }
 
-        return new ProxyPlanQuery(plan, request.Caller.Authorizer).AnswerAsync(request);
+        return new ProxyPlanQuery(plan, request.Caller.Authorizer) { Subscription = SubscriptionOf(request, plan) }.AnswerAsync(request);
+    }
+
+    private PlanSubscription? SubscriptionOf(ApiRequest request, PlanRequest plan)
+    {
+        if (!request.Query.TryGet("since", out string? since))
+            return null;
+        string[] names = [plan.Datacenter, plan.Node, plan.Id, .. s_proxyParameters.Select(request.Query.Get)];
+        byte[] proxy = SHA256.HashData(CompactJson.BytesOf(json => json.StringList(names)));
+        return new PlanSubscription(Convert.ToHexString(proxy), since, _recent, request.Services.Time);
     }
 
     /// <summary>Reads <c>peer:east/web</c>, or the name of a local service, for which the caller needs the right.</summary>

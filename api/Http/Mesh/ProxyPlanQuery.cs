@@ -3,6 +3,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 
 namespace Praetor.Api.Http.Mesh;
@@ -20,9 +21,17 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
     private long _latestIndex;
     private Authorizer _rights = rights;
 
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.ConfigEntries);
+    // For changes: the plan that the proxy has, if it is known here.
+    private PlannedProxy? _base;
+
+    /// <summary>Set if the proxy asks for changes. Optional.</summary>
+    public PlanSubscription? Subscription { get; init; }
+
+    public override WatchTopic Topic { get; } = WatchTopic.Proxy(plan.Node, plan.Id);
 
     public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) => [.. At(root).Topics.Where(topic => topic != Topic)];
+
+    public override object TopicsVersion(StateRoot root) => At(root).TopicsVersion;
 
     public override long IndexOf(StateRoot root) => At(root).IndexOf(root);
 
@@ -44,19 +53,40 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
-        if ((At(root).Plan ?? ProxyPlanner.Make(root.VisibleTo(_rights), plan).Plan) is not { } found)
+        PlannedProxy current = At(root);
+        if (current.Service is null)
             return ReadOutcome.Refused(404, $"no proxy with ID {GoQuote.Quote(plan.Id)} on node {GoQuote.Quote(plan.Node)}");
-        PlanJson.Write(json, found);
+        if (current.Layout is null && (Subscription is null || !current.HasLayoutOf(Subscription.Since)))
+            current = ProxyPlanner.Make(root.VisibleTo(_rights), plan);
+        if (Subscription is not { } changes)
+        {
+            PlanJson.Write(json, current.Plan!);
+            return ReadOutcome.Found;
+        }
+
+        PlanChanges.Write(json, current, changes.Since, _base);
+        changes.Recent.Put(changes.Proxy, _rights, current, changes.Time);
         return ReadOutcome.Found;
     }
 
     private PlannedProxy At(StateRoot root)
     {
-        if (_latest is null)
-            _latest = ProxyPlanner.Make(root.VisibleTo(_rights), plan);
-        else if (_latestIndex != root.Index)
-            _latest = _latest.At(root.VisibleTo(_rights));
-        _latestIndex = root.Index;
+        if (_latest is not null && _latestIndex == root.Index)
+            return _latest;
+        if (_latest is null && _base is null)
+            _latest = _base = Subscription?.Recent.Take(Subscription.Proxy, _rights, Subscription.Since);
+        StateRoot visible = root.VisibleTo(_rights);
+        (_latest, _latestIndex) = (_latest?.At(visible) ?? ProxyPlanner.Make(visible, plan), root.Index);
+        // Another server may have sent this plan.
+        if (Subscription is { Since.Length: > 0 } && _base is null && _latest.ContentHash == Subscription.Since)
+            _base = _latest.WithoutPlan();
         return _latest;
     }
 }
+
+/// <summary>A request for the changes of a plan.</summary>
+/// <param name="Proxy">Equal for requests that ask for the same plan.</param>
+/// <param name="Since">The version that the proxy has; empty for none.</param>
+/// <param name="Recent">Keeps the plan for the next request.</param>
+/// <param name="Time">Clock.</param>
+internal sealed record PlanSubscription(string Proxy, string Since, RecentPlans Recent, TimeProvider Time);

@@ -84,6 +84,9 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         }
     }
 
+    /// <summary>Takes a plan that differs only in its endpoints.</summary>
+    public void UpdateEndpoints(PlanCluster plan) => Update(plan, Tls, _members);
+
     /// <summary>Returns an instance of this cluster, or of its first member that has one (dataplane 12.5). Null if none is usable.</summary>
     /// <param name="hash">Of the request. Optional.</param>
     /// <param name="original">Where a redirected client wanted to go. Optional.</param>

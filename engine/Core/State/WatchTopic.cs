@@ -82,6 +82,9 @@ public readonly struct WatchTopic : IEquatable<WatchTopic>
     /// <summary>A node; the case of the name does not matter.</summary>
     public static WatchTopic Node(string name) => Named(WatchKind.Node, name);
 
+    /// <summary>The registration of a proxy or gateway.</summary>
+    public static WatchTopic Proxy(string node, string id) => Named(WatchKind.Proxy, $"{node}/{id}");
+
     /// <summary>A name in the catalog, for any kind with names; the case does not matter.</summary>
     public static WatchTopic Named(WatchKind kind, string name) => new(kind, Encoding.UTF8.GetBytes(name.ToLowerInvariant()));
 

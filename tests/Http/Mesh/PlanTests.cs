@@ -1,10 +1,13 @@
+using System.Text;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.ConfigEntries;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Mesh;
@@ -88,6 +91,39 @@ public sealed class PlanTests : IAsyncLifetime
 
             Assert.Equal(_server.Runtime.Root.Index, (await waiting).Index);
         }
+    }
+
+    [Fact]
+    public async Task A_proxy_that_asks_for_changes_gets_only_the_changed_endpoint()
+    {
+        const string Plan = "/v1/internal/mesh/plan/web-proxy?node=n1";
+        var copy = new PlanCopy();
+        Reply first = await _server.GetAsync($"{Plan}&since=");
+        copy.Apply(Encoding.UTF8.GetBytes(first.Body));
+        await RegisterAsync("api", "critical", "");
+
+        Reply second = await _server.GetAsync($"{Plan}&since={copy.Version}&index={first.Index}");
+
+        Assert.DoesNotContain("local_app", second.Body, StringComparison.Ordinal);
+        Assert.Equal((await _server.GetAsync(Plan)).Body.TrimEnd(), MeshState.Json(copy.Apply(Encoding.UTF8.GetBytes(second.Body))));
+    }
+
+    [Fact]
+    public async Task A_wait_follows_entries_that_the_plan_came_to_depend_on_without_changing()
+    {
+        const string Plan = "/v1/internal/mesh/plan/web-proxy?node=n1";
+        async Task RedirectAsync(string from, string to) => Assert.Equal("true", (await _server.PutAsync(
+            "/v1/config", $$"""{"Kind": "service-resolver", "Name": "{{from}}", "Redirect": {"Service": "{{to}}"} }""")).Body);
+        await RedirectAsync("api", "db");
+        await RedirectAsync("between", "db");
+        Task<Reply> waiting = _server.GetAsync($"{Plan}&index={(await _server.GetAsync(Plan)).Index}");
+        while (_server.Runtime.Watches.Count == 0)
+            await Task.Yield();
+
+        await RedirectAsync("api", "between");
+        await RedirectAsync("between", "elsewhere");
+
+        Assert.Contains("elsewhere.default", (await waiting).Body, StringComparison.Ordinal);
     }
 
     private async Task RegisterAsync(string service, string status, string proxy) => Assert.Equal(200, (await _server.PutAsync("/v1/catalog/register", $$$"""

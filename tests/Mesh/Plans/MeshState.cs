@@ -21,6 +21,9 @@ internal sealed class MeshState
 
     public StateRoot Root => _state.Root with { CertificateAuthority = new CertificateAuthority { ClusterId = "td", Roots = [new AuthorityRoot { Id = "aa:bb", IsActive = true }], RootsIndex = 1 } };
 
+    /// <summary>What the last write has changed.</summary>
+    public ChangeSet Changes => _state.Changes;
+
     public void Write(string entry) => _state.Write(entry);
 
     public void Apply(CommandBuffer command) => Assert.True(_state.Apply(command).IsApplied);

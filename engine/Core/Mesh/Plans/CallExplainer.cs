@@ -206,7 +206,11 @@ public sealed class CallExplainer
         return new CallPart(service.Name.Id, percent, isFailover, arrives, $"Behind its mesh gateways, the intentions of peer {service.Name.Peer} decide", [.. Shown(service.Instances, null)]);
     }
 
-    private PeerService Imported(TargetName name) => new(name, PeerService.TrustIn(_root, name.Peer), _root.OfPeer(name.Peer).Catalog.EndpointsOf(name.Service));
+    private PeerService Imported(TargetName name)
+    {
+        ServiceView view = _root.OfPeer(name.Peer).Catalog.EndpointsOf(name.Service);
+        return new(name, PeerService.TrustIn(_root, name.Peer), PeerService.MetaOf(view), view);
+    }
 
     /// <summary>A call from a peer is never passed on to a peer (dataplane 7.1).</summary>
     private bool IsInPeer(ChainTarget target) => target.Name.Peer.Length > 0 && _call.SourcePeer.Length == 0;

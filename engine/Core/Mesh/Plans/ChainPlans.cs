@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Sets;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -111,8 +112,8 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         if (IsExported)
             tls = DiscoveryChain.HasRequests(chain.Protocol) ? tls with { Certificate = MeshGatewayPlanner.Certificate } : null;
         if (target.Name.Datacenter == builder.Request.Datacenter)
-            return cluster with { Endpoints = builder.Endpoints(target.Name.Service, target.Subset), Tls = tls };
+            return cluster with { Source = new ServiceEndpoints(target.Name.Service, target.Subset), Tls = tls };
         var remote = new PlanRemote(target.Name.Datacenter, target.Name.Service, target.Subset, target.MeshGatewayMode);
-        return cluster with { Endpoints = target.MeshGatewayMode == "local" ? builder.MeshGateways() : [], Remote = remote, Tls = tls };
+        return cluster with { Source = target.MeshGatewayMode == "local" ? new MeshGatewayEndpoints() : null, Remote = remote, Tls = tls };
     }
 }

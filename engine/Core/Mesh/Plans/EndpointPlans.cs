@@ -1,5 +1,6 @@
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -12,17 +13,16 @@ internal static class EndpointPlans
     /// <summary>Returns the endpoints of all instances of a subset, the unhealthy ones included.</summary>
     /// <param name="view">The instances. Optional.</param>
     /// <param name="subset">The subset; null for all.</param>
-    public static IReadOnlyList<PlanEndpoint> Of(ServiceView? view, ResolverSubset? subset)
-    {
-        if (view is null)
-            return [];
-        string key = $"endpoints {subset?.OnlyPassing} {subset?.Filter}";
-        return view.Derived.Find<PlanEndpoint[]>(key) ?? view.Derived.Keep(key, Make(view, subset));
-    }
+    public static EndpointSet Of(ServiceView? view, ResolverSubset? subset) => Shared(
+        view, $"endpoints {subset?.OnlyPassing} {subset?.Filter}", all => Select(all, subset).Select(instance => Of(instance, subset)));
 
     /// <summary>Returns the endpoints of the terminating gateways among instances. They lead to all subsets of a service, and select the instances themselves.</summary>
-    public static IReadOnlyList<PlanEndpoint> OfGateways(ServiceView? view) => view is null ? []
-        : view.Derived.Find<PlanEndpoint[]>("gateways") ?? view.Derived.Keep<PlanEndpoint[]>("gateways", [.. view.Instances.Where(IsGateway).Select(static instance => Of(instance, null))]);
+    public static EndpointSet OfGateways(ServiceView? view) =>
+        Shared(view, "gateways", static all => all.Instances.Where(IsGateway).Select(static instance => Of(instance, null)));
+
+    /// <summary>Returns the endpoints of a peer's service.</summary>
+    public static EndpointSet OfImports(ServiceView? view) =>
+        Shared(view, "imports", static all => all.Instances.Where(PeerService.IsOnNetwork).Select(static instance => Of(instance, null)));
 
     /// <summary>Returns the instances that lead to a subset.</summary>
     public static IEnumerable<ServiceInstance> Select(ServiceView view, ResolverSubset? subset, RegexUse? regexes = null)
@@ -32,7 +32,8 @@ internal static class EndpointPlans
         return view.Instances.Where(instance => IsGateway(instance) || filter?.Matches(instance) == true);
     }
 
-    private static PlanEndpoint[] Make(ServiceView view, ResolverSubset? subset) => [.. Select(view, subset).Select(instance => Of(instance, subset))];
+    private static EndpointSet Shared(ServiceView? view, string key, Func<ServiceView, IEnumerable<PlanEndpoint>> make) =>
+        view is null ? EndpointSet.Empty : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of(make(view)));
 
     private static bool IsGateway(ServiceInstance instance) => instance.Service.Kind == ServiceKinds.TerminatingGateway;
 

@@ -53,7 +53,8 @@ internal sealed class IngressPlanner(PlanBuilder builder, ServiceRecord registra
 
     /// <summary>The chain of a service, or those of all services with the protocol of the listener.</summary>
     private IEnumerable<DiscoveryChain> ChainsOf(IngressService service, string protocol) => service.Name == HostNames.Wildcard
-        ? builder.VirtualAddresses().Where(address => builder.Instances(address.Service, inMesh: true) is not null).Select(address => builder.Compile(address.Service)).OfType<DiscoveryChain>().Where(chain => chain.Protocol == protocol)
+        ? builder.VirtualAddresses().Where(address => builder.AboutEndpoints(address.Service, static _ => "") is not null)
+            .Select(address => builder.Compile(address.Service)).OfType<DiscoveryChain>().Where(chain => chain.Protocol == protocol)
         : builder.Compile(service.Name) is { } only ? [only] : [];
 
     private ChainPlans PlansOf(DiscoveryChain chain, IngressGateway entry, IngressService service)

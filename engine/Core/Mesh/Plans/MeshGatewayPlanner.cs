@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
 
@@ -33,8 +34,10 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
             AddFederatedServers();
         builder.ForEachImport((name, _) =>
         {
-            if (builder.Peers.Find(name) is { Meta: { } meta } imported)
-                Pass(meta.Sni, imported.Endpoints);
+            if (builder.Peers.Find(name) is not { Meta: { } meta })
+                return;
+            var source = new ImportedEndpoints(name.Service, name.Peer, UsesLocalGateways: false);
+            builder.Add(new PlanCluster(meta.Sni) { ConnectTimeoutNs = config.ConnectTimeoutNs(), Source = source });
         });
         AddServers(builder.Peerings());
         config.Listen(builder, [.. _entrances, new PlanEntrance { IsByServerName = true }]);
@@ -105,6 +108,6 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
         {
             ConnectTimeoutNs = config.ConnectTimeoutNs(resolver),
             LoadBalancer = resolver?.LoadBalancer is { IsHashBased: false } balancer ? balancer : null,
-            Endpoints = builder.Endpoints(service, definition),
+            Source = new ServiceEndpoints(service, definition),
         });
 }

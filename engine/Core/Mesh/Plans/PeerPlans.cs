@@ -1,6 +1,7 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Peering;
@@ -17,16 +18,17 @@ internal sealed class PeerPlans(PlanBuilder builder)
     public IReadOnlyList<PlanPeer> Trusted => [.. _trusted.Values];
 
     /// <summary>Finds a service of a peer.</summary>
-    public PeerService Find(TargetName name) => new(name, TrustIn(name.Peer), (ServiceView?)builder.Ask(new InstancesRead(name.Service, inMesh: true, name.Peer)));
+    public PeerService Find(TargetName name) =>
+        new(name, TrustIn(name.Peer), (PeerMeta?)builder.AboutEndpoints(name.Service, PeerService.MetaOf, name.Peer));
 
     /// <summary>Returns the peers whose calls can arrive at a service.</summary>
     public string[] CallersOf(string service)
     {
         if (_importers.TryGetValue(service, out string[]? known))
             return known;
-        // A wait keeps its topics, and an export to a peer without roots does not end it. So peerings are watched from the start.
-        TrustIn("");
-        var importers = (Importers)builder.Ask(new ImportersRead(new ChainRequest(service, builder.Request.Datacenter, builder.TrustDomain)))!;
+        bool hasExports = builder.Find(ExportedServices.Description, ExportedServices.Default) is not null;
+        var chain = new ChainRequest(service, builder.Request.Datacenter, builder.TrustDomain);
+        var importers = (Importers)builder.Ask(new ImportersRead(chain, hasExports))!;
         return _importers[service] = Recognized(importers.Peers);
     }
 
@@ -69,8 +71,7 @@ internal sealed class PeerPlans(PlanBuilder builder)
 
         return cluster with
         {
-            // Healthy local gateways must not hide from a failover that the peer has none.
-            Endpoints = gatewayMode != "local" ? service.Endpoints : Array.Exists(service.Endpoints, static endpoint => endpoint.IsHealthy) ? builder.MeshGateways() : [],
+            Source = new ImportedEndpoints(service.Name.Service, service.Name.Peer, UsesLocalGateways: gatewayMode == "local"),
             Tls = builder.TlsIntoMesh(meta.Sni, caller, meta.SpiffeIds) with { Peer = service.Name.Peer },
         };
     }

@@ -1,7 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
@@ -13,25 +12,25 @@ using Praetor.Core.State.Replication;
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>What the planners of all kinds of proxies share: questions to the state, which are noted, and the parts of the plan so far. Use once.</summary>
-internal sealed class PlanBuilder : IConfigEntries
+internal sealed class PlanBuilder : PlanReads, IConfigEntries
 {
     private readonly StateRoot _root;
     private readonly Authorizer _rights;
-    private readonly List<PlanAnswer> _answers = [];
     private readonly Dictionary<(EntryKind Kind, string Name), ConfigEntry?> _entries = [];
-    private readonly SortedList<string, PlanCluster> _clusters = new(StringComparer.Ordinal);
-    private readonly SortedList<string, PlanListener> _listeners = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, PlanCluster> _clusters = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, PlanListener> _listeners = new(StringComparer.Ordinal);
     private readonly SortedList<string, JwtProvider> _providers = new(StringComparer.Ordinal);
     private readonly List<string> _problems = [];
+    private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
 
     public PlanBuilder(StateRoot root, PlanRequest request)
+        : base(root)
     {
         (_root, Request, _rights) = (root, request, root.Viewer?.Rights ?? Authorizer.Everything);
         Registration = request.Unregistered ?? (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id, _rights));
         Ask(new AuthorityRead());
         TrustDomain = root.CertificateAuthority.TrustDomain;
         Mesh = this.Find(MeshSettings.Description, MeshSettings.Mesh);
-        Ask(new EntryKindRead(TerminatingGateway.Description));
     }
 
     public PlanRequest Request { get; }
@@ -47,8 +46,6 @@ internal sealed class PlanBuilder : IConfigEntries
     public MeshSettings? Mesh { get; }
 
     public PeerPlans Peers => field ??= new PeerPlans(this);
-
-    public IReadOnlyList<PlanAnswer> Answers => _answers;
 
     /// <inheritdoc/>
     public ConfigEntry? FindAny(EntryKind kind, string name)
@@ -84,28 +81,12 @@ internal sealed class PlanBuilder : IConfigEntries
         return false;
     }
 
-    /// <summary>Returns the instances of a service, or its endpoints in the mesh. Null if there are none.</summary>
-    public ServiceView? Instances(string service, bool inMesh) => (ServiceView?)Ask(new InstancesRead(service, inMesh));
-
-    /// <summary>Returns the endpoints of a service or subset, with those of the terminating gateways that lead to it.</summary>
-    public IReadOnlyList<PlanEndpoint> Endpoints(string service, ResolverSubset? subset)
-    {
-        IReadOnlyList<PlanEndpoint> own = EndpointPlans.Of(Instances(service, inMesh: true), subset);
-        return _root.ConfigEntries.TerminatingGateways.IsEmpty ? own : [.. own, .. GatewaysTo(service)];
-    }
-
-    /// <summary>Returns the endpoints of the terminating gateways that lead to a service.</summary>
-    public IEnumerable<PlanEndpoint> GatewaysTo(string service)
-    {
-        GatewayLinks links = _root.ConfigEntries.TerminatingGateways;
-        IEnumerable<GatewayLink> found = links.To(service);
-        if (links.ToAll.Count > 0 && (Instances(service, inMesh: false) is { } instances ? GatewayServices.IsOutsideMesh(instances) : this.Find(ServiceDefaults.Description, service)?.Destination is not null))
-            found = found.Concat(links.ToAll);
-        return found.Select(static link => link.Gateway).Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(gateway => EndpointPlans.OfGateways(Instances(gateway, inMesh: false)));
-    }
+    /// <summary>Returns a fact about the mesh endpoints of a service; null without any. Only its change makes a new plan.</summary>
+    public object? AboutEndpoints(string service, Func<ServiceView, object?> fact, string peer = "") =>
+        Ask(new InstancesRead(service, inMesh: true, peer, fact));
 
     /// <summary>Returns what <c>*</c> stands for in a terminating gateway.</summary>
-    public IEnumerable<string> OutsideMesh() => ServicesWith("outside the mesh", GatewayServices.IsOutsideMesh)
+    public IEnumerable<string> OutsideMesh() => ((Sequence<string>)Ask(ServiceNamesRead.OutsideMesh)!).Items
         .Union(GatewayServices.Destinations(this).Where(MayRead), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Visits the other datacenters with their mesh gateways.</summary>
@@ -126,10 +107,10 @@ internal sealed class PlanBuilder : IConfigEntries
     /// <summary>Visits the services in the meshes of all peers, with their addresses.</summary>
     public void ForEachImport(Action<TargetName, VirtualIp> visit)
     {
-        Ask(new VirtualAddressesRead());
+        var imported = (Sequence<VirtualIp>)Ask(new ImportedAddressesRead())!;
         if (_root.Peerings.Count == 0 || _root.Viewer?.SeesImports() == false)
             return;
-        foreach ((_, VirtualIp address) in _root.Catalog.VirtualIps.ByService.Scan([]))
+        foreach (VirtualIp address in imported.Items)
         {
             if (PeeringTable.Unqualified(address.Service) is (string peer, string service))
                 visit(TargetName.InPeer(service, peer), address);
@@ -141,22 +122,6 @@ internal sealed class PlanBuilder : IConfigEntries
     {
         Ask(new PeeringsRead());
         return _root.Peerings.All();
-    }
-
-    /// <summary>Returns the endpoints of the local mesh gateways.</summary>
-    public PlanEndpoint[] MeshGateways() =>
-        [.. ServicesWith("mesh gateways", static instance => instance.Kind == ServiceKinds.MeshGateway).SelectMany(gateway => EndpointPlans.Of(Instances(gateway, inMesh: false), null))];
-
-    /// <summary>Returns the names of all services with such an instance. They are collected once for each change of the catalog.</summary>
-    /// <param name="instances">Names the kind of instances, for the collected list.</param>
-    /// <param name="isWanted">Selects the instances.</param>
-    public IReadOnlyList<string> ServicesWith(string instances, Func<ServiceRecord, bool> isWanted)
-    {
-        Ask(new ServiceNamesRead());
-        string key = $"names of {instances}";
-        return _root.Catalog.ServicesDerived.Find<string[]>(key)
-            ?? _root.Catalog.ServicesDerived.Keep<string[]>(key, [.. _root.Catalog.Services().Where(isWanted).Select(static service => service.Name)
-                .Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]);
     }
 
     /// <summary>Compiles a discovery chain, as far as the caller may read it. A refusal becomes a problem of the plan.</summary>
@@ -194,14 +159,15 @@ internal sealed class PlanBuilder : IConfigEntries
         }
     }
 
-    /// <summary>Returns a test for the services that another one may call. An intention with rules for single requests counts as well.</summary>
-    public Func<string, bool> CallsOf(string service)
+    /// <summary>Returns the services that another one may call, sorted by name. The caller may not see all of them.</summary>
+    public IEnumerable<string> CallableBy(string service)
     {
-        var first = new Dictionary<string, Intention>(StringComparer.OrdinalIgnoreCase);
-        foreach (Intention intention in IntentionMatches.OfSource(this, service))
-            first.TryAdd(intention.DestinationName, intention);
-        Intention? forAll = first.GetValueOrDefault(ServiceIntentions.Wildcard);
-        return destination => (first.GetValueOrDefault(destination) ?? forAll) is { } intention ? intention.Permissions is not null || intention.Allows : Request.AllowsByDefault;
+        var calls = (Calls)Ask(new CallsRead(service, Request.AllowsByDefault))!;
+        if (!calls.PassesOthers)
+            return calls.Exceptions.Items;
+        var denied = calls.Exceptions.Items.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        Ask(new VirtualAddressesRead());
+        return _root.Catalog.VirtualIps.All().Select(static address => address.Service).Where(name => !denied.Contains(name));
     }
 
     /// <summary>Returns all subsets of a service, and first the one for calls without a subset: the default one, or null for all instances.</summary>
@@ -229,7 +195,7 @@ internal sealed class PlanBuilder : IConfigEntries
 
     public void AddProblem(string text)
     {
-        if (!_problems.Contains(text))
+        if (_reported.Add(text))
             _problems.Add(text);
     }
 
@@ -265,15 +231,4 @@ internal sealed class PlanBuilder : IConfigEntries
         AddProblem("access logs to a file can only be set in proxy-defaults");
         return false;
     }
-
-    /// <summary>Asks the state, and notes the answer.</summary>
-    public object? Ask(PlanRead read)
-    {
-        object? answer = read.Ask(_root);
-        _answers.Add(new PlanAnswer(read, answer));
-        return answer;
-    }
 }
-
-/// <summary>A question with the answer that a plan was made from.</summary>
-internal readonly record struct PlanAnswer(PlanRead Read, object? Answer);

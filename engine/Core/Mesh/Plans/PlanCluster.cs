@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Sets;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -14,6 +15,9 @@ public sealed record PlanCluster(string Name)
 
     /// <summary>The instances, in the order of the catalog.</summary>
     public IReadOnlyList<PlanEndpoint> Endpoints { get; init; } = [];
+
+    /// <summary>Set by planners in place of <see cref="Endpoints"/>, if these follow the catalog. Finished plans have none.</summary>
+    internal EndpointSource? Source { get; init; }
 
     /// <summary>Names of other clusters: the first one with a healthy instance is used.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
@@ -67,6 +68,19 @@ public static class PlanJson
         Part(json, "RateLimit"u8, InstanceRate.Fields, rates);
         json.EndObject();
     }
+
+    /// <summary>Writes endpoints as an array.</summary>
+    internal static void Write(GoJsonWriter json, ReadOnlySpan<PlanEndpoint> endpoints)
+    {
+        json.BeginArray();
+        foreach (PlanEndpoint endpoint in endpoints)
+            Write(json, endpoint);
+        json.EndArray();
+    }
+
+    /// <summary>Returns 128 bits of the hash of what is written, as text.</summary>
+    internal static string HashOf(Action<GoJsonWriter> write) =>
+        Convert.ToHexStringLower(SHA256.HashData(CompactJson.BytesOf(write)).AsSpan(0, 16));
 
     private static void Write(GoJsonWriter json, PlanListener listener)
     {
@@ -188,15 +202,17 @@ public static class PlanJson
         Part(json, "LoadBalancer"u8, LoadBalancer.Fields, cluster.LoadBalancer);
         Part(json, "Limits"u8, UpstreamLimits.Fields, cluster.Limits);
         Part(json, "PassiveHealthCheck"u8, PassiveHealthCheck.Fields, cluster.PassiveHealthCheck);
-        Items(json, "Endpoints"u8, cluster.Endpoints, static (json, endpoint) =>
-        {
-            json.BeginObject();
-            json.Member("Address"u8, endpoint.Address);
-            json.MemberIfNotZero("Port"u8, endpoint.Port);
-            json.Member("Healthy"u8, endpoint.IsHealthy);
-            json.Member("Weight"u8, endpoint.Weight);
-            json.EndObject();
-        });
+        Items(json, "Endpoints"u8, cluster.Endpoints, Write);
+        json.EndObject();
+    }
+
+    private static void Write(GoJsonWriter json, PlanEndpoint endpoint)
+    {
+        json.BeginObject();
+        json.Member("Address"u8, endpoint.Address);
+        json.MemberIfNotZero("Port"u8, endpoint.Port);
+        json.Member("Healthy"u8, endpoint.IsHealthy);
+        json.Member("Weight"u8, endpoint.Weight);
         json.EndObject();
     }
 

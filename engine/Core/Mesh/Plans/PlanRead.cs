@@ -4,26 +4,99 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.Gateways;
 
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>A question to the state. A plan stays as it is while all its questions have the same answers. Immutable.</summary>
 internal abstract class PlanRead
 {
-    /// <summary>Changes of this topic may change the answer.</summary>
-    public abstract WatchTopic Topic { get; }
+    /// <summary>Adds the topics whose changes may change an answer.</summary>
+    public abstract void AddTopics(object? answer, HashSet<WatchTopic> topics);
 
-    /// <summary>The answer. Answers are compared with Equals.</summary>
+    /// <summary>The answer.</summary>
     public abstract object? Ask(StateRoot root);
+
+    /// <summary>True if another state gives the same answer, with the same topics.</summary>
+    public virtual bool Holds(object? answer, StateRoot root) => Equals(Ask(root), answer);
 
     /// <summary>Index of the last change that may have changed the answer.</summary>
     public abstract long IndexOf(StateRoot root);
+
+    protected static WatchTopic Upstream(string service) => WatchTopic.Named(WatchKind.Upstream, service);
+}
+
+/// <summary>A question with the answer that a plan was made from.</summary>
+internal readonly record struct PlanAnswer(PlanRead Read, object? Answer)
+{
+    public static bool Hold(PlanAnswer[] answers, StateRoot root, bool hasSameEntries)
+    {
+        foreach ((PlanRead read, object? answer) in answers)
+        {
+            if (!(hasSameEntries && read is EntriesRead) && !read.Holds(answer, root))
+                return false;
+        }
+
+        return true;
+    }
+
+    public static long IndexOf(PlanAnswer[] answers, StateRoot root)
+    {
+        long index = 0;
+        foreach (PlanAnswer answer in answers)
+            index = Math.Max(index, answer.Read.IndexOf(root));
+        return index;
+    }
+
+    public static HashSet<WatchTopic> TopicsOf(PlanAnswer[] answers)
+    {
+        var topics = new HashSet<WatchTopic>();
+        // Single entries come last, because the topic of an upstream covers most of them.
+        foreach (bool isLast in (ReadOnlySpan<bool>)[false, true])
+        {
+            foreach ((PlanRead read, object? answer) in answers)
+            {
+                if ((read is SingleEntryRead) == isLast)
+                    read.AddTopics(answer, topics);
+            }
+        }
+
+        return topics;
+    }
+}
+
+/// <summary>Asks one state, and notes the answers. Use once.</summary>
+internal class PlanReads(StateRoot root)
+{
+    private readonly List<PlanAnswer> _answers = [];
+
+    public PlanAnswer[] Answers => [.. _answers];
+
+    /// <summary>Asks the state, and notes the answer.</summary>
+    public object? Ask(PlanRead read)
+    {
+        object? answer = read.Ask(root);
+        _answers.Add(new PlanAnswer(read, answer));
+        return answer;
+    }
+
+    /// <summary>Returns the instances of a service, or its endpoints in the mesh. Null if there are none.</summary>
+    public ServiceView? Instances(string service, bool inMesh) => (ServiceView?)Ask(new InstancesRead(service, inMesh));
+}
+
+/// <summary>A list as an answer, compared item by item.</summary>
+internal sealed record Sequence<T>(T[] Items) where T : class
+{
+    public bool Equals(Sequence<T>? other) => ReferenceEquals(this, other) || (other is not null && Items.SequenceEqual(other.Items));
+
+    public override int GetHashCode() => Items.Length;
 }
 
 /// <summary>The registration of the proxy. One that the caller may not know of is missing, with the index of a missing one.</summary>
 internal sealed class RegistrationRead(string node, string id, Authorizer rights) : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Named(WatchKind.NodeWithoutChecks, node);
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Proxy(node, id));
 
     public override object? Ask(StateRoot root) => Find(root);
 
@@ -33,56 +106,151 @@ internal sealed class RegistrationRead(string node, string id, Authorizer rights
 }
 
 /// <summary>The instances of a service, or its endpoints in the mesh, with their checks. Null if there are none.</summary>
-internal sealed class InstancesRead(string service, bool inMesh, string peer = "") : PlanRead
+/// <param name="service">The service.</param>
+/// <param name="inMesh">True for its endpoints in the mesh.</param>
+/// <param name="peer">Its peer. Optional.</param>
+/// <param name="fact">Makes the answer from the instances, if only that much of them counts. Optional.</param>
+internal sealed class InstancesRead(string service, bool inMesh, string peer = "", Func<ServiceView, object?>? fact = null) : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Named(inMesh ? WatchKind.Endpoints : WatchKind.Service, service).OfPeer(peer);
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) =>
+        topics.Add((inMesh ? Upstream(service) : WatchTopic.Service(service)).OfPeer(peer));
 
-    public override object? Ask(StateRoot root) => ViewOf(root) is { Instances.Length: > 0 } view ? view : null;
+    public override object? Ask(StateRoot root) =>
+        ViewOf(root) is not { Instances.Length: > 0 } view ? null : fact is null ? view : fact(view);
 
     public override long IndexOf(StateRoot root) => ViewOf(root).Index;
 
     private ServiceView ViewOf(StateRoot root) => inMesh ? root.OfPeer(peer).Catalog.EndpointsOf(service) : root.OfPeer(peer).Catalog.Service(service);
 }
 
-/// <summary>What is computed from config entries. All of them have one topic, because a plan depends on hundreds.</summary>
+/// <summary>What is computed from config entries. A deleted entry leaves no index, so all have that of the table.</summary>
 internal abstract class EntriesRead : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.ConfigEntries);
-
     public override long IndexOf(StateRoot root) => root.ConfigEntries.Index;
+
+    protected static WatchTopic Entry(EntryKind kind, string name) => WatchTopic.Named(WatchKind.ConfigEntry, $"{kind.Name}/{name}");
+
+    protected static WatchTopic Entries(EntryKind kind) => WatchTopic.Named(WatchKind.ConfigEntryKind, kind.Name);
 }
 
 /// <summary>A discovery chain.</summary>
 internal sealed class ChainRead(ChainRequest request) : EntriesRead
 {
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
+    {
+        foreach (EntryRead read in ((CompiledChain)answer!).Reads)
+            topics.Add(EntryTable.WakesCallers(read.Kind.Name) ? Upstream(read.Name) : Entry(read.Kind, read.Name));
+    }
+
     public override object Ask(StateRoot root) => root.ConfigEntries.Compile(request);
+
+    /// <summary>An equal chain may lead through other entries.</summary>
+    public override bool Holds(object? answer, StateRoot root)
+    {
+        CompiledChain before = (CompiledChain)answer!, now = root.ConfigEntries.Compile(request);
+        if (ReferenceEquals(before, now))
+            return true;
+        bool isSame = before.Equals(now) && before.Reads.Count == now.Reads.Count;
+        for (int i = 0; isSame && i < now.Reads.Count; i++)
+            isSame = before.Reads[i].Kind == now.Reads[i].Kind && before.Reads[i].Name == now.Reads[i].Name;
+        return isSame;
+    }
 }
 
 /// <summary>One config entry.</summary>
 internal sealed class SingleEntryRead(EntryKind kind, string name) : EntriesRead
 {
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
+    {
+        if (!EntryTable.WakesCallers(kind.Name) || !topics.Contains(Upstream(name)))
+            topics.Add(Entry(kind, name));
+    }
+
     public override object? Ask(StateRoot root) => root.ConfigEntries.FindAny(kind, name);
 }
 
 /// <summary>All config entries of a kind.</summary>
 internal sealed class EntryKindRead(EntryKind kind) : EntriesRead
 {
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Entries(kind));
+
     public override object Ask(StateRoot root) => root.ConfigEntries.IndexOf(kind.Name);
 }
 
-/// <summary>The peers whose calls can arrive at a service.</summary>
-internal sealed class ImportersRead(ChainRequest service) : EntriesRead
+/// <summary>The terminating gateways that name a service, and those for all services. Null if there are none.</summary>
+internal sealed class GatewaysRead(string service) : EntriesRead
 {
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
+    {
+        topics.Add(Upstream(service));
+        topics.Add(Upstream(HostNames.Wildcard));
+    }
+
+    public override object? Ask(StateRoot root)
+    {
+        GatewayLinks links = root.ConfigEntries.TerminatingGateways;
+        return links.To(service).Count + links.ToAll.Count == 0 ? null : (NamesOf(links.To(service)), NamesOf(links.ToAll));
+    }
+
+    private static Sequence<string> NamesOf(IReadOnlyList<GatewayLink> links) => new([.. links.Select(static link => link.Gateway)]);
+}
+
+/// <summary>What a service may call: all services or none, but for some exceptions.</summary>
+internal sealed record Calls(bool PassesOthers, Sequence<string> Exceptions);
+
+/// <summary>The <see cref="Calls"/> of a service. An intention with rules for single requests lets calls pass.</summary>
+internal sealed class CallsRead(string service, bool allowsByDefault) : EntriesRead
+{
+    private const string Any = ServiceIntentions.Wildcard;
+
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
+    {
+        topics.Add(Entry(ServiceIntentions.Description, Any));
+        topics.Add(TopicOf(service, passes: true));
+        topics.Add(TopicOf(service, passes: false));
+        topics.Add(TopicOf(Any, !((Calls)answer!).PassesOthers));
+    }
+
+    public override object Ask(StateRoot root)
+    {
+        IntentionSources sources = root.ConfigEntries.Sources;
+        bool others = sources.Passes(service, Any) ?? sources.Passes(Any, Any) ?? allowsByDefault;
+        IEnumerable<string> exceptions = sources.Of(Any, !others).Where(name => sources.Passes(service, name) is null)
+            .Concat(sources.Of(service, !others)).Where(static name => name != Any);
+        return new Calls(others, new([.. exceptions.OrderBy(CatalogKey.Lower, StringComparer.Ordinal)]));
+    }
+
+    private static WatchTopic TopicOf(string source, bool passes) =>
+        WatchTopic.Named(WatchKind.IntentionSource, IntentionSources.TopicOf(source, passes));
+}
+
+/// <summary>The peers whose calls can arrive at a service.</summary>
+internal sealed class ImportersRead(ChainRequest service, bool hasExports) : EntriesRead
+{
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
+    {
+        if (!hasExports)
+            return;
+        // The chain of any exported service may come to lead here.
+        topics.Add(Entries(ServiceRouter.Description));
+        topics.Add(Entries(ServiceSplitter.Description));
+        topics.Add(Entries(ServiceResolver.Description));
+    }
+
     public override object Ask(StateRoot root) => Importers.Reaching(root.ConfigEntries, service);
 }
 
-/// <summary>All peerings.</summary>
-internal class PeeringsRead : PlanRead
+/// <summary>What has the topic of one table.</summary>
+internal abstract class TableRead(WatchTable table) : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.Peerings);
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Table(table));
 
-    public override object? Ask(StateRoot root) => root.Peerings.Index;
+    public override object? Ask(StateRoot root) => IndexOf(root);
+}
 
+/// <summary>All peerings.</summary>
+internal class PeeringsRead() : TableRead(WatchTable.Peerings)
+{
     public override long IndexOf(StateRoot root) => root.Peerings.Index;
 }
 
@@ -93,41 +261,62 @@ internal sealed class PeerTrustRead(string peer, bool mustOwnDomain = false) : P
 }
 
 /// <summary>Trust domain and roots.</summary>
-internal sealed class AuthorityRead : PlanRead
+internal sealed class AuthorityRead() : TableRead(WatchTable.CertificateAuthority)
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.CertificateAuthority);
-
     public override object Ask(StateRoot root) => (root.CertificateAuthority.TrustDomain, root.CertificateAuthority.RootsIndex);
 
     public override long IndexOf(StateRoot root) => root.CertificateAuthority.RootsIndex;
 }
 
 /// <summary>The virtual addresses of all services.</summary>
-internal sealed class VirtualAddressesRead : PlanRead
+internal sealed class VirtualAddressesRead() : TableRead(WatchTable.VirtualIps)
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.VirtualIps);
+    public override long IndexOf(StateRoot root) => root.Catalog.VirtualIps.Index;
+}
 
-    public override object Ask(StateRoot root) => root.Catalog.VirtualIps.Index;
+/// <summary>The virtual addresses of one service, or null.</summary>
+internal sealed class VirtualAddressRead(string service) : PlanRead
+{
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Upstream(service));
+
+    public override object? Ask(StateRoot root) => root.Catalog.VirtualIps.Find(service) is { } found ? found with { Uses = 0 } : null;
 
     public override long IndexOf(StateRoot root) => root.Catalog.VirtualIps.Index;
 }
 
-/// <summary>The names of all services, with their kinds.</summary>
-internal sealed class ServiceNamesRead : PlanRead
+/// <summary>The virtual addresses of the services of all peers.</summary>
+internal sealed class ImportedAddressesRead : PlanRead
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.Services);
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Upstream(VirtualIps.ImportsTopic));
 
-    public override object Ask(StateRoot root) => root.Catalog.ServicesDerived;
+    public override object Ask(StateRoot root) =>
+        new Sequence<VirtualIp>([.. root.Catalog.VirtualIps.Imported().Select(static address => address with { Uses = 0 })]);
+
+    public override long IndexOf(StateRoot root) => root.Catalog.VirtualIps.Index;
+}
+
+/// <summary>The names of all services with some kind of instance. They are collected once for each change of the catalog.</summary>
+internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<ServiceRecord, bool> isWanted) : PlanRead
+{
+    public static readonly ServiceNamesRead OutsideMesh =
+        new("names outside the mesh", WatchTopic.Table(WatchTable.Services), GatewayServices.IsOutsideMesh);
+
+    public static readonly ServiceNamesRead MeshGateways = new(
+        "names of mesh gateways",
+        WatchTopic.Named(WatchKind.Proxy, ServiceKinds.MeshGateway),
+        static each => each.Kind == ServiceKinds.MeshGateway);
+
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(topic);
+
+    public override object Ask(StateRoot root) => root.Catalog.ServicesDerived.Find<Sequence<string>>(key)
+        ?? root.Catalog.ServicesDerived.Keep(key, new Sequence<string>([.. root.Catalog.Services().Where(isWanted)
+            .Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]));
 
     public override long IndexOf(StateRoot root) => root.Catalog.ServicesIndex;
 }
 
 /// <summary>The mesh gateways of all datacenters.</summary>
-internal sealed class FederationStatesRead : PlanRead
+internal sealed class FederationStatesRead() : TableRead(WatchTable.FederationStates)
 {
-    public override WatchTopic Topic => WatchTopic.Table(WatchTable.FederationStates);
-
-    public override object Ask(StateRoot root) => root.FederationStates.Index;
-
     public override long IndexOf(StateRoot root) => root.FederationStates.Index;
 }

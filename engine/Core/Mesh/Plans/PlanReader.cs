@@ -12,10 +12,15 @@ public static class PlanReader
 {
     /// <summary>Reads a plan.</summary>
     /// <exception cref="GoJsonException">It is no plan, or a member has a wrong type.</exception>
-    public static ProxyPlan Read(ReadOnlySpan<byte> json)
+    public static ProxyPlan Read(ReadOnlySpan<byte> json) =>
+        Read(new Part(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State)));
+
+    internal static PlanEndpoint Endpoint(Part endpoint) =>
+        new(endpoint.Text("Address"), (int)endpoint.Number("Port"), endpoint.Flag("Healthy"), (int)endpoint.Number("Weight"));
+
+    internal static ProxyPlan Read(Part document)
     {
-        var reader = new DocumentReader(DocumentSource.State);
-        ProxyPlan plan = Plan(new Part(new GoJsonReader(json).ReadAny(), reader));
+        (ProxyPlan plan, DocumentReader reader) = (Plan(document), document.Reader);
         return reader.Problems.Count == 0 && plan.Id.Length > 0 ? plan : throw new GoJsonException($"not the plan of a proxy: {string.Join(", ", reader.Problems)}");
     }
 
@@ -106,7 +111,7 @@ public static class PlanReader
         LoadBalancer = cluster.One("LoadBalancer", LoadBalancer.Fields),
         Limits = cluster.One("Limits", UpstreamLimits.Fields),
         PassiveHealthCheck = cluster.One("PassiveHealthCheck", PassiveHealthCheck.Fields),
-        Endpoints = cluster.Items("Endpoints", static endpoint => new PlanEndpoint(endpoint.Text("Address"), (int)endpoint.Number("Port"), endpoint.Flag("Healthy"), (int)endpoint.Number("Weight"))),
+        Endpoints = cluster.Items("Endpoints", Endpoint),
     };
 
     private static PlanClientTls ClientTls(Part tls) => new(tls.Text("ServerName"), tls.Text("Certificate"), tls.Texts("Identities"))
@@ -119,7 +124,7 @@ public static class PlanReader
     };
 
     /// <summary>One object of the document.</summary>
-    private sealed class Part(object? document, DocumentReader reader)
+    internal sealed class Part(object? document, DocumentReader reader)
     {
         public SortedList<string, object?> Members { get; } = Documents.Members(document) ?? throw new GoJsonException("not the plan of a proxy: an object is expected");
 

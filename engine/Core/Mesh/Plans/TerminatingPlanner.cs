@@ -2,6 +2,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -52,10 +53,10 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
             string sni = new TargetName(name, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain);
             // Mesh gateways pass the TCP connections of peers through, with their server names.
             Add(subset.Length > 0 ? [sni] : [sni, .. Importers.Of(builder, name).Peers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
-                EndpointPlans.Of(builder.Instances(name, inMesh: false), definition));
+                [], new PlainEndpoints(name, definition));
         }
 
-        void Add(string[] serverNames, IReadOnlyList<PlanEndpoint> endpoints)
+        void Add(string[] serverNames, IReadOnlyList<PlanEndpoint> endpoints, EndpointSource? source = null)
         {
             builder.Add(new PlanCluster(serverNames[0])
             {
@@ -63,6 +64,7 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
                 ConnectTimeoutNs = config.ConnectTimeoutNs(resolver),
                 LoadBalancer = resolver?.LoadBalancer,
                 Endpoints = endpoints,
+                Source = source,
                 Tls = link.CaFile.Length == 0 ? null : new PlanClientTls(link.Sni, "", []) { RootsFile = link.CaFile, CertificateFile = link.CertFile, KeyFile = link.KeyFile },
             });
             PlanEntrance entrance = PlanEntrance.To(serverNames[0], protocol, resolver?.RequestTimeoutNs ?? 0, rewritesHost: !link.DisableAutoHostRewrite);

@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -19,10 +20,12 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     /// <param name="explicitly">Services with a listener of their own.</param>
     public void AddListener(IReadOnlySet<string> explicitly)
     {
-        Func<string, bool> mayCall = builder.CallsOf(service);
-        foreach (VirtualIp address in builder.VirtualAddresses())
+        string[] callable = [.. builder.CallableBy(service)];
+        foreach (string name in callable)
         {
-            if (!explicitly.Contains(address.Service) && !string.Equals(address.Service, service, StringComparison.OrdinalIgnoreCase) && mayCall(address.Service))
+            if (explicitly.Contains(name) || string.Equals(name, service, StringComparison.OrdinalIgnoreCase))
+                continue;
+            if (builder.Ask(new VirtualAddressRead(name)) is VirtualIp address && builder.MayRead(address.Service))
                 AddService(address);
         }
 
@@ -33,7 +36,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             if (!explicitly.Contains(address.Service))
                 _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = [address.Address] });
         });
-        AddDestinations(name => builder.MayRead(name) && mayCall(name));
+        AddDestinations(callable);
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
         {
             builder.Add(new PlanCluster(OriginalDestination) { IsOriginalDestination = true, ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs });
@@ -49,13 +52,24 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         CallSettings settings = central.CallsTo(new ServiceUpstream { DestinationName = address.Service });
         if (builder.Compile(address.Service, "", settings.Overrides) is not { } chain)
             return;
-        // Kubernetes gives each service an address of its own.
-        IEnumerable<string> tagged = (builder.Instances(address.Service, inMesh: true)?.Instances ?? []).Select(static instance => instance.Service.TaggedAddresses?.GetValueOrDefault("virtual")?.Address)
-            .OfType<string>().Where(MayBeClaimed);
+        string[] tagged = (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
         _entrances.Add(ChainPlans.EntranceTo(builder, chain, service, settings.Known) with { Addresses = [address.Address, .. address.Manual.Union(tagged)] });
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
             AddDirect(target);
     }
+
+    /// <summary>Kubernetes gives each service an address of its own. Null if there is none.</summary>
+    private static Sequence<string>? TaggedAddresses(ServiceView view)
+    {
+        const string Key = "tagged virtual addresses";
+        Sequence<string> found = view.Derived.Find<Sequence<string>>(Key) ?? view.Derived.Keep(Key, new Sequence<string>([.. view.Instances
+            .Select(static instance => instance.Service.TaggedAddresses?.GetValueOrDefault("virtual")?.Address)
+            .OfType<string>().Distinct(StringComparer.Ordinal).Where(MayBeClaimed)]));
+        return found.Items.Length > 0 ? found : null;
+    }
+
+    private static Func<ServiceView, object?> AddressesOf(ResolverSubset? subset) => view =>
+        new Sequence<string>([.. EndpointPlans.Of(view, subset).Select(static each => each.Address).Distinct(StringComparer.Ordinal)]);
 
     /// <summary>An instance must not attract the calls to the virtual address of another service, which is in 240.0.0.0/4.</summary>
     private static bool MayBeClaimed(string address) => IPAddress.TryParse(address, out IPAddress? parsed) && !parsed.IsIPv4MappedToIPv6 && parsed.GetAddressBytes() is not [>= 240, _, _, _];
@@ -63,7 +77,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     /// <summary>Single instances, called by their own addresses.</summary>
     private void AddDirect(ChainTarget target)
     {
-        string[] addresses = [.. EndpointPlans.Of(builder.Instances(target.Name.Service, inMesh: true), target.Subset).Select(static endpoint => endpoint.Address).Distinct(StringComparer.Ordinal)];
+        string[] addresses = (builder.AboutEndpoints(target.Name.Service, AddressesOf(target.Subset)) as Sequence<string>)?.Items ?? [];
         if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;
         string cluster = $"passthrough~{target.ClusterName}";
@@ -77,13 +91,15 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     }
 
     /// <summary>Services outside the mesh, which are reached through terminating gateways. Those with requests share the entrance of their port.</summary>
-    private void AddDestinations(Func<string, bool> mayCall)
+    private void AddDestinations(string[] callable)
     {
         var hosts = new SortedDictionary<int, List<PlanHost>>();
-        foreach (ServiceDefaults outside in builder.All(ServiceDefaults.Description).Where(entry => entry.Destination is not null && mayCall(entry.Name)))
+        foreach (string name in callable)
         {
+            if (builder.Find(ServiceDefaults.Description, name) is not { Destination: not null } outside || !builder.MayRead(outside.Name))
+                continue;
             bool hasRequests = DiscoveryChain.HasRequests(CentralConfig.ProtocolOf(builder, outside.Name));
-            int port = (int)outside.Destination!.Port;
+            int port = (int)outside.Destination.Port;
             foreach (string address in outside.Destination.Addresses ?? [])
             {
                 string cluster = AddDestination(outside, address);
@@ -110,7 +126,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         {
             Protocol = Texts.FirstOf(CentralConfig.ProtocolOf(builder, outside.Name), "tcp"),
             ConnectTimeoutNs = DiscoveryChain.DefaultConnectTimeoutNs,
-            Endpoints = [.. builder.GatewaysTo(outside.Name)],
+            Source = new GatewayEndpoints(outside.Name),
             Tls = builder.TlsIntoMesh(cluster, service, builder.IdentityOf(outside.Name, builder.Request.Datacenter)),
         });
         return cluster;

@@ -181,6 +181,8 @@ internal sealed partial class CatalogBatch
         }
 
         _services.Set(key, service);
+        WakePlans(old);
+        WakePlans(service);
         _groups.Put(index, service.Name, service);
         if (service.MeshDestination is { } destination)
             _endpoints.Put(index, destination, service);
@@ -267,6 +269,7 @@ internal sealed partial class CatalogBatch
     {
         byte[] key = CatalogKey.Of(service.Node, service.Id);
         _services.Remove(key);
+        WakePlans(service);
         ReplaceLease(LeaseKind.Service, key, service.LeaseMs, default);
         _virtualIps.Leave(index, service);
         LeaveGroups(index, service, replacement: null);
@@ -339,6 +342,15 @@ internal sealed partial class CatalogBatch
     }
 
     private static bool IsSameName(string name, string? other) => other is not null && CatalogKey.Lower(name) == CatalogKey.Lower(other);
+
+    private void WakePlans(ServiceRecord? service)
+    {
+        if (service is not { Kind.Length: > 0 })
+            return;
+        _changes.NameChanged(WatchKind.Proxy, CatalogKey.Lower($"{service.Node}/{service.Id}"));
+        if (service.Kind == ServiceKinds.MeshGateway)
+            _changes.NameChanged(WatchKind.Proxy, service.Kind);
+    }
 
     private void ServicesWritten(long index, string node)
     {

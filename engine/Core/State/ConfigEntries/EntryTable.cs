@@ -27,9 +27,6 @@ public sealed class EntryTable : IConfigEntries
 
     internal IntentionSources Sources { get; init; } = IntentionSources.Empty;
 
-    /// <summary>Answers derived from these entries alone.</summary>
-    internal DerivedAnswers Derived { get; } = new();
-
     internal ChainCache Chains { get; init; } = new();
 
     internal GatewayLinks TerminatingGateways => field ??= GatewayLinks.OfTerminating(this);

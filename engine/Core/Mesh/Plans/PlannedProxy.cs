@@ -1,0 +1,151 @@
+using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.State;
+
+namespace Praetor.Core.Mesh.Plans;
+
+/// <summary>
+/// A plan with what it was made from: its layout, which is all but the endpoints, and one endpoint set for each cluster.
+/// Each is made again only if its own answers change. Thread-safe.
+/// </summary>
+public sealed class PlannedProxy
+{
+    private readonly PlanRequest _request;
+    private readonly PlanAnswer[] _answers;
+
+    // Clusters with the same source have the same part.
+    private readonly int[] _partOfCluster;
+    private Part[] _parts;
+    private volatile object _entries;
+    private string? _layoutHash;
+    private string? _contentHash;
+    private ProxyPlan? _plan;
+
+    internal PlannedProxy(StateRoot root, PlanRequest request, ProxyPlan? plan, PlanAnswer[] answers)
+    {
+        (_request, _answers, _entries, Service) = (request, answers, root.ConfigEntries.Version, plan?.Service);
+        IReadOnlyList<PlanCluster> clusters = plan?.Clusters ?? [];
+        var parts = new List<Part>(clusters.Count);
+        var bySource = new Dictionary<EndpointSource, int>();
+        _partOfCluster = new int[clusters.Count];
+        for (int i = 0; i < clusters.Count; i++)
+        {
+            EndpointSource? source = clusters[i].Source;
+            if (source is not null && bySource.TryGetValue(source, out _partOfCluster[i]))
+                continue;
+            _partOfCluster[i] = parts.Count;
+            parts.Add(source is null ? new Part(null, [], EndpointSet.Of(clusters[i].Endpoints)) : Part.Of(source, root));
+            if (source is not null)
+                bySource.Add(source, _partOfCluster[i]);
+        }
+
+        _parts = [.. parts];
+        ClusterNames = [.. clusters.Select(static cluster => cluster.Name)];
+        Layout = plan is null ? null
+            : plan with { Clusters = [.. clusters.Select(static each => each with { Endpoints = [], Source = null })] };
+    }
+
+    /// <summary>The service that the proxy stands for, or the name of a gateway. Null if no proxy is registered under this id.</summary>
+    public string? Service { get; }
+
+    /// <summary>The plan without endpoints; null if there is no proxy, or after <see cref="WithoutPlan"/>.</summary>
+    public ProxyPlan? Layout { get; private set; }
+
+    /// <summary>The whole plan; null if <see cref="Layout"/> is.</summary>
+    public ProxyPlan? Plan => _plan ??= Layout is null ? null
+        : Layout with { Clusters = [.. Layout.Clusters.Select((cluster, i) => cluster with { Endpoints = SetAt(i) })] };
+
+    /// <summary>Changes with the content of the plan, and is equal on all servers. Null if there is no proxy.</summary>
+    public string? ContentHash => _contentHash ??= Service is null ? null : LayoutHash + PlanJson.HashOf(json =>
+    {
+        json.BeginArray();
+        foreach (int part in _partOfCluster)
+            json.String(_parts[part].Set.Hash);
+        json.EndArray();
+    });
+
+    /// <summary>Changes of these topics may change the plan. Each is there once.</summary>
+    public IReadOnlySet<WatchTopic> Topics => PlanAnswer.TopicsOf([.. _answers, .. _parts.SelectMany(static part => part.Answers)]);
+
+    /// <summary>The same object for as long as <see cref="Topics"/> are certainly the same.</summary>
+    public object TopicsVersion { get; private set; } = new();
+
+    /// <summary>Number of questions that the plan was made from.</summary>
+    public int AnswerCount => _answers.Length + _parts.Sum(static part => part.Answers.Length);
+
+    /// <summary>Number of endpoints in all sets.</summary>
+    public int EndpointCount => _parts.Sum(static part => part.Set.Count);
+
+    /// <summary>Sorted.</summary>
+    internal string[] ClusterNames { get; }
+
+    private string LayoutHash => _layoutHash ??= PlanJson.HashOf(json => PlanJson.Write(json, Layout!));
+
+    /// <summary>True if a plan with this <see cref="ContentHash"/> differs at most in its endpoints.</summary>
+    public bool HasLayoutOf(string contentHash) => Service is not null && contentHash.StartsWith(LayoutHash, StringComparison.Ordinal);
+
+    /// <summary>Returns an object that needs less memory while a client waits for a change.</summary>
+    public PlannedProxy WithoutPlan()
+    {
+        if (Layout is null)
+            return this;
+        _ = LayoutHash;
+        var light = (PlannedProxy)MemberwiseClone();
+        (light.Layout, light._plan) = (null, null);
+        return light;
+    }
+
+    /// <summary>Index of the last change of anything that the plan was made from.</summary>
+    public long IndexOf(StateRoot root)
+    {
+        long index = PlanAnswer.IndexOf(_answers, root);
+        foreach (Part part in _parts)
+            index = Math.Max(index, PlanAnswer.IndexOf(part.Answers, root));
+        return index;
+    }
+
+    /// <summary>Returns the plan for another state: this object if everything that it was made from is the same.</summary>
+    public PlannedProxy At(StateRoot root)
+    {
+        // Most changes are those of instances.
+        bool hasSameEntries = ReferenceEquals(root.ConfigEntries.Version, _entries);
+        if (!PlanAnswer.Hold(_answers, root, hasSameEntries))
+            return ProxyPlanner.Make(root, _request);
+        PlannedProxy next = this;
+        for (int i = 0; i < _parts.Length; i++)
+        {
+            if (PlanAnswer.Hold(_parts[i].Answers, root, hasSameEntries))
+                continue;
+            if (next == this)
+            {
+                next = (PlannedProxy)MemberwiseClone();
+                (next._parts, next._plan, next._contentHash) = ([.. _parts], null, null);
+            }
+
+            next._parts[i] = Part.Of(_parts[i].Source!, root);
+            if (!PlanAnswer.TopicsOf(next._parts[i].Answers).SetEquals(PlanAnswer.TopicsOf(_parts[i].Answers)))
+                next.TopicsVersion = new object();
+        }
+
+        next._entries = root.ConfigEntries.Version;
+        return next;
+    }
+
+    internal EndpointSet SetAt(int cluster) => _parts[_partOfCluster[cluster]].Set;
+
+    /// <summary>Returns the endpoints of a cluster; null if there is none of this name.</summary>
+    internal EndpointSet? SetOf(string cluster, int likelyAt) =>
+        likelyAt < ClusterNames.Length && ClusterNames[likelyAt] == cluster ? SetAt(likelyAt)
+        : Array.BinarySearch(ClusterNames, cluster, StringComparer.Ordinal) is >= 0 and int at ? SetAt(at)
+        : null;
+
+    /// <summary>An endpoint set with what it was made from. One without a source follows from the layout's answers.</summary>
+    private sealed record Part(EndpointSource? Source, PlanAnswer[] Answers, EndpointSet Set)
+    {
+        public static Part Of(EndpointSource source, StateRoot root)
+        {
+            var reads = new PlanReads(root);
+            EndpointSet set = source.Find(reads);
+            return new Part(source, reads.Answers, set);
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections;
+using Praetor.Core.Json;
+
+namespace Praetor.Core.Mesh.Plans.Sets;
+
+/// <summary>The endpoints of a cluster. Proxies with the same target share one set, its hash and its edits. Thread-safe.</summary>
+public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
+{
+    /// <summary>No endpoints.</summary>
+    public static readonly EndpointSet Empty = new([]);
+
+    private readonly PlanEndpoint[] _endpoints;
+    private volatile Tuple<string, byte[]>? _edits;
+
+    private EndpointSet(PlanEndpoint[] endpoints) => _endpoints = endpoints;
+
+    /// <summary>Equal for equal endpoints in the same order.</summary>
+    public string Hash => field ??= PlanJson.HashOf(json => PlanJson.Write(json, _endpoints));
+
+    /// <inheritdoc/>
+    public int Count => _endpoints.Length;
+
+    /// <inheritdoc/>
+    public PlanEndpoint this[int index] => _endpoints[index];
+
+    /// <summary>Returns the set of some endpoints.</summary>
+    public static EndpointSet Of(IEnumerable<PlanEndpoint> endpoints) => endpoints.ToArray() is { Length: > 0 } all ? new(all) : Empty;
+
+    /// <summary>Returns the endpoints of several sets. If only one has any, it stays shared.</summary>
+    internal static EndpointSet Join(IEnumerable<EndpointSet> sets)
+    {
+        EndpointSet[] filled = [.. sets.Where(static set => set.Count > 0)];
+        return filled is [var only] ? only : Of(filled.SelectMany(static set => set));
+    }
+
+    /// <summary>Returns the edits that turn another set into this one, as JSON. Most proxies had the same set before.</summary>
+    internal byte[] EditsSince(EndpointSet before)
+    {
+        if (_edits is { } known && known.Item1 == before.Hash)
+            return known.Item2;
+        byte[] encoded = CompactJson.BytesOf(json => WriteEdits(json, before._endpoints, _endpoints));
+        _edits = Tuple.Create(before.Hash, encoded);
+        return encoded;
+    }
+
+    /// <inheritdoc/>
+    public IEnumerator<PlanEndpoint> GetEnumerator() => ((IEnumerable<PlanEndpoint>)_endpoints).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>Both are in the order of the catalog, so one pass finds short edits. Any other order only makes them longer.</summary>
+    private static void WriteEdits(GoJsonWriter json, PlanEndpoint[] before, PlanEndpoint[] after)
+    {
+        HashSet<PlanEndpoint> known = [.. before];
+        (int old, int next) = (0, 0);
+        bool IsKept() => old < before.Length && next < after.Length && before[old] == after[next];
+
+        json.BeginArray();
+        while (old < before.Length || next < after.Length)
+        {
+            if (IsKept())
+            {
+                (old, next) = (old + 1, next + 1);
+                continue;
+            }
+
+            (int at, int first) = (old, next);
+            while ((old < before.Length || next < after.Length) && !IsKept())
+            {
+                if (old == before.Length || (next < after.Length && !known.Contains(after[next])))
+                    next++;
+                else
+                    old++;
+            }
+
+            json.BeginObject();
+            json.Member("At"u8, at);
+            json.Member("Remove"u8, old - at);
+            json.Name("Add"u8);
+            PlanJson.Write(json, after.AsSpan(first..next));
+            json.EndObject();
+        }
+
+        json.EndArray();
+    }
+}

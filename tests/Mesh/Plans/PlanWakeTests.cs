@@ -1,0 +1,108 @@
+using System.Text;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Tests.Mesh.Plans;
+
+/// <summary>Which writes wake a plan, and what a plan costs.</summary>
+public sealed class PlanWakeTests
+{
+    private static readonly ServiceProxy s_transparent = new() { Mode = "transparent" };
+
+    private readonly MeshState _mesh = new(Intention("*", "*", "deny"), Intention("web", "pay", "allow"));
+
+    public PlanWakeTests()
+    {
+        _mesh.RegisterSidecar("pay", 21001);
+        _mesh.RegisterSidecar("web", 21000, proxy: s_transparent);
+    }
+
+    [Theory]
+    [InlineData("""{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"job","Action":"allow"},{"Name":"*","Action":"deny"}]}""")]
+    [InlineData("""{"Kind":"service-intentions","Name":"pay","Sources":[{"Name":"web","Action":"allow"},{"Name":"x","Action":"deny"}]}""")]
+    [InlineData("""{"Kind":"service-defaults","Name":"db","Protocol":"http"}""")]
+    [InlineData("""{"Kind":"terminating-gateway","Name":"out","Services":[{"Name":"db"}]}""")]
+    public void An_entry_about_others_does_not_wake_a_transparent_proxy(string entry) => Assert.False(Wakes(() => _mesh.Write(entry)));
+
+    [Theory]
+    [InlineData("db")]
+    [InlineData("web")]
+    public void A_sidecar_that_it_does_not_call_does_not_wake_a_transparent_proxy(string service) =>
+        Assert.False(Wakes(() => _mesh.RegisterSidecar(service, 21002)));
+
+    [Fact]
+    public void A_plan_asks_as_much_in_a_large_mesh_as_in_a_small_one()
+    {
+        int asked = _mesh.Make("web-21000").AnswerCount;
+        for (int i = 0; i < 100; i++)
+            _mesh.Write(Intention($"s{i}", $"d{i}", "allow"));
+
+        Assert.Equal(asked, _mesh.Make("web-21000").AnswerCount);
+    }
+
+    [Fact]
+    public void A_plan_has_one_topic_for_each_upstream()
+    {
+        int topics = _mesh.Make("web-21000").Topics.Count;
+        for (int i = 0; i < 100; i++)
+            _mesh.Write(Intention("web", $"d{i}", "allow"));
+
+        Assert.Equal(topics + 100, _mesh.Make("web-21000").Topics.Count);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_plan_that_follows_only_its_topics_equals_a_new_one_after_random_writes(int seed)
+    {
+        var random = new Random(seed);
+        string[] names = ["web", "pay", "db", "job", "*"];
+        PlannedProxy followed = _mesh.Make("web-21000");
+        IReadOnlySet<WatchTopic> topics = followed.Topics;
+        for (int step = 0; step < 600; step++)
+        {
+            (string service, string any, bool flag) = (names[random.Next(4)], names[random.Next(5)], random.Next(2) == 0);
+            string other = flag ? "db" : "x";
+            Action[] writes =
+            [
+                () => _mesh.Write(Intention(any, names[random.Next(5)], flag ? "allow" : "deny")),
+                () => _mesh.RegisterSidecar(service, 21001 + random.Next(3), flag ? CheckStatus.Passing : CheckStatus.Critical),
+                () => _mesh.RegisterSidecar("web", 21000, proxy: flag || step % 2 == 0 ? s_transparent : null),
+                () => _mesh.Register(new ServiceRecord { Id = "o", Name = "out", Kind = ServiceKinds.TerminatingGateway, Port = step }),
+                () => _mesh.Register(new ServiceRecord { Id = "plain", Name = service, Port = 80 }),
+                () => _mesh.Write($$"""{"Kind":"terminating-gateway","Name":"out","Services":[{"Name":"{{any}}"}]}"""),
+                () => _mesh.Write($$"""{"Kind":"service-resolver","Name":"{{service}}","Redirect":{"Service":"{{other}}"} }"""),
+                () => _mesh.Write($$"""{"Kind":"service-resolver","Name":"{{service}}"}"""),
+                () => _mesh.Write($$"""{"Kind":"service-defaults","Name":"{{service}}","Protocol":"{{(flag ? "http" : "tcp")}}"}"""),
+                () => _mesh.Write(
+                    $$"""{"Kind":"service-defaults","Name":"{{service}}","Destination":{"Addresses":["a.test"],"Port":1} }"""),
+                () => _mesh.Apply(new DeregisterRequest($"node-{service}-21001", "", "").Encode()),
+                () => _mesh.SetAddress(flag ? "web" : "pay", "10.9.9.9"),
+            ];
+            writes[random.Next(writes.Length)]();
+            if (IsWoken(topics))
+            {
+                PlannedProxy next = followed.At(_mesh.Root);
+                (followed, topics) = (next, next.TopicsVersion == followed.TopicsVersion ? topics : next.Topics);
+            }
+
+            Assert.Equal(MeshState.Json(_mesh.Plan("web-21000")), MeshState.Json(followed.Plan!));
+        }
+    }
+
+    private static string Intention(string source, string destination, string action) =>
+        $$"""{"Kind":"service-intentions","Name":"{{destination}}","Sources":[{"Name":"{{source}}","Action":"{{action}}"}]}""";
+
+    private bool Wakes(Action write)
+    {
+        IReadOnlySet<WatchTopic> topics = _mesh.Make("web-21000").Topics;
+        write();
+        return IsWoken(topics);
+    }
+
+    private bool IsWoken(IReadOnlySet<WatchTopic> topics) => topics.Any(topic => topic.Kind == WatchKind.Table
+        ? _mesh.Changes.Tables.Contains((WatchTable)topic.Key[0])
+        : _mesh.Changes.Names.Contains((topic.Kind, Encoding.UTF8.GetString(topic.Key))));
+}
