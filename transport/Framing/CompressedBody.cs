@@ -17,6 +17,12 @@ public static class CompressedBody
     /// <summary>Shorter bodies are not worth compressing.</summary>
     public const int MinBodyBytes = 4 * 1024;
 
+    /// <summary>Longest head for <see cref="InsertHead"/>.</summary>
+    internal const int MaxHeadBytes = BlockBytes / 2;
+
+    /// <summary>In LZ4, this count of literals in the upper half of a token means that more bytes of the count follow.</summary>
+    private const int MoreLiterals = 15;
+
     private const int LengthBytes = sizeof(int);
     private const int BlockBytes = 64 * 1024;
 
@@ -34,14 +40,17 @@ public static class CompressedBody
     /// Compresses into <paramref name="output"/>, which holds at least <see cref="MaxCompressedBytes"/>. Returns 0 if this saves less than
     /// an eighth; send the body as it is then.
     /// </summary>
-    public static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output)
+    public static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output) => TryCompress(body, output, headBytes: 0);
+
+    /// <summary>The same with a first block that leaves room for <see cref="InsertHead"/>.</summary>
+    internal static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output, int headBytes)
     {
         int goal = body.Length - (body.Length / 8);
-        BinaryPrimitives.WriteInt32LittleEndian(output, body.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(output, headBytes + body.Length);
         int written = LengthBytes;
-        for (int at = 0; at < body.Length; at += BlockBytes)
+        for (int at = 0, end = BlockBytes - headBytes; at < body.Length; at = end, end += BlockBytes)
         {
-            ReadOnlySpan<byte> block = body.Slice(at, Math.Min(BlockBytes, body.Length - at));
+            ReadOnlySpan<byte> block = body[at..Math.Min(end, body.Length)];
             int size = LZ4Codec.Encode(block, output[(written + LengthBytes)..]);
             // If the first block does not shrink, give up: compressed and random data then cost a single attempt.
             if (size >= block.Length && at == 0)
@@ -51,6 +60,33 @@ public static class CompressedBody
         }
 
         return written <= goal ? written : 0;
+    }
+
+    /// <summary>
+    /// Puts a head in front of a body that was compressed with room for it. An LZ4 block begins with a count of literal bytes and those
+    /// bytes. The head becomes the first of them; matches count backwards, so they stay valid. Returns the bytes written.
+    /// </summary>
+    /// <param name="head">The head.</param>
+    /// <param name="compressed">The body.</param>
+    /// <param name="output">Holds the body and <see cref="MaxCompressedBytes"/> of the head.</param>
+    internal static int InsertHead(ReadOnlySpan<byte> head, ReadOnlySpan<byte> compressed, Span<byte> output)
+    {
+        const int tokenAt = 2 * LengthBytes;
+        int read = tokenAt + 1, written = tokenAt + 1;
+        int literals = compressed[tokenAt] >> 4;
+        for (bool hasMore = literals == MoreLiterals; hasMore; hasMore = compressed[read++] == byte.MaxValue)
+            literals += compressed[read];
+        literals += head.Length;
+        output[tokenAt] = (byte)((Math.Min(literals, MoreLiterals) << 4) | (compressed[tokenAt] & 0x0F));
+        for (int rest = literals - MoreLiterals; rest >= 0; rest -= byte.MaxValue)
+            output[written++] = (byte)Math.Min(rest, byte.MaxValue);
+        head.CopyTo(output[written..]);
+        written += head.Length;
+        compressed[read..].CopyTo(output[written..]);
+        compressed[..LengthBytes].CopyTo(output);
+        int blockBytes = BinaryPrimitives.ReadInt32LittleEndian(compressed[LengthBytes..]) + written - read;
+        BinaryPrimitives.WriteInt32LittleEndian(output[LengthBytes..], blockBytes);
+        return compressed.Length + written - read;
     }
 
     /// <summary>Decompressed length according to the body itself; -1 if the body is too short to contain one.</summary>

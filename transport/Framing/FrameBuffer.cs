@@ -42,13 +42,18 @@ public sealed class FrameBuffer
     }
 
     /// <summary>Appends a frame with this body.</summary>
-    public void Append(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> body)
+    public void Append(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> body) =>
+        Append(type, flags, method, streamId, default, body);
+
+    /// <summary>Appends a frame whose body has two parts.</summary>
+    internal void Append(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
     {
-        int size = FrameHeader.SizeBytes + body.Length;
+        int size = FrameHeader.SizeBytes + head.Length + body.Length;
         EnsureFree(size);
         Span<byte> frame = _bytes.AsSpan(Length, size);
-        new FrameHeader(body.Length, type, flags, method, streamId).Write(frame);
-        body.CopyTo(frame[FrameHeader.SizeBytes..]);
+        new FrameHeader(head.Length + body.Length, type, flags, method, streamId).Write(frame);
+        head.CopyTo(frame[FrameHeader.SizeBytes..]);
+        body.CopyTo(frame[^body.Length..]);
         Length += size;
     }
 

@@ -78,7 +78,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     public long TryAppend(FrameType type, byte method, uint streamId, ReadOnlySpan<byte> body, int maxQueuedBytes, int callsUnderWay = 0)
     {
         if (!_compress || body.Length < CompressedBody.MinBodyBytes)
-            return TryAppend(type, FrameFlags.None, method, streamId, body, maxQueuedBytes, callsUnderWay);
+            return TryAppend(type, FrameFlags.None, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
         // Compression costs time. Do not compress a frame that finds no room now and comes again later.
         lock (_gate)
         {
@@ -89,9 +89,23 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
         int size = CompressedBody.TryCompress(body, compressed);
         long at = size > 0
-            ? TryAppend(type, FrameFlags.Compressed, method, streamId, compressed.AsSpan(0, size), maxQueuedBytes, callsUnderWay)
-            : TryAppend(type, FrameFlags.None, method, streamId, body, maxQueuedBytes, callsUnderWay);
+            ? TryAppend(type, FrameFlags.Compressed, method, streamId, default, compressed.AsSpan(0, size), maxQueuedBytes, callsUnderWay)
+            : TryAppend(type, FrameFlags.None, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
         ArrayPool<byte>.Shared.Return(compressed);
+        return at;
+    }
+
+    /// <summary>Appends the answer to a call, whatever the queue holds. <see cref="SharedBytes"/> in it are not compressed again.</summary>
+    public long TryAppendAnswer(FrameType type, byte method, uint streamId, ReadOnlyMemory<byte> body, int callsUnderWay)
+    {
+        if (SharedBytes.Behind<PrefixedBytes>(body) is not { Head: var head, Rest: var rest })
+            return TryAppend(type, method, streamId, body.Span, int.MaxValue, callsUnderWay);
+        if (!_compress || rest.CompressedBehind(head.Length) is not { Length: > 0 } shared)
+            return TryAppend(type, FrameFlags.None, method, streamId, head, rest.GetSpan(), int.MaxValue, callsUnderWay);
+        byte[] whole = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(head.Length) + shared.Length);
+        int size = CompressedBody.InsertHead(head, shared, whole);
+        long at = TryAppend(type, FrameFlags.Compressed, method, streamId, default, whole.AsSpan(0, size), int.MaxValue, callsUnderWay);
+        ArrayPool<byte>.Shared.Return(whole);
         return at;
     }
 
@@ -130,16 +144,18 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <inheritdoc/>
     void IThreadPoolWorkItem.Execute() => _ = WriteAllAsync();
 
-    private long TryAppend(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> body, int maxQueuedBytes, int callsUnderWay)
+    private long TryAppend(
+        FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int maxQueuedBytes,
+        int callsUnderWay)
     {
         long at;
         bool isInline;
         lock (_gate)
         {
-            int size = FrameHeader.SizeBytes + body.Length;
-            if (_closed is not null || !HasRoom(body.Length, maxQueuedBytes) || !_pending.TryReserve(size))
+            int size = FrameHeader.SizeBytes + head.Length + body.Length;
+            if (_closed is not null || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size))
                 return NotAppended;
-            _pending.Append(type, flags, method, streamId, body);
+            _pending.Append(type, flags, method, streamId, head, body);
             at = _appendedBytes;
             _appendedBytes += size;
             if (_isRunning || _output is null)

@@ -152,7 +152,8 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         // Return the budget only now, not when the caller cancels: the handler may use the request until it ends.
         held.Return(request.Length);
         // A call that is no longer in the table was cancelled and gets no answer.
-        if (Take(streamId, out int left) is null || sender.TryAppend(answer.Type, answer.Code, streamId, answer.Body.Span, int.MaxValue, left) != FrameSender.NotAppended)
+        if (Take(streamId, out int left) is null
+            || sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, left) != FrameSender.NotAppended)
             return;
         // The queue is full, or the connection is closed. Short frames always fit into the queue.
         if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue, left) != FrameSender.NotAppended)
