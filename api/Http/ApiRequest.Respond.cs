@@ -1,9 +1,14 @@
 using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
@@ -16,6 +21,9 @@ public sealed partial class ApiRequest
     /// <summary>Size of the pieces of long answers. A connection buffers about this much.</summary>
     internal const int PieceBytes = 8 * 1024;
 
+    /// <summary>Longest piece. The end of each piece shows that the client still reads.</summary>
+    private const int MaxPieceBytes = 256 * 1024;
+
     private static readonly string[] s_contacts = [.. Enumerable.Range(0, 512).Select(static ms => ms.ToString(CultureInfo.InvariantCulture))];
 
     private long _lastIndex;
@@ -23,6 +31,7 @@ public sealed partial class ApiRequest
     private PooledBuffer? _rendering;
     private PooledBuffer? _compressed;
     private GoJsonWriter? _json;
+    private IDisposable? _room;
 
     /// <summary>True if JSON is indented: with <c>?pretty</c>, or always with <c>-dev</c>.</summary>
     public bool IsPretty => Options.AlwaysIndentJson || Query.Has("pretty");
@@ -40,6 +49,9 @@ public sealed partial class ApiRequest
     internal int AnsweredStatus => _out.StatusCode;
 
     internal IHeaderDictionary ResponseHeaders => _out.Headers;
+
+    /// <summary>The socket, if it carries nothing but this answer; otherwise null.</summary>
+    internal Socket? OwnSocket => HttpProtocol.IsHttp2(_in.Protocol) ? null : _features.Get<IConnectionSocketFeature>()?.Socket;
 
     private PooledBuffer Rendering => _rendering ??= new PooledBuffer();
 
@@ -174,6 +186,8 @@ public sealed partial class ApiRequest
         _compressed ??= new PooledBuffer();
         _compressed.Clear();
         GzipEncoding.Compress(body.Span, _compressed);
+        // A slow client must only hold what is sent.
+        _rendering?.Release();
         return SendCompressedAsync(status, contentType, _compressed.Memory);
     }
 
@@ -204,6 +218,7 @@ public sealed partial class ApiRequest
     internal void EndInPlace(int lengthBytes) => _body.Writer.Advance(lengthBytes);
 
     /// <summary>Answers with a body that is never compressed here.</summary>
+    /// <exception cref="NoRoomException">The body is long, and the read must be repeated with <see cref="RepeatAsync"/>.</exception>
     internal ValueTask SendAsItIsAsync(int status, string? contentType, ReadOnlyMemory<byte> body)
     {
         _out.StatusCode = status;
@@ -212,8 +227,70 @@ public sealed partial class ApiRequest
         _out.Headers.ContentLength = body.Length;
         if (Method == HttpMethods.Head || status == StatusCodes.Status304NotModified)
             return ValueTask.CompletedTask;
+        if (_body is CollectedBody call)
+        {
+            call.Take(body);
+            return ValueTask.CompletedTask;
+        }
+
+        UnreadAnswers.Hold? hold = Hold(body, mayWait: _room is null && status == StatusCodes.Status200OK && Method == HttpMethods.Get);
+        if (hold is null && body.Length >= UnreadAnswers.MinBytes)
+            throw new NoRoomException(body.Length);
+        _room?.Dispose();
+        if (hold is not null)
+            return SendHeldAsync(body, hold);
         StartResponse();
         return WriteAsync(body);
+    }
+
+    /// <summary>Counts a body as unread. Returns null if it is too short to count, or if it may wait and there is no room.</summary>
+    internal UnreadAnswers.Hold? Hold(ReadOnlyMemory<byte> body, bool mayWait) =>
+        body.Length < UnreadAnswers.MinBytes ? null : Services.Budgets.Unread.TryHold(this, body, mayWait);
+
+    /// <summary>Drops an answer that found no room, waits for room, and answers the read again.</summary>
+    internal async ValueTask RepeatAsync(int bytes, Func<ApiRequest, ValueTask> answer)
+    {
+        if (Services.Fairness is { } gate)
+            Bill.Close(this, gate.Clients);
+        ReleaseBuffers();
+        _out.Headers.Clear();
+        string target = RawTarget;
+        using IDisposable room = await Services.Budgets.Unread.WaitForRoomAsync(this, bytes).ConfigureAwait(false);
+        try
+        {
+            _room = room;
+            // A blocking query has done its waiting.
+            if (Query.HasValue("index") || Query.HasValue("hash"))
+                RawTarget = TargetWaiting(TimeSpan.Zero);
+            await answer(this).ConfigureAwait(false);
+        }
+        finally
+        {
+            (_room, RawTarget) = (null, target);
+        }
+    }
+
+    /// <summary>Returns the target with another wait. A wait of 0 would mean the default, so 1 us is the least.</summary>
+    internal string TargetWaiting(TimeSpan wait) => string.Create(
+        CultureInfo.InvariantCulture, $"{EncodedPath}?{Query.Without("wait")}&wait={Math.Max(1, (long)wait.TotalMicroseconds)}us");
+
+    /// <summary>Returns the buffers of rendered and compressed bodies to the pool.</summary>
+    internal void ReleaseBuffers()
+    {
+        _rendering?.Release();
+        _compressed?.Release();
+    }
+
+    /// <summary>Ends the connection, or the stream of an HTTP/2 connection. Any thread may call it while the request runs.</summary>
+    internal void Abort() => _features.Get<IHttpRequestLifetimeFeature>()?.Abort();
+
+    private async ValueTask SendHeldAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold hold)
+    {
+        using (hold)
+        {
+            StartResponse();
+            await WriteLongAsync(body, hold).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Writes status line and headers to the output. They are sent together with the first part of the body.</summary>
@@ -272,10 +349,10 @@ public sealed partial class ApiRequest
         }
     }
 
-    /// <summary>Writes all bytes at once if <see cref="OutputBudget"/> allows it, otherwise in pieces as fast as the client reads.</summary>
-    private async ValueTask WriteLongAsync(ReadOnlyMemory<byte> body)
+    /// <summary>Writes as fast as the client reads, in long pieces if <see cref="OutputBudget"/> allows it.</summary>
+    private async ValueTask WriteLongAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold? hold = null)
     {
-        int reserved = Services.Budgets.Output.Reserve(body.Length);
+        int reserved = Services.Budgets.Output.Reserve(Math.Min(body.Length, MaxPieceBytes));
         try
         {
             while (!body.IsEmpty)
@@ -285,6 +362,7 @@ public sealed partial class ApiRequest
                 if (flushed.IsCompleted)
                     return;
                 body = body[piece.Length..];
+                hold?.Wrote();
             }
         }
         finally

@@ -13,6 +13,9 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>Limits the output buffers of long answers.</summary>
     public OutputBudget Output { get; } = new(options.OutputBudgetBytes);
 
+    /// <summary>Limits the long answers that clients have not read yet.</summary>
+    public UnreadAnswers Unread { get; } = new(options.UnreadAnswerBytes);
+
     /// <summary>Limits the bodies of long transactions in memory.</summary>
     public OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
 

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Praetor.Core.Codec;
+using Praetor.Transport.Framing;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -68,15 +69,23 @@ internal static class ForwardedCodec
         return new ForwardedRequest(agent, client.IsEmpty ? null : new IPAddress(client), method, target, headers, body);
     }
 
-    public static byte[] EncodeAnswer(int status, IHeaderDictionary headers, ReadOnlySpan<byte> body)
+    /// <summary>True if a header travels with its request or answer.</summary>
+    public static bool IsForwarded(string header) => !s_ofConnection.Contains(header);
+
+    /// <summary>Encodes a short answer.</summary>
+    public static byte[] EncodeAnswer(int status, IHeaderDictionary headers, ReadOnlySpan<byte> body) =>
+        JoinAnswer(status, headers, body.ToArray()).ToArray();
+
+    /// <summary>Encodes an answer. Its body is copied once, or not at all if it is <see cref="SharedBytes"/>.</summary>
+    public static ReadOnlyMemory<byte> JoinAnswer(int status, IHeaderDictionary headers, ReadOnlyMemory<byte> body)
     {
-        var output = new ArrayBufferWriter<byte>(512 + body.Length);
-        var writer = new FieldWriter(output);
+        using var head = new PooledBuffer();
+        var writer = new FieldWriter(head);
         writer.Byte(Version);
         writer.UInt((ulong)status);
         WriteHeaders(writer, headers);
-        writer.Bytes(body);
-        return output.WrittenSpan.ToArray();
+        writer.UInt((ulong)body.Length);
+        return SharedBytes.Join(head.Span, body);
     }
 
     /// <summary>Reads an answer's head; the body is what is left of <paramref name="answer"/> from the returned offset on.</summary>

@@ -12,46 +12,44 @@ namespace Praetor.Api.Http.Forwarding;
 /// <summary>The server's end of <see cref="RequestForwarder"/>: requests from other agents take the way of any request, without a connection of their own. Thread-safe.</summary>
 internal sealed class ForwardedHttp(ApiApplication application)
 {
-    /// <summary>Longest answer that fits a frame between nodes.</summary>
-    private const int MaxAnswerBytes = 30 * 1024 * 1024;
-
     /// <summary>Answers one request.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> forwarded, CancellationToken cancellation)
     {
         ForwardedRequest given = ForwardedCodec.ReadRequest(forwarded);
         given.Headers.ContentLength = given.Body.Length;
-        using var output = new MemoryStream();
         var response = new HttpResponseFeature();
-        var body = new StreamResponseBodyFeature(output);
+        using var body = new CollectedBody(response);
         // A reader accepts the end of an empty body only if the body is this very sequence.
         ReadOnlySequence<byte> sent = given.Body.IsEmpty ? ReadOnlySequence<byte>.Empty : new(given.Body);
         try
         {
-            await RunAsync(given, PipeReader.Create(sent), response, body, cancellation).ConfigureAwait(false);
+            await RunAsync(given, PipeReader.Create(sent), response, body, new Lifetime(cancellation)).ConfigureAwait(false);
         }
         catch (StreamNeededException)
         {
             return ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderDictionary(), []);
         }
 
-        cancellation.ThrowIfCancellationRequested();
-        return output.Length <= MaxAnswerBytes
-            ? ForwardedCodec.EncodeAnswer(response.StatusCode, response.Headers, output.GetBuffer().AsSpan(0, (int)output.Length))
-            : throw new ServerErrorException(0, $"the answer has {output.Length} bytes, more than {MaxAnswerBytes}: ask a server directly");
+        return body.Length <= CollectedBody.MaxBytes
+            ? body.Encode()
+            : throw new ServerErrorException(
+                $"the answer has {body.Length} bytes, more than {CollectedBody.MaxBytes}: ask a server directly");
     }
 
     /// <summary>Answers one request whose body or answer has any length.</summary>
-    public Task StreamAsync(ReadOnlyMemory<byte> forwarded, Stream body, Stream reply, CancellationToken cancellation)
+    public async Task StreamAsync(ReadOnlyMemory<byte> forwarded, Stream body, Stream reply, CancellationToken cancellation)
     {
         ForwardedRequest given = ForwardedCodec.ReadRequest(forwarded);
         given.Headers.Remove(HeaderNames.MayStream);
         if (long.TryParse(given.Headers[HeaderNames.StreamLength], NumberStyles.None, CultureInfo.InvariantCulture, out long length))
             given.Headers.ContentLength = length;
         var response = new StreamedResponse(reply);
-        return RunAsync(given, PipeReader.Create(body), response, response, cancellation);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await RunAsync(given, PipeReader.Create(body), response, response, new Lifetime(ended.Token, ended)).ConfigureAwait(false);
     }
 
-    private async Task RunAsync(ForwardedRequest given, PipeReader requestBody, IHttpResponseFeature response, IHttpResponseBodyFeature responseBody, CancellationToken cancellation)
+    private async Task RunAsync(
+        ForwardedRequest given, PipeReader requestBody, IHttpResponseFeature response, IHttpResponseBodyFeature responseBody, Lifetime life)
     {
         var features = new FeatureCollection();
         features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = given.Method, RawTarget = given.Target, Headers = given.Headers, Body = requestBody.AsStream() });
@@ -60,16 +58,36 @@ internal sealed class ForwardedHttp(ApiApplication application)
         features.Set<IHttpConnectionFeature>(new HttpConnectionFeature { RemoteIpAddress = given.Client });
         features.Set(response);
         features.Set(responseBody);
-        features.Set<IHttpRequestLifetimeFeature>(new HttpRequestLifetimeFeature { RequestAborted = cancellation });
+        features.Set<IHttpRequestLifetimeFeature>(life);
         ApiRequest request = application.CreateContext(features);
         try
         {
             await application.ProcessRequestAsync(request).ConfigureAwait(false);
+            // An answer that was cut off must not look complete.
+            life.RequestAborted.ThrowIfCancellationRequested();
             await responseBody.CompleteAsync().ConfigureAwait(false);
         }
         finally
         {
             application.DisposeContext(request, null);
+        }
+    }
+
+    /// <summary>Only a stream can be aborted here. A call does not wait for its client.</summary>
+    private sealed class Lifetime(CancellationToken aborted, CancellationTokenSource? stream = null) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; } = aborted;
+
+        public void Abort()
+        {
+            try
+            {
+                _ = stream?.CancelAsync();
+            }
+            catch (ObjectDisposedException)
+            {
+                // The stream has just ended.
+            }
         }
     }
 

@@ -26,6 +26,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>Longest body that is passed on as a call; a key's value and a transaction have smaller bounds of their own on the server.</summary>
     private const int MaxBodyBytes = 24 * 1024 * 1024;
 
+    private readonly SharedWaits _waits = new(ask);
+
     /// <summary>The way for large bodies and values, which must not delay other requests (http-core 5.4). Optional.</summary>
     public ForwardedStream? Large { get; init; }
 
@@ -66,14 +68,11 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     /// <summary>The same for a request whose body has been read.</summary>
     public async ValueTask ForwardReadAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> body = request.AlreadyRead;
-        var encoded = new ArrayBufferWriter<byte>(512 + body.Length);
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
         request.RequestHeaders[HeaderNames.MayStream] = MayRepeat(request) ? "1" : null;
-        ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body.Span);
-        ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", WaitOf(request), request.Aborted).ConfigureAwait(false);
+        ReadOnlyMemory<byte> answer = await CallAsync(request).ConfigureAwait(false);
         if (answer.IsEmpty && Here is not null)
             await Here(request).ConfigureAwait(false);
         else
@@ -82,6 +81,23 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
     /// <summary>Returns the time that a server may take for a blocking query: its wait and a sixteenth more, and some time for a busy server.</summary>
     public static TimeSpan LongestWait(TimeSpan wait) => wait * 1.2;
+
+    private ValueTask<ReadOnlyMemory<byte>> CallAsync(ApiRequest request)
+    {
+        TimeSpan wait = WaitOf(request);
+        if (wait > TimeSpan.Zero && !isForeign && Here is null && IsValidWait(request))
+            return _waits.AskAsync(request, wait);
+        ReadOnlySpan<byte> body = request.AlreadyRead.Span;
+        var encoded = new ArrayBufferWriter<byte>(512 + body.Length);
+        ForwardedCodec.Write(
+            encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, body);
+        return ask(encoded.WrittenMemory, request.Method is "GET" or "HEAD", LongestWait(wait), request.Aborted);
+    }
+
+    /// <summary>False for a request that the server answers or refuses at once.</summary>
+    private static bool IsValidWait(ApiRequest request) =>
+        request.Method == "GET" && GoStrconv.TryParseUint(request.Query.Get("index"), out ulong index, out _) && index > 0
+        && (!request.Query.HasValue("wait") || GoDuration.TryParse(request.Query.Get("wait"), out _, out _));
 
     private bool MayRepeat(ApiRequest request) => Large is not null && request.Method == "GET";
 
@@ -111,7 +127,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         TimeSpan wait = GoDuration.TryParse(request.Query.Get("wait"), out long nanoseconds, out _) && nanoseconds > 0
             ? TimeSpan.FromTicks(nanoseconds / 100)
             : request.Options.DefaultQueryTime;
-        return LongestWait(wait < request.Options.MaxQueryTime ? wait : request.Options.MaxQueryTime);
+        return wait < request.Options.MaxQueryTime ? wait : request.Options.MaxQueryTime;
     }
 
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)

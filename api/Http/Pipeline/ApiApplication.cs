@@ -71,11 +71,15 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         }
     }
 
-    private static async Task FinishAsync(ApiRequest request, ValueTask answered)
+    private async Task FinishAsync(ApiRequest request, ValueTask answered)
     {
         try
         {
             await answered.ConfigureAwait(false);
+        }
+        catch (NoRoomException full)
+        {
+            await FinishAsync(request, request.RepeatAsync(full.Bytes, DispatchAsync)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (request.HasResponseStarted || request.ClientGone.IsCancellationRequested)
         {

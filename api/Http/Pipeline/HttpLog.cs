@@ -42,6 +42,9 @@ internal static partial class HttpLog
     [LoggerMessage(1071, LogLevel.Information, "A client is no longer slowed: from={From} agent={Agent} accessor={Accessor}")]
     public static partial void ClientReleased(ILogger logger, string from, string agent, string accessor);
 
+    [LoggerMessage(1072, LogLevel.Warning, "Disconnected clients that do not read their long answers: count={Count} first={From}")]
+    public static partial void StalledClientsClosed(ILogger logger, int count, string from);
+
     [LoggerMessage(1008, LogLevel.Warning, "target URL path is not allowed: base_url={BaseUrl} path={Path}")]
     public static partial void ProxyPathRefused(ILogger logger, string baseUrl, string path);
 

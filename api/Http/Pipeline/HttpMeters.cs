@@ -38,7 +38,19 @@ public sealed class HttpMeters
         QueryExecute = meter.CreateHistogram<double>("prepared-query.execute", "ms");
         QueryExplain = meter.CreateHistogram<double>("prepared-query.explain", "ms");
         TxnRead = meter.CreateHistogram<double>("txn.read", "ms");
+        SharedWaits = meter.CreateCounter<long>("client.rpc.shared");
+        UnreadDelayed = meter.CreateCounter<long>("api.unread.delayed");
+        UnreadClosed = meter.CreateCounter<long>("api.unread.closed");
     }
+
+    /// <summary>Blocking queries that joined the call of an equal one.</summary>
+    internal Counter<long> SharedWaits { get; }
+
+    /// <summary>Answers that waited, because unread ones had taken all room.</summary>
+    internal Counter<long> UnreadDelayed { get; }
+
+    /// <summary>Clients that were disconnected, because they read nothing while there was no room.</summary>
+    internal Counter<long> UnreadClosed { get; }
 
     /// <summary>Runs of prepared queries, milliseconds.</summary>
     public Histogram<double> QueryExecute { get; }

@@ -93,6 +93,9 @@ public sealed record HttpOptions
     /// <summary>Maximum size of all output buffers for long answers. Beyond that, answers are sent in pieces as fast as the clients read.</summary>
     public long OutputBudgetBytes { get; init; } = 4 << 20;
 
+    /// <summary>Memory of the long answers that clients have not read yet (http-core 1.9).</summary>
+    public long UnreadAnswerBytes { get; init; } = 128 << 20;
+
     /// <summary>Maximum time for the filter of one answer.</summary>
     public TimeSpan FilterTime { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -76,7 +76,7 @@ internal sealed class EventStream : IDisposable
         }
 
         FlushResult flushed = await _request.BodyWriter.WriteAsync(bytes, _request.Aborted).ConfigureAwait(false);
-        _compressed.Clear();
+        _compressed.Release();
         return !flushed.IsCompleted;
     }
 

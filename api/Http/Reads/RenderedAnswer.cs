@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
 using Praetor.Core.Json;
 using Praetor.Core.State;
+using Praetor.Transport.Framing;
 
 namespace Praetor.Api.Http.Reads;
 
@@ -9,7 +10,7 @@ namespace Praetor.Api.Http.Reads;
 internal sealed class RenderedAnswer
 {
     private readonly Lock _gate = new();
-    private byte[]? _compressed;
+    private ReadOnlyMemory<byte> _compressed;
     private volatile bool _isRendered;
     private bool _isCostly;
 
@@ -31,17 +32,15 @@ internal sealed class RenderedAnswer
     /// <exception cref="RegexMatchTimeoutException">The filter is slow: use <see cref="InTurnAsync"/>.</exception>
     public static RenderedAnswer Of(BlockingQuery query, StateRoot root, ApiRequest request, out bool isShared, out bool isReused)
     {
-        DerivedAnswers? owner = query.Shared(root);
-        isShared = owner is not null;
+        RenderedAnswer? shared = query.Shared(root) is { } owner ? KeptBy(owner, FormKey(query.ShareKey, request)) : null;
+        isShared = shared is not null;
         isReused = false;
-        if (owner is null)
+        if (shared is null)
         {
             FilterTime.Begin();
             return OwnOf(query, root, request);
         }
 
-        string key = FormKey(query.ShareKey, request);
-        RenderedAnswer shared = owner.Find<RenderedAnswer>(key) ?? owner.Keep(key, new RenderedAnswer());
         isReused = shared._isRendered || !shared.TryRender(query, root, request);
         return shared;
     }
@@ -68,14 +67,23 @@ internal sealed class RenderedAnswer
     {
         lock (_gate)
         {
-            if (_compressed is null)
+            if (_compressed.IsEmpty)
             {
                 using var buffer = new PooledBuffer();
                 GzipEncoding.Compress(Body.Span, buffer);
-                _compressed = buffer.Span.ToArray();
+                _compressed = SharedBytes.Of(buffer.Span.ToArray());
             }
             return _compressed;
         }
+    }
+
+    /// <summary>Null if the owner is full. A copy that it does not keep would only be garbage.</summary>
+    private static RenderedAnswer? KeptBy(DerivedAnswers owner, string key)
+    {
+        if (owner.Find<RenderedAnswer>(key) is { } kept)
+            return kept;
+        owner.Keep(key, new RenderedAnswer());
+        return owner.Find<RenderedAnswer>(key);
     }
 
     /// <summary>Renders the answer. Returns false if another request has done it.</summary>
@@ -92,7 +100,8 @@ internal sealed class RenderedAnswer
             FilterTime.Begin();
             Outcome = query.Render(root, request.BeginJson());
             _isCostly = false;
-            Body = request.TakeJson(Outcome).ToArray();
+            Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
+            request.ReleaseBuffers();
             _isRendered = true;
             return true;
         }

@@ -26,7 +26,7 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
         return ValueTask.CompletedTask;
     }
 
-    public override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
+    protected override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
     {
         VisibleKeys visible = VisibleTo(events.Request);
         GoJsonWriter json = events.BeginData();
@@ -44,7 +44,7 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
             bytes += key.Length + entry.ValueLength;
             if (bytes > MaxStateBytes)
             {
-                events.SetData("null"u8);
+                events.SetData(default);
                 return;
             }
         }
@@ -69,23 +69,30 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
                 continue;
             if (shown.Sum(static change => (long)(change.Entry?.ValueLength ?? 0)) > MaxStateBytes)
                 return false;
-            GoJsonWriter json = events.BeginData();
-            json.BeginArray();
-            foreach (KvChange change in shown)
-            {
-                if (change.Entry is not { } entry)
-                    KvJson.WriteDeletion(json, change.Key, change.Index);
-                else if (await ValueOfAsync(runtime, entry).ConfigureAwait(false) is { } value)
-                    KvJson.Write(json, change.Key, entry, value);
-                else
-                    return false;
-            }
-
-            json.EndArray();
-            await events.SendAsync(written.Key, "change").ConfigureAwait(false);
+            if (!await events.TrySendAsync(written.Key, "change", () => TryWriteAsync(events, shown)).ConfigureAwait(false))
+                return false;
         }
 
         return any;
+    }
+
+    /// <summary>False if a value is no longer kept.</summary>
+    private static async ValueTask<bool> TryWriteAsync(WatchEvents events, KvChange[] changes)
+    {
+        GoJsonWriter json = events.BeginData();
+        json.BeginArray();
+        foreach (KvChange change in changes)
+        {
+            if (change.Entry is not { } entry)
+                KvJson.WriteDeletion(json, change.Key, change.Index);
+            else if (await ValueOfAsync(events.Request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
+                KvJson.Write(json, change.Key, entry, value);
+            else
+                return false;
+        }
+
+        json.EndArray();
+        return true;
     }
 
     private VisibleKeys VisibleTo(ApiRequest request)

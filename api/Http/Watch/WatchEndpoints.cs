@@ -48,8 +48,7 @@ public static class WatchEndpoints
         if (last is null)
         {
             last = target.Read.IndexOf(root);
-            await target.WriteStateAsync(events, root).ConfigureAwait(false);
-            await events.SendAsync(last.Value, "state").ConfigureAwait(false);
+            await target.SendStateAsync(events, root, "state").ConfigureAwait(false);
         }
 
         while (!events.HasEnded)
@@ -58,11 +57,11 @@ public static class WatchEndpoints
             root = await BlockingQueryRunner.WaitAsync(request.Services, read, options with { Index = last.Value, Wait = s_heartbeat }, wasMissing: false, request.Aborted).ConfigureAwait(false);
             long index = target.Read.IndexOf(root);
             if (await HaveRightsChangedAsync(request).ConfigureAwait(false))
-                await ResyncAsync(events, target, root, index).ConfigureAwait(false);
+                await ResyncAsync(events, target, root).ConfigureAwait(false);
             else if (index == last)
                 await events.SendCommentAsync().ConfigureAwait(false);
             else if (index < last || !await target.TryWriteChangesAsync(events, root, last.Value).ConfigureAwait(false))
-                await ResyncAsync(events, target, root, index).ConfigureAwait(false);
+                await ResyncAsync(events, target, root).ConfigureAwait(false);
             last = index;
         }
     }
@@ -79,11 +78,8 @@ public static class WatchEndpoints
     }
 
     /// <summary>What lies between is not kept any more, or was replaced: the client is told to begin anew, with the state to begin with.</summary>
-    private static async ValueTask ResyncAsync(WatchEvents events, WatchTarget target, StateRoot root, long index)
-    {
-        await target.WriteStateAsync(events, root).ConfigureAwait(false);
-        await events.SendAsync(index, "resync").ConfigureAwait(false);
-    }
+    private static ValueTask ResyncAsync(WatchEvents events, WatchTarget target, StateRoot root) =>
+        target.SendStateAsync(events, root, "resync");
 
     /// <summary>The header that browsers send when they connect again, or <c>index</c> for whoever cannot set headers.</summary>
     private static bool TryReadLastEvent(ApiRequest request, out long? last, out Refusal refusal)

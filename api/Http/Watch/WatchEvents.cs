@@ -1,18 +1,25 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Http.Watch;
 
-/// <summary>Server-sent events (HTML, 9.2) on their way to one client: one is made at a time, at the client's pace. Not thread-safe; dispose it.</summary>
+/// <summary>
+/// Server-sent events (HTML, 9.2) on their way to one client: one is made at a time, and leaves in pieces at the client's pace. Between
+/// events it holds no buffer. Not thread-safe; dispose it.
+/// </summary>
 internal sealed class WatchEvents(ApiRequest request) : IDisposable
 {
+    private const int PieceBytes = 32 * 1024;
+
     private readonly EventStream _stream = new(request, "text/event-stream");
-    private readonly ArrayBufferWriter<byte> _data = new(1024);
-    private readonly ArrayBufferWriter<byte> _event = new(1024);
+    private readonly PooledBuffer _written = new();
+    private readonly PooledBuffer _piece = new();
     private readonly GoJsonWriter _json = new();
+    private ReadOnlyMemory<byte> _rendered;
 
     /// <summary>The request that is answered.</summary>
     public ApiRequest Request => request;
@@ -23,16 +30,18 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     /// <summary>Begins the data of an event: write one JSON value.</summary>
     public GoJsonWriter BeginData()
     {
-        _data.ResetWrittenCount();
-        _json.Reset(_data, pretty: false);
+        _rendered = default;
+        _written.Clear();
+        _json.Reset(_written, pretty: false);
         return _json;
     }
 
-    /// <summary>The same with data that are rendered already.</summary>
-    public void SetData(ReadOnlySpan<byte> rendered)
+    /// <summary>The same with rendered data; empty for null. They are not copied, and must not change until sent.</summary>
+    public void SetData(ReadOnlyMemory<byte> rendered)
     {
         BeginData();
-        _data.Write(rendered.IsEmpty ? "null"u8 : rendered);
+        _written.Release();
+        _rendered = rendered.IsEmpty ? "null"u8.ToArray() : rendered;
     }
 
     /// <summary>Sends 200 and how long a browser waits before it connects again.</summary>
@@ -44,29 +53,98 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     }
 
     /// <summary>Sends the event whose data were written.</summary>
-    public ValueTask SendAsync(long index, string kind)
+    public async ValueTask SendAsync(long index, string kind)
     {
-        _json.Flush();
-        _event.ResetWrittenCount();
-        Append($"id: {index.ToString(CultureInfo.InvariantCulture)}\nevent: {kind}\n");
-        ReadOnlySpan<byte> data = _data.WrittenSpan;
-        foreach (Range line in data.Split((byte)'\n'))
+        using UnreadAnswers.Hold? hold = request.Hold(Data(), mayWait: false);
+        await SendAsync(index, kind, hold).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Writes the data of an event and sends it. Long data that find no room are dropped, and written again when there is room. Returns
+    /// false, and sends nothing, if <paramref name="tryWrite"/> does.
+    /// </summary>
+    public async ValueTask<bool> TrySendAsync(long index, string kind, Func<ValueTask<bool>> tryWrite)
+    {
+        if (!await tryWrite().ConfigureAwait(false))
+            return false;
+        UnreadAnswers.Hold? hold = request.Hold(Data(), mayWait: true);
+        int bytes = Data().Length;
+        if (hold is null && bytes >= UnreadAnswers.MinBytes)
         {
-            _event.Write("data: "u8);
-            _event.Write(data[line]);
-            _event.Write("\n"u8);
+            ReleaseData();
+            using IDisposable room = await request.Services.Budgets.Unread.WaitForRoomAsync(request, bytes).ConfigureAwait(false);
+            if (!await tryWrite().ConfigureAwait(false))
+                return false;
+            hold = request.Hold(Data(), mayWait: false);
         }
 
-        _event.Write("\n"u8);
-        return WriteAsync(_event.WrittenMemory);
+        using (hold)
+            await SendAsync(index, kind, hold).ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>Sends a line that means nothing.</summary>
     public ValueTask SendCommentAsync() => WriteAsync(": nothing new\n\n"u8.ToArray());
 
-    public void Dispose() => _stream.Dispose();
+    public void Dispose()
+    {
+        _stream.Dispose();
+        _written.Release();
+        _piece.Release();
+    }
 
-    private void Append(string text) => Encoding.UTF8.GetBytes(text, _event);
+    private ReadOnlyMemory<byte> Data()
+    {
+        _json.Flush();
+        return _rendered.IsEmpty ? _written.Memory : _rendered;
+    }
+
+    private void ReleaseData()
+    {
+        _rendered = default;
+        _written.Release();
+        request.ReleaseBuffers();
+    }
+
+    private async ValueTask SendAsync(long index, string kind, UnreadAnswers.Hold? hold)
+    {
+        Encoding.UTF8.GetBytes($"id: {index.ToString(CultureInfo.InvariantCulture)}\nevent: {kind}\ndata: ", _piece);
+        ReadOnlyMemory<byte> data = Data();
+        do
+        {
+            data = data[Fill(data.Span)..];
+            if (data.IsEmpty)
+                _piece.Write("\n\n"u8);
+            await WriteAsync(_piece.Memory).ConfigureAwait(false);
+            _piece.Clear();
+            hold?.Wrote();
+        }
+        while (!data.IsEmpty && !HasEnded);
+        _piece.Release();
+        // The buffer counts until here: another answer may rent it next.
+        hold?.Dispose();
+        ReleaseData();
+    }
+
+    /// <summary>Fills the piece with lines of data. Returns how many bytes of the data it took.</summary>
+    private int Fill(ReadOnlySpan<byte> data)
+    {
+        ReadOnlySpan<byte> lineStart = "data: "u8;
+        int taken = 0;
+        // Leave room for the start of a line and the end of the event, so that the buffer does not double.
+        for (int room; taken < data.Length && (room = PieceBytes - 8 - _piece.Length) > 0;)
+        {
+            ReadOnlySpan<byte> part = data.Slice(taken, Math.Min(room, data.Length - taken));
+            int lineBytes = part.IndexOf((byte)'\n') + 1;
+            part = lineBytes > 0 ? part[..lineBytes] : part;
+            _piece.Write(part);
+            if (lineBytes > 0)
+                _piece.Write(lineStart);
+            taken += part.Length;
+        }
+
+        return taken;
+    }
 
     private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) => HasEnded |= !await _stream.WriteAsync(bytes).ConfigureAwait(false);
 }

@@ -20,8 +20,16 @@ internal abstract class WatchTarget
     /// <exception cref="Core.Acl.PermissionDeniedException">The caller lacks a right.</exception>
     public abstract ValueTask AuthorizeAsync(ApiRequest request, StateRoot root);
 
-    /// <summary>Writes the data of one event with all that the caller may read.</summary>
-    public abstract ValueTask WriteStateAsync(WatchEvents events, StateRoot root);
+    /// <summary>Sends one event with all that the caller may read.</summary>
+    public async ValueTask SendStateAsync(WatchEvents events, StateRoot root, string kind) =>
+        await events.TrySendAsync(Read.IndexOf(root), kind, async () =>
+        {
+            await WriteStateAsync(events, root).ConfigureAwait(false);
+            return true;
+        }).ConfigureAwait(false);
+
+    /// <summary>Writes the data of such an event.</summary>
+    protected abstract ValueTask WriteStateAsync(WatchEvents events, StateRoot root);
 
     /// <summary>Sends what changed after an index; false if that is not known.</summary>
     public abstract ValueTask<bool> TryWriteChangesAsync(WatchEvents events, StateRoot root, long after);
@@ -101,7 +109,7 @@ internal sealed class ListWatchTarget(BlockingQuery query) : WatchTarget
 
     public override async ValueTask AuthorizeAsync(ApiRequest request, StateRoot root) => await query.VisibleAsync(root, request).ConfigureAwait(false);
 
-    public override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
+    protected override async ValueTask WriteStateAsync(WatchEvents events, StateRoot root)
     {
         root = await query.VisibleAsync(root, events.Request).ConfigureAwait(false);
         RenderedAnswer answer;
@@ -114,13 +122,12 @@ internal sealed class ListWatchTarget(BlockingQuery query) : WatchTarget
             answer = await RenderedAnswer.InTurnAsync(query, root, events.Request).ConfigureAwait(false);
         }
 
-        events.SetData(answer.Body.Span);
+        events.SetData(answer.Body);
     }
 
     public override async ValueTask<bool> TryWriteChangesAsync(WatchEvents events, StateRoot root, long after)
     {
-        await WriteStateAsync(events, root).ConfigureAwait(false);
-        await events.SendAsync(query.IndexOf(root), "change").ConfigureAwait(false);
+        await SendStateAsync(events, root, "change").ConfigureAwait(false);
         return true;
     }
 }

@@ -1,0 +1,214 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Praetor.Api.Http.Connections;
+
+namespace Praetor.Api.Http.Pipeline;
+
+/// <summary>
+/// Limits the memory of long answers that clients have not read yet (http-core 1.9). Bytes that several answers share count once. While the
+/// limit is reached, further long answers wait, and clients that read nothing are disconnected. Thread-safe.
+/// </summary>
+/// <param name="limitBytes">The limit. The last answer that is admitted may exceed it.</param>
+internal sealed class UnreadAnswers(long limitBytes)
+{
+    /// <summary>Shorter answers do not count. The kernel's buffer takes them, and connections have their own limit.</summary>
+    public const int MinBytes = 64 * 1024;
+
+    /// <summary>A client is stalled after so many seconds in which its machine has accepted no byte.</summary>
+    private const int StalledSeconds = 10;
+
+    /// <summary>The same where only completed writes show progress. They wait until large buffers have drained.</summary>
+    private const int StalledBehindBuffersSeconds = 60;
+
+    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<byte[], List<Hold>> _readers = [];
+    private readonly PriorityQueue<Room, long> _waiting = new();
+    private long _heldBytes;
+    private uint _arrivals;
+    private ITimer? _sweep;
+
+    /// <summary>Bytes that are held or promised now.</summary>
+    public long HeldBytes => Interlocked.Read(ref _heldBytes);
+
+    /// <summary>Number of answers that wait for room.</summary>
+    public int Waiting
+    {
+        get
+        {
+            lock (_gate)
+                return _waiting.Count;
+        }
+    }
+
+    /// <summary>Counts the memory of a body until the result is disposed. Null if the answer may wait and there is no room.</summary>
+    public Hold? TryHold(ApiRequest request, ReadOnlyMemory<byte> body, bool mayWait)
+    {
+        // A pooled buffer can be twice as long as its content.
+        byte[] memory = MemoryMarshal.TryGetArray(body, out ArraySegment<byte> segment) ? segment.Array! : body.ToArray();
+        lock (_gate)
+        {
+            if (!_readers.TryGetValue(memory, out List<Hold>? readers))
+            {
+                if (mayWait && _heldBytes >= limitBytes)
+                    return null;
+                _readers[memory] = readers = [];
+                _heldBytes += memory.Length;
+            }
+
+            var hold = new Hold(this, request, memory) { Position = readers.Count };
+            readers.Add(hold);
+            if (_heldBytes >= limitBytes)
+                SweepWhileFull(request.Services);
+            return hold;
+        }
+    }
+
+    /// <summary>Waits until there is room, short answers first. Release the answer before, and make it again afterwards.</summary>
+    /// <returns>The room. Dispose it when the new answer is held.</returns>
+    public async ValueTask<IDisposable> WaitForRoomAsync(ApiRequest request, int bytes)
+    {
+        request.Services.Meters?.UnreadDelayed.Add(1);
+        var room = new Room(this, bytes);
+        lock (_gate)
+        {
+            _waiting.Enqueue(room, ((long)bytes << 32) | _arrivals++);
+            Admit();
+            SweepWhileFull(request.Services);
+        }
+
+        try
+        {
+            await room.Granted.Task.WaitAsync(request.Aborted).ConfigureAwait(false);
+            return room;
+        }
+        catch (OperationCanceledException)
+        {
+            room.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void Admit()
+    {
+        while (_heldBytes < limitBytes && _waiting.TryDequeue(out Room? room, out _))
+        {
+            _heldBytes += room.Bytes;
+            room.Granted.SetResult();
+        }
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void SweepWhileFull(ApiServices services) =>
+        _sweep ??= services.Time.CreateTimer(_ => Sweep(services), null, s_second, s_second);
+
+    /// <summary>Counts its own runs and not the time, so that a pause of this process is not blamed on the clients.</summary>
+    private void Sweep(ApiServices services)
+    {
+        List<Hold> stalled = [];
+        string client;
+        lock (_gate)
+        {
+            if (_heldBytes < limitBytes)
+            {
+                _sweep?.Dispose();
+                _sweep = null;
+                return;
+            }
+
+            foreach (List<Hold> readers in _readers.Values)
+                stalled.AddRange(readers.FindAll(static hold => hold.HasJustStalled()));
+            if (stalled.Count == 0)
+                return;
+            // Under the lock no request ends, so none of these objects serves another request yet.
+            client = stalled[0].Request.LoggedClient;
+            foreach (Hold hold in stalled)
+                hold.Request.Abort();
+        }
+
+        services.Meters?.UnreadClosed.Add(stalled.Count);
+        HttpLog.StalledClientsClosed(services.Log, stalled.Count, client);
+    }
+
+    /// <summary>One client's use of the memory of an answer. Dispose it before its request ends.</summary>
+    internal sealed class Hold(UnreadAnswers owner, ApiRequest request, byte[] memory) : IDisposable
+    {
+        private readonly Socket? _socket = request.OwnSocket;
+        private long _writes;
+        private long _progress = -1;
+        private int _idleSeconds;
+
+        public ApiRequest Request => request;
+
+        /// <summary>Its place among the readers of the same memory; -1 after disposal.</summary>
+        public int Position { get; set; }
+
+        /// <summary>Call it after each completed write.</summary>
+        public void Wrote() => Interlocked.Increment(ref _writes);
+
+        /// <summary>Called once a second.</summary>
+        public bool HasJustStalled()
+        {
+            long? acknowledged = SocketProgress.AcknowledgedBytes(_socket);
+            long progress = Interlocked.Read(ref _writes) + (acknowledged ?? 0);
+            _idleSeconds = progress == _progress ? _idleSeconds + 1 : 0;
+            _progress = progress;
+            return _idleSeconds == (acknowledged is null ? StalledBehindBuffersSeconds : StalledSeconds);
+        }
+
+        public void Dispose()
+        {
+            lock (owner._gate)
+            {
+                if (Position < 0)
+                    return;
+                List<Hold> readers = owner._readers[memory];
+                Hold last = readers[^1];
+                readers[Position] = last;
+                last.Position = Position;
+                readers.RemoveAt(readers.Count - 1);
+                Position = -1;
+                if (readers.Count > 0)
+                    return;
+                owner._readers.Remove(memory);
+                owner._heldBytes -= memory.Length;
+                owner.Admit();
+            }
+        }
+    }
+
+    /// <summary>A place in the queue, and then the bytes that are promised to one answer.</summary>
+    private sealed class Room(UnreadAnswers owner, int bytes) : IDisposable
+    {
+        private bool _isDisposed;
+
+        public int Bytes => bytes;
+
+        public TaskCompletionSource Granted { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Dispose()
+        {
+            lock (owner._gate)
+            {
+                if (_isDisposed)
+                    return;
+                _isDisposed = true;
+                if (Granted.Task.IsCompleted)
+                    owner._heldBytes -= bytes;
+                else
+                    owner._waiting.Remove(this, out _, out _);
+                owner.Admit();
+            }
+        }
+    }
+}
+
+/// <summary>Ends a read whose long answer finds no room. The read is repeated when there is room.</summary>
+/// <param name="bytes">Length of the answer.</param>
+public sealed class NoRoomException(int bytes) : Exception("unread answers take all the memory that they may")
+{
+    /// <summary>Length of the answer.</summary>
+    public int Bytes { get; } = bytes;
+}
