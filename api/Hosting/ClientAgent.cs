@@ -6,6 +6,7 @@ using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Views;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
@@ -13,10 +14,11 @@ using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting;
 
-/// <summary>A client agent: it has no state, and forwards requests that need it to a server.</summary>
+/// <summary>A client agent: it answers from its views what it can, and forwards other requests for the state to a server.</summary>
 internal sealed class ClientAgent : IDatacenter
 {
     private readonly AgentContext _context;
@@ -24,6 +26,7 @@ internal sealed class ClientAgent : IDatacenter
     private readonly RemoteCallers? _tokens;
     private readonly AgentCallers? _callers;
     private readonly OwnRequests _own;
+    private readonly ViewFollower? _views;
 
     private ClientAgent(AgentContext context, AgentCertificates certificates, GossipPools pools)
     {
@@ -32,7 +35,9 @@ internal sealed class ClientAgent : IDatacenter
         IRpcClient calls = NodeCalls.Open(context, NodeCalls.IdentityOf(context.Config, static () => ""), certificates);
         int seed = context.Config.NodeId.GetHashCode(StringComparison.Ordinal);
         _servers = new ServerRouter(pools.Servers, calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter);
-        Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled);
+        if (context.Config.ViewsMaxBytes > 0)
+            _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
+        Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled) { OnWritten = NoteWrite };
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
         _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync) : null;
         _callers = _tokens is not null ? new AgentCallers(_tokens, context.Tokens, context.Config.NodeName) : null;
@@ -70,10 +75,18 @@ internal sealed class ClientAgent : IDatacenter
     {
         var requests = new RequestForwarder(AskAsync, RequestToken.AddDefault) { Large = StreamAsync };
         var streams = new StreamForwarder(StreamAsync, RequestToken.AddDefault);
-        routes.AddAll(state, route => route with { Handler = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync, Rules = route.Rules.Forwarded() });
+        AclSettings acl = _context.Config.Acl;
+        TimeSpan maxBlindTime = acl is { Enabled: true, DownPolicy: "deny" } ? acl.TokenTtl : TimeSpan.MaxValue;
+        ViewAnswers? views = _views is null ? null : new ViewAnswers(_views, maxBlindTime);
+        routes.AddAll(state, route =>
+        {
+            ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
+            return route with { Handler = views?.HandlerOf(route, forward) ?? forward, Rules = route.Rules.Forwarded() };
+        });
         return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))
         {
             Callers = _callers,
+            OnStreamedWrite = NoteWrite,
             Tracer = _context.Tracer,
             Fairness = _context.Fairness,
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
@@ -104,6 +117,15 @@ internal sealed class ClientAgent : IDatacenter
     private Task StreamAsync(ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation) =>
         _servers.StreamAsync(ServerMethod.HttpStream, request, body, reply, cancellation);
 
-    private ValueTask<ReadOnlyMemory<byte>> AskAsync(ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation) =>
-        _servers.AskAsync(ServerMethod.Http, request, isRead, wait, _context.CallTimeout, cancellation);
+    private async ValueTask<ReadOnlyMemory<byte>> AskAsync(
+        ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> answer =
+            await _servers.AskAsync(ServerMethod.Http, request, isRead, wait, _context.CallTimeout, cancellation).ConfigureAwait(false);
+        if (!isRead)
+            NoteWrite();
+        return answer;
+    }
+
+    private void NoteWrite() => _views?.NoteWrite();
 }

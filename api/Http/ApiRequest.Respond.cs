@@ -74,8 +74,8 @@ public sealed partial class ApiRequest
     {
         var headers = _out.Headers;
         bool isStale = options.Consistency == ReadConsistency.Stale;
-        headers[HeaderNames.KnownLeader] = !isStale || Services.Runtime.LeaderId is not null ? "true" : "false";
-        headers[HeaderNames.LastContact] = isStale ? ContactText((long)Services.Runtime.SinceLeaderContact.TotalMilliseconds) : "0";
+        headers[HeaderNames.KnownLeader] = !isStale || State.KnowsLeader ? "true" : "false";
+        headers[HeaderNames.LastContact] = isStale ? ContactText((long)State.SinceLeaderContact.TotalMilliseconds) : "0";
     }
 
     /// <summary>The same headers on an error: index 1, no known leader.</summary>

@@ -8,6 +8,7 @@ using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
@@ -34,6 +35,7 @@ public sealed partial class ApiRequest
     private string? _path;
     private byte[]? _readBody;
     private string? _tailText;
+    private IReadState? _state;
 
     /// <summary>Creates the object for one connection, or for one stream of an HTTP/2 connection.</summary>
     /// <param name="services">Services for endpoints.</param>
@@ -122,8 +124,11 @@ public sealed partial class ApiRequest
     /// <summary>The refusal of a caller that lacks a right (acl 4).</summary>
     internal Refusal Lacks(AclRight right) => new(403, right.Denial(Caller.AccessorId), right);
 
+    /// <summary>The state that reads are answered from: the server's, unless a client agent has set one of its views.</summary>
+    internal IReadState State { get => _state ?? Services.State; set => _state = value; }
+
     /// <summary>Returns a state that is as new as the client wants.</summary>
-    internal ValueTask<StateRoot> ReadStateAsync() => Services.Runtime.ReadAsync(ReadOptions.Consistency, Aborted);
+    internal ValueTask<StateRoot> ReadStateAsync() => State.ReadAsync(ReadOptions.Consistency, Aborted);
 
     /// <summary>Refuses the request if its caller lacks a right (acl 4).</summary>
     /// <exception cref="PermissionDeniedException">Answered with 403.</exception>
@@ -298,6 +303,7 @@ public sealed partial class ApiRequest
         _out = null!;
         _body = null!;
         _readBody = null;
+        _state = null;
         _rendering?.Release();
         _compressed?.Release();
         if (_tail.Length > KeptTailBytes)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Changes;
@@ -28,6 +29,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Replicated state, proposals and watches. Only on a server: client agents do not map the endpoints that need it.</summary>
     public ServerRuntime Runtime => runtime ?? throw new InvalidOperationException("this agent has no state");
+
+    /// <summary>The same state for reads.</summary>
+    internal IReadState State => field ??= new ServerState(Runtime);
 
     /// <summary>Health of the servers. Only on a server, as <see cref="Runtime"/>.</summary>
     public Autopilot Autopilot { get => field ?? throw new InvalidOperationException("this agent has no autopilot"); init; }
@@ -83,6 +87,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>Passes requests for other datacenters on; null if there are none.</summary>
     internal DatacenterForwarder? Datacenters { get; init; }
+
+    /// <summary>Called before the answer to a write that was forwarded as a stream is passed on. Optional.</summary>
+    internal Action? OnStreamedWrite { get; init; }
 
     /// <summary>Counts requests by client, and slows floods. Optional.</summary>
     internal FairGate? Fairness { get; init; }

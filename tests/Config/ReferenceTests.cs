@@ -226,6 +226,7 @@ public sealed class ReferenceTests
         new("dns_config.failover.nearest_n", ConfigType.Uint, static c => c.Dns.FailoverNearest, "0", "9", IsReloadable: true),
         new("dns_config.failover.datacenters", ConfigType.StringList, static c => c.Dns.FailoverDatacenters, "", "[\"x\"]", IsReloadable: true),
         new("kv_replication", ConfigType.BlockList, static c => c.KeyRules, "", "[{\"prefix\":\"a\",\"source_datacenter\":\"b\"}]", IsReloadable: true),
+        new("views.max_bytes", ConfigType.String, static c => c.ViewsMaxBytes, "67108864", "\"2MB\""),
         new("history.max_bytes", ConfigType.String, static c => c.HistoryMaxBytes, "67108864", "\"2MB\""),
         // HTTP and UI.
         new("http_config.block_endpoints", ConfigType.StringList, static c => c.Http.BlockEndpoints, "", "[\"/v1/x\"]"),

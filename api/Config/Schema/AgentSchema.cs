@@ -76,6 +76,7 @@ internal static partial class AgentSchema
         .. Block("config_entries", OpaqueLists("bootstrap")),
         .. Block("xds", Floats("update_max_per_second")),
         .. Block("history", Strings("max_bytes")),
+        .. Block("views", Strings("max_bytes")),
         .. Blocks("kv_replication", new ConfigBlock(Strings("prefix", "source_datacenter", "destination_prefix"))),
     ];
 

@@ -21,6 +21,7 @@ using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Views;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Hosting.Server;
@@ -117,6 +118,10 @@ internal sealed class ServerAgent : IDatacenter
         _context.RunInBackground("changes", _changes.RunAsync);
         _context.RunInBackground("disk times", _disks.RunAsync);
         _federation.Start();
+        AclSettings acl = _context.Config.Acl;
+        var rights = new TokenRights(_tokens.InState, acl.DefaultPolicy == "allow", acl.EnableKeyListPolicy);
+        _callee.Views = new ViewPublisher(_server, rights, _context.Time, _context.Meter);
+        _context.RunInBackground("views", _callee.Views.RunAsync);
         ulong seed = (ulong)Random.Shared.NextInt64();
         _callee.Dns = new ForwardedDns(_context.Config.Datacenter, StateForDns(), seed, _context.Time, _context.LogOf("agent.dns")).AnswerAsync;
     }

@@ -97,6 +97,8 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
             foreach ((string name, StringValues values) in headers)
                 request.ResponseHeaders[name] = values;
             HasStarted = true;
+            if (request.Method != "GET")
+                request.Services.OnStreamedWrite?.Invoke();
             request.StartStream(status);
             return soFar[(HeadLengthBytes + length)..];
         }

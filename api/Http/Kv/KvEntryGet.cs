@@ -24,7 +24,7 @@ internal static class KvEntryGet
         QueryOptions options = request.ReadOptions;
         if (options.Index > 0)
             return AnswerWhenChangedAsync(request, options);
-        ValueTask<StateRoot> reading = request.Services.Runtime.ReadAsync(options.Consistency, default);
+        ValueTask<StateRoot> reading = request.State.ReadAsync(options.Consistency, default);
         return reading.IsCompletedSuccessfully ? AnswerAsync(request, options, reading.Result) : AnswerLaterAsync(request, options, reading);
     }
 
@@ -51,8 +51,8 @@ internal static class KvEntryGet
             if (entry.IsLarge)
                 return LargeValues.AnswerAsync(request, entry);
             var body = new KvEntryBody(request, entry);
-            if (entry.ValueLength == 0)
-                return body.SendAsync(default);
+            if (entry.HeldValue is { } value)
+                return body.SendAsync(value);
             if (body.MayBeCompressed)
                 return ReadAndSendAsync(body, root, options);
             switch (request.Services.Runtime.Heap.TryRead(entry.Version, ref body))

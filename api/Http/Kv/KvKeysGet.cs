@@ -15,7 +15,7 @@ internal static class KvKeysGet
         var read = new KvPrefixRead(request.TailBytes.ToArray());
         StateRoot root = await BlockingQueryRunner.ReadAsync(request, read, options).ConfigureAwait(false);
         request.SetMetadata(read.IndexOf(root), options, effectiveConsistency: false);
-        visible.SetHeader(request, root.Kv, read.Prefix);
+        visible.SetHeader(request, root, read.Prefix);
         byte[] separator = Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));
         using StreamedJson body = request.StreamJson();
         bool any = false;

@@ -50,7 +50,7 @@ internal static class KvListGet
     private static async ValueTask<bool> TryWriteAsync(ApiRequest request, KvPrefixRead read, KvPage page, VisibleKeys visible, StateRoot root, StreamedJson body, bool mayRestart)
     {
         request.SetMetadata(read.IndexOf(root), request.ReadOptions, effectiveConsistency: false);
-        visible.SetHeader(request, root.Kv, page.Prefix);
+        visible.SetHeader(request, root, page.Prefix);
         body.Json.BeginArray();
         int count = 0;
         foreach ((ReadOnlyMemory<byte> key, KvEntry entry) in root.Kv.ScanFrom(page.Prefix, page.From))
@@ -77,9 +77,9 @@ internal static class KvListGet
 
     private static ValueTask<Written> WriteAsync(ApiRequest request, StreamedJson body, ReadOnlyMemory<byte> key, KvEntry entry)
     {
-        if (entry.ValueLength == 0)
+        if (entry.HeldValue is { } value)
         {
-            KvJson.Write(body.Json, key.Span, entry, []);
+            KvJson.Write(body.Json, key.Span, entry, value);
             return ValueTask.FromResult(Written.Yes);
         }
         if (entry.IsLarge)

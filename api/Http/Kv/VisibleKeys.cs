@@ -1,5 +1,5 @@
 using Praetor.Core.Acl;
-using Praetor.Core.State.Kv;
+using Praetor.Core.State;
 
 namespace Praetor.Api.Http.Kv;
 
@@ -32,11 +32,13 @@ internal readonly struct VisibleKeys
     public bool Has(ReadOnlySpan<byte> key) => _rights is null || _rights.KeyRead(key);
 
     /// <summary>Reports that a list leaves keys out. The header goes first, so this looks at the keys before any is sent.</summary>
-    public void SetHeader(ApiRequest request, KvTable table, byte[] prefix)
+    public void SetHeader(ApiRequest request, StateRoot root, byte[] prefix)
     {
+        if (root.LacksHiddenRows)
+            request.SetFilteredHeader();
         if (_rights is null)
             return;
-        foreach ((ReadOnlyMemory<byte> key, _) in table.Scan(prefix))
+        foreach ((ReadOnlyMemory<byte> key, _) in root.Kv.Scan(prefix))
         {
             if (_rights.KeyRead(key.Span))
                 continue;

@@ -125,7 +125,7 @@ public sealed class HttpMeters
                 return;
             KeyValuePair<string, object?> service = KeyValuePair.Create<string, object?>("service", request.Tail);
             _queries.Add(1, service);
-            if (request.Services.Runtime.Root.Catalog.Service(request.Tail).Instances.Length == 0)
+            if (request.State.Root.Catalog.Service(request.Tail).Instances.Length == 0)
                 _notFound.Add(1, service);
             if (!request.Query.HasValue("tag"))
                 return;

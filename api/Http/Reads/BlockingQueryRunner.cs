@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
 using Praetor.Core.State;
@@ -16,9 +17,10 @@ internal static class BlockingQueryRunner
     public static async ValueTask AnswerAsync(ApiRequest request, BlockingQuery query, QueryOptions options)
     {
         // The local state is older than the client accepts, so the leader is asked (http-core 3).
-        if (options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader && request.Services.Runtime.SinceLeaderContact > options.MaxStale)
+        if (options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader
+            && request.State.SinceLeaderContact > options.MaxStale)
             options = options with { Consistency = ReadConsistency.Default };
-        StateRoot root = options.Index > 0 && request.Services.Callers is { } callers
+        StateRoot root = options.Index > 0 && (request.State as ICallerResolver ?? request.Services.Callers) is { } callers
             ? await ReadGuardedAsync(request, query, options, callers).ConfigureAwait(false)
             : await ReadAsync(request, query, options).ConfigureAwait(false);
         // What is hidden counts for the index: with a lower one, a caller who does not see it would be answered at once again and again.
@@ -30,11 +32,11 @@ internal static class BlockingQueryRunner
     private static async ValueTask<StateRoot> ReadGuardedAsync(ApiRequest request, BlockingQuery query, QueryOptions options, ICallerResolver callers)
     {
         // Who may not read this is refused now, not after the wait.
-        await query.VisibleAsync(request.Services.Runtime.Root, request).ConfigureAwait(false);
+        await query.VisibleAsync(request.State.Root, request).ConfigureAwait(false);
         if (query.KeepsRights)
             return await ReadAsync(request, query, options).ConfigureAwait(false);
         // Requests without a token are those of the anonymous one, which is never deleted.
-        WatchableQuery read = request.Token.Length == 0 ? query : new TokenBoundRead(query, request.Caller, request.Services.Runtime.Root);
+        WatchableQuery read = request.Token.Length == 0 ? query : new TokenBoundRead(query, request.Caller, request.State.Root);
         StateRoot root = await ReadAsync(request, read, options).ConfigureAwait(false);
         request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
         return root;
@@ -43,49 +45,50 @@ internal static class BlockingQueryRunner
     /// <summary>Returns the first root with a result above the requested index, or the root at the end of the wait.</summary>
     public static async ValueTask<StateRoot> ReadAsync(ApiRequest request, WatchableQuery query, QueryOptions options)
     {
-        StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, default).ConfigureAwait(false);
+        StateRoot root = await request.State.ReadAsync(options.Consistency, default).ConfigureAwait(false);
         return options.Index == 0 || query.IndexOf(root) > options.Index
             ? root
-            : await WaitAsync(request.Services, query, options, query.IsMissing(root), request.Aborted, query.ContentOf(root)).ConfigureAwait(false);
+            : await WaitAsync(request, query, options, query.IsMissing(root), query.ContentOf(root)).ConfigureAwait(false);
     }
 
     /// <summary>
     /// Waits until the index of the result is above the requested one, the time is up, or <see cref="WatchHub"/> releases all waits.
     /// Throws <see cref="OperationCanceledException"/> if the client disconnects.
     /// </summary>
-    /// <param name="services">Watches, clock, jitter.</param>
+    /// <param name="request">The request.</param>
     /// <param name="query">The query.</param>
     /// <param name="options">Index and wait.</param>
     /// <param name="wasMissing">True if the item did not exist before the wait.</param>
-    /// <param name="aborted">Cancelled when the client disconnects.</param>
     /// <param name="content">Result of <see cref="WatchableQuery.ContentOf"/> before the wait.</param>
     public static async ValueTask<StateRoot> WaitAsync(
-        ApiServices services, WatchableQuery query, QueryOptions options, bool wasMissing, CancellationToken aborted, object? content = null)
+        ApiRequest request, WatchableQuery query, QueryOptions options, bool wasMissing, object? content = null)
     {
         using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
-        ServerRuntime runtime = services.Runtime;
+        (ApiServices services, IReadState state, CancellationToken aborted) = (request.Services, request.State, request.Aborted);
         TimeSpan limit = options.Wait + services.NextJitter(options.Wait);
         long started = services.Time.GetTimestamp();
         // Register first and then read the root again, so that no change is missed.
-        using WatchedTopics watched = WatchedTopics.Register(runtime.Watches, query, runtime.Root);
+        using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
         while (true)
         {
-            StateRoot root = runtime.Root;
+            StateRoot root = state.Root;
             bool missing = query.IsMissing(root);
             if (query.IndexOf(root) > options.Index && !(missing && wasMissing) && content?.Equals(query.ContentOf(root)) != true)
                 return root;
             wasMissing = missing;
+            // A view may have lost its stream before this wait was registered.
+            if (options.Consistency == ReadConsistency.Default && state.NeedsConfirmation(options.Consistency))
+                await state.ReadAsync(options.Consistency, aborted).ConfigureAwait(false);
             TimeSpan remaining = limit - services.Time.GetElapsedTime(started);
-            if (remaining > TimeSpan.Zero && watched.Renew(runtime.Watches, query, root))
+            if (remaining > TimeSpan.Zero && watched.Renew(state.Watches, query, root))
                 continue;
             WakeReason reason = remaining > TimeSpan.Zero
                 ? await watched.WaitAsync(remaining, aborted).ConfigureAwait(false)
                 : WakeReason.TimedOut;
-            // Each wake confirms the leader again.
-            if (options.Consistency == ReadConsistency.Consistent)
-                await runtime.ReadAsync(ReadConsistency.Consistent, aborted).ConfigureAwait(false);
+            if (state.NeedsConfirmation(options.Consistency))
+                await state.ReadAsync(options.Consistency, aborted).ConfigureAwait(false);
             if (reason != WakeReason.Changed)
-                return runtime.Root;
+                return state.Root;
         }
     }
 
@@ -114,9 +117,10 @@ internal static class BlockingQueryRunner
         request.SetMetadata(index, options, query.EffectiveConsistencyHeader);
         if (query.Cacheable && options.Cached)
         {
-            request.SetHeader(HeaderNames.Cache, isReused ? "HIT" : "MISS");
-            if (isReused)
-                request.SetHeader(HeaderNames.Age, "0");
+            TimeSpan? age = request.State.CacheAge(isReused);
+            request.SetHeader(HeaderNames.Cache, age is null ? "MISS" : "HIT");
+            if (age is { } hit)
+                request.SetHeader(HeaderNames.Age, ((long)hit.TotalSeconds).ToString(CultureInfo.InvariantCulture));
         }
 
         if (root.Viewer is { HasHidden: true })

@@ -27,7 +27,7 @@ internal static class KvLevelEndpoint
         request.SetMetadata(root.Kv.PrefixIndex(prefix), request.ReadOptions, effectiveConsistency: true);
         // This scans the whole prefix, so the first page tells it for all.
         if (after.Length == 0)
-            visible.SetHeader(request, root.Kv, prefix);
+            visible.SetHeader(request, root, prefix);
         await request.RespondJsonAsync(json =>
         {
             json.BeginObject();

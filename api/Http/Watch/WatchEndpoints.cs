@@ -54,7 +54,8 @@ public static class WatchEndpoints
         while (!events.HasEnded)
         {
             WatchableQuery read = request.Services.Callers is null ? target.Read : new TokenBoundRead(target.Read, request.Caller, root) { FollowsRights = true };
-            root = await BlockingQueryRunner.WaitAsync(request.Services, read, options with { Index = last.Value, Wait = s_heartbeat }, wasMissing: false, request.Aborted).ConfigureAwait(false);
+            root = await BlockingQueryRunner.WaitAsync(
+                request, read, options with { Index = last.Value, Wait = s_heartbeat }, wasMissing: false).ConfigureAwait(false);
             long index = target.Read.IndexOf(root);
             if (await HaveRightsChangedAsync(request).ConfigureAwait(false))
                 await ResyncAsync(events, target, root).ConfigureAwait(false);

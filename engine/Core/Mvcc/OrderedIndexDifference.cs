@@ -6,13 +6,13 @@ namespace Praetor.Core.Mvcc;
 /// <param name="Key">The key.</param>
 /// <param name="Before">The old value; the default if there was none.</param>
 /// <param name="After">The new value; the default if there is none.</param>
-public readonly record struct IndexDifference<T>(ReadOnlyMemory<byte> Key, T? Before, T? After) where T : class;
+public readonly record struct IndexDifference<T>(ReadOnlyMemory<byte> Key, T? Before, T? After);
 
 /// <summary>Compares two versions of an index. Nodes that both share are skipped, so it costs as much as the writes between them.</summary>
 public static class OrderedIndexDifference
 {
-    /// <summary>Returns all keys whose values are different objects, in byte order.</summary>
-    public static IEnumerable<IndexDifference<T>> Between<T>(OrderedIndex<T> before, OrderedIndex<T> after) where T : class
+    /// <summary>Returns all keys whose values are different objects or numbers, in byte order.</summary>
+    public static IEnumerable<IndexDifference<T>> Between<T>(OrderedIndex<T> before, OrderedIndex<T> after)
     {
         if (ReferenceEquals(before, after))
             return [];
@@ -54,7 +54,7 @@ public static class OrderedIndexDifference
         return children;
     }
 
-    private static IEnumerable<IndexDifference<T>> Merge<T>(List<TreeNode> olds, List<TreeNode> news) where T : class
+    private static IEnumerable<IndexDifference<T>> Merge<T>(List<TreeNode> olds, List<TreeNode> news)
     {
         using IEnumerator<(ReadOnlyMemory<byte> Key, T Value)> old = Entries<T>(olds).GetEnumerator();
         using IEnumerator<(ReadOnlyMemory<byte> Key, T Value)> next = Entries<T>(news).GetEnumerator();
@@ -63,10 +63,10 @@ public static class OrderedIndexDifference
         {
             int order = !hasOld ? 1 : !hasNext ? -1 : old.Current.Key.Span.SequenceCompareTo(next.Current.Key.Span);
             if (order < 0)
-                yield return new IndexDifference<T>(old.Current.Key, old.Current.Value, null);
+                yield return new IndexDifference<T>(old.Current.Key, old.Current.Value, default);
             else if (order > 0)
-                yield return new IndexDifference<T>(next.Current.Key, null, next.Current.Value);
-            else if (!ReferenceEquals(old.Current.Value, next.Current.Value))
+                yield return new IndexDifference<T>(next.Current.Key, default, next.Current.Value);
+            else if (!IsSame(old.Current.Value, next.Current.Value))
                 yield return new IndexDifference<T>(next.Current.Key, old.Current.Value, next.Current.Value);
             if (order <= 0)
                 hasOld = old.MoveNext();
@@ -74,6 +74,9 @@ public static class OrderedIndexDifference
                 hasNext = next.MoveNext();
         }
     }
+
+    private static bool IsSame<T>(T one, T other) =>
+        typeof(T).IsValueType ? EqualityComparer<T>.Default.Equals(one, other) : ReferenceEquals(one, other);
 
     private static IEnumerable<(ReadOnlyMemory<byte> Key, T Value)> Entries<T>(List<TreeNode> leaves)
     {

@@ -44,6 +44,7 @@ public static class CallerRights
         // Client agents forward the requests of their own clients, and register and deregister on their node. So do servers of other datacenters.
         ServerMethod.Http or ServerMethod.Dns or ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
+        ServerMethod.Views => form == MethodForm.Call,
         ServerMethod.HttpStream => form == MethodForm.Stream,
 
         // The gossip key protects these, as it does on the gossip port.

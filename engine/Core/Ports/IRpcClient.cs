@@ -92,6 +92,9 @@ public enum ServerMethod : byte
 
     /// <summary><see cref="Propose"/> for a traced write: a W3C traceparent of 55 bytes precedes the command. Needs feature level 6.</summary>
     ProposeTraced = 46,
+
+    /// <summary>One call of a client agent's stream of views.</summary>
+    Views = 47,
 }
 
 /// <summary>Address of another server.</summary>

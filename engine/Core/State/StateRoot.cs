@@ -99,6 +99,9 @@ public sealed record StateRoot
     /// <summary>What keys and checks were before.</summary>
     public HistoryTable History { get; init; } = HistoryTable.Empty;
 
+    /// <summary>True for the state of a view from which the server has left out rows that its token may not read.</summary>
+    public bool LacksHiddenRows { get; init; }
+
     /// <summary>What a caller with limited rights sees; null for the whole state.</summary>
     public Visibility? Viewer { get; private init; }
 
@@ -110,7 +113,7 @@ public sealed record StateRoot
     {
         if (ReferenceEquals(rights, Authorizer.Everything))
             return this;
-        var viewer = new Visibility(rights);
+        var viewer = new Visibility(rights) { HasHidden = LacksHiddenRows };
         return this with
         {
             Viewer = viewer,

@@ -20,7 +20,7 @@ public sealed class Visibility(Authorizer rights)
     private bool _seesService;
 
     /// <summary>True if a row was left out. Reported as <c>X-Consul-Results-Filtered-By-ACLs</c>.</summary>
-    public bool HasHidden { get; private set; }
+    public bool HasHidden { get; internal set; }
 
     /// <summary>What the caller may do.</summary>
     public Authorizer Rights { get; } = rights;

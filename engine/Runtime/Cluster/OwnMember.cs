@@ -59,6 +59,9 @@ public static class OwnMember
     /// <summary>Tag of a server in the LAN pool whose address for other datacenters is another one (datacenters 1.2). Consul has no such tag, and its clients ignore it.</summary>
     public const string WanAddressTag = "wan_addr";
 
+    /// <summary>Tag of a server that feeds views. Agents forward all questions to servers without it.</summary>
+    public const string ViewsTag = "ft_vw";
+
     /// <summary>Tag with Praetor's own version and commit; <c>build</c> has the level of Consul's API.</summary>
     private const string ReleaseTag = "praetor";
 
@@ -77,7 +80,7 @@ public static class OwnMember
             tags["wan_join_port"] = Text(server.SerfWanPort);
         if (server.SerfWanPort > 0 && server.WanAddress.Length > 0 && server.WanAddress != agent.Address)
             tags[WanAddressTag] = server.WanAddress;
-        return InLan(agent, server, tags);
+        return InLan(agent, server, WithIfRoom(tags, ViewsTag, "1"));
     }
 
     /// <summary>The member of a client agent in the LAN pool.</summary>
@@ -98,7 +101,7 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = WithRelease(WanTags(agent, server), server.Release),
+        Tags = WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release),
         Status = MemberStatus.Alive,
     };
 
@@ -107,16 +110,16 @@ public static class OwnMember
         Name = agent.NodeName,
         Addr = agent.Address,
         Port = facts.SerfLanPort,
-        Tags = WithRelease(tags, facts.Release),
+        Tags = WithIfRoom(tags, ReleaseTag, facts.Release),
         Status = MemberStatus.Alive,
     };
 
-    /// <summary>The release gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
-    private static SortedList<string, string> WithRelease(SortedList<string, string> tags, string release)
+    /// <summary>Such a tag gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
+    private static SortedList<string, string> WithIfRoom(SortedList<string, string> tags, string name, string value)
     {
-        tags[ReleaseTag] = release;
+        tags[name] = value;
         if (TagCodec.Encode(tags).Length > TagCodec.MaxBytes)
-            tags.Remove(ReleaseTag);
+            tags.Remove(name);
         return tags;
     }
 

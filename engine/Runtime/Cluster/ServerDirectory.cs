@@ -19,6 +19,9 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
     /// <summary>Its datacenter, if that is not this one.</summary>
     public string Datacenter { get; init; } = "";
 
+    /// <summary>True if its release feeds views.</summary>
+    public bool HasViews { get; init; }
+
     /// <summary>The address for calls.</summary>
     public ServerAddress Target => new(Id, Address, Datacenter);
 
@@ -37,7 +40,10 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
             return null;
         TryNumber(tags, "expect", out int expect);
         TryNumber(tags, Core.State.FeatureLevel.Tag, out int level);
-        return new DatacenterServer(id, member.Name, new IPEndPoint(address, port).ToString(), member.Status, expect, tags.ContainsKey("bootstrap"), tags.GetValueOrDefault(PoolClusters.Tag, ""), level);
+        return new DatacenterServer(id, member.Name, new IPEndPoint(address, port).ToString(), member.Status, expect, tags.ContainsKey("bootstrap"), tags.GetValueOrDefault(PoolClusters.Tag, ""), level)
+        {
+            HasViews = tags.ContainsKey(OwnMember.ViewsTag),
+        };
     }
 
     private static bool TryNumber(IReadOnlyDictionary<string, string> tags, string name, out int number) =>

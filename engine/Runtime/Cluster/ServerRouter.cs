@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Cluster;
 
@@ -16,6 +17,7 @@ public sealed class CallRateException() : IOException("RPC rate limit exceeded")
 /// time and moves to the next when it fails. Each agent has a random order, so that agents spread over the servers. Thread-safe.
 /// </summary>
 public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, TimeSpan holdTime, int seed, TimeProvider time, Meter? meter = null)
+    : IViewServers
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(400);
@@ -140,6 +142,31 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
                 Failed(server.Id);
                 throw new IOException($"rpc error making call: {lost.Message}", lost);
             }
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool HasViews => Choose() is { } server && directory.Find(server.Id) is { HasViews: true };
+
+    /// <inheritdoc/>
+    /// <remarks>These calls do not count for the rate: they follow changes and pulses, not the requests of programs.</remarks>
+    public async ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
+        ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        ServerAddress server = Choose() ?? throw new NoServersException();
+        if (directory.Find(server.Id) is { HasViews: false })
+            throw new NotSupportedException("the server has no views");
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(WhileAlive(server.Id), cancellation);
+        try
+        {
+            return await calls.CallAsync(server, ServerMethod.Views, request, timeout, either.Token).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (lost is ServerCallException or ServerErrorException or OperationCanceledException)
+        {
+            // Continue on another thread, because cancellation runs on the gossip loop.
+            await Task.Yield();
+            Failed(server.Id);
+            throw new IOException($"rpc error making call: {lost.Message}", lost);
         }
     }
 

@@ -7,6 +7,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Cluster;
 
@@ -45,6 +46,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
 
     /// <summary>Sends large values to datacenters that copy keys; null until it is ready.</summary>
     public StreamedAnswer? KeyStream { get; set; }
+
+    /// <summary>Feeds the views of client agents; null until it is ready.</summary>
+    public ViewPublisher? Views { get; set; }
 
     /// <summary>Measures this server's disk; null without one.</summary>
     public SyncTimes? Syncs { get; init; }
@@ -96,6 +100,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
+        ServerMethod.Views => Views?.AnswerAsync(from.Id, request, cancellation) ?? ForwardAsync(null, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>

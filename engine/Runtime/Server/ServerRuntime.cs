@@ -132,6 +132,9 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// <summary>Metrics. Optional.</summary>
     internal ServerMeters? Meters => _meters;
 
+    /// <summary>Completes when the next batch has been applied.</summary>
+    internal Task NextApplied => _consensus.Applied.Next;
+
     /// <summary>Completes when the server has stopped; faults if a loop died.</summary>
     public Task Stopped => _stopped.Task;
 
@@ -478,8 +481,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     }
 
     /// <summary>Stops the other loops. Runs on the thread of the loop that died, which therefore cannot be joined.</summary>
-    private void StopLoopsAfterDeath(Exception cause)
-    {
+    private void StopLoopsAfterDeath(Exception cause) =>
         new Thread(() =>
         {
             StopLoops();
@@ -487,7 +489,6 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
             Watches.ReleaseAll();
         })
         { Name = "praetor-stop", IsBackground = true }.Start();
-    }
 
     private void FailLeftOver(Exception? cause)
     {

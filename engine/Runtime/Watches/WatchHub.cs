@@ -82,6 +82,9 @@ public sealed class WatchHub : IDisposable
             Wake(WatchKind.Table, [(byte)table]);
     }
 
+    /// <summary>Wakes the waits of exactly this topic.</summary>
+    public void Wake(WatchTopic topic) => Wake(topic.Kind, topic.Key);
+
     /// <summary>Wakes all waits with <see cref="WakeReason.Released"/>.</summary>
     public void ReleaseAll()
     {

@@ -157,9 +157,9 @@ internal sealed partial class CatalogBatch
     }
 
     /// <summary>Restores a service name from a snapshot, with the index of its last change.</summary>
-    public void RestoreGroup(string name, long lastChange)
+    public void RestoreGroup(string name, long lastChange, long? withoutChecks = null)
     {
-        _groups.RestoreGroup(name, lastChange);
+        _groups.RestoreGroup(name, lastChange, withoutChecks);
         _servicesChanged = true;
     }
 

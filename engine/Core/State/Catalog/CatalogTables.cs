@@ -45,7 +45,7 @@ public sealed class CatalogTables
     /// <summary>Virtual addresses of services in the mesh.</summary>
     public VirtualIps VirtualIps { get; internal init; } = VirtualIps.Empty;
 
-    internal CatalogIndexes Indexes { get; init; }
+    internal CatalogIndexes Indexes { get; set; }
 
     /// <summary>Index of the nodes table; 0 before the first write, which HTTP shows as 1.</summary>
     public long NodesIndex => Indexes.Nodes;
@@ -80,6 +80,14 @@ public sealed class CatalogTables
         visible._viewer = viewer;
         visible._complete = this;
         return visible;
+    }
+
+    /// <summary>The same rows with other indexes of the tables.</summary>
+    internal CatalogTables With(CatalogIndexes indexes)
+    {
+        var tables = (CatalogTables)MemberwiseClone();
+        tables.Indexes = indexes;
+        return tables;
     }
 
     /// <summary>Finds a node by name, or returns null.</summary>

@@ -86,7 +86,8 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
     /// Restores a name from a snapshot. Snapshots do not distinguish changes of checks. The index without checks may therefore be too high,
     /// which wakes a watch once without need.
     /// </summary>
-    public void RestoreGroup(string name, long lastChange) => _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, lastChange, lastChange));
+    public void RestoreGroup(string name, long lastChange, long? withoutChecks = null) =>
+        _groups.Set(CatalogKey.Of(name), new ServiceGroup(name, lastChange, withoutChecks ?? lastChange));
 
     private void Changed(string name, bool checksOnly)
     {

@@ -49,7 +49,20 @@ public record KvEntry
     /// <summary>The same entry with another lease, or with none.</summary>
     internal KvEntry WithLease(Lease lease) => lease.TtlMs > 0 ? new Leased(this, lease) : this is Leased ? new KvEntry(this) : this;
 
-    private sealed record Leased : KvEntry
+    /// <summary>The value if it is not in the record heap: an empty one, or the copy in a view. Otherwise null.</summary>
+    public byte[]? HeldValue => ValueLength == 0 ? [] : (this as Copy)?.Value;
+
+    /// <summary>The same entry as a view holds it.</summary>
+    internal KvEntry WithCopy(Lease lease, byte[] value) => new Copy(this, lease, value) { ValueLength = value.Length };
+
+    private sealed record Copy : Leased
+    {
+        public Copy(KvEntry entry, Lease lease, byte[] value) : base(entry, lease) => Value = value;
+
+        public byte[] Value { get; }
+    }
+
+    private record Leased : KvEntry
     {
         public Leased(KvEntry entry, Lease lease) : base(entry) => Current = lease;
 
@@ -153,6 +166,13 @@ public sealed class KvTable
     {
         if (prefix.Length == 0)
             return TableIndex;
+        long index = LastChangeBelow(prefix);
+        return index == 0 ? TableIndex : Math.Max(index, Indexes.Reaped);
+    }
+
+    /// <summary>Index of the last change or deletion with a prefix that the table still knows; 0 without one.</summary>
+    internal long LastChangeBelow(byte[] prefix)
+    {
         long index = 0;
         foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in Entries.Scan(prefix))
             index = Math.Max(index, pair.Value.ModifyIndex);
@@ -160,8 +180,7 @@ public sealed class KvTable
             index = Math.Max(index, pair.Value);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in TreeTombstones.Scan(prefix))
             index = Math.Max(index, pair.Value);
-        index = Math.Max(index, DeletedAbove(prefix));
-        return index == 0 ? TableIndex : Math.Max(index, Indexes.Reaped);
+        return Math.Max(index, DeletedAbove(prefix));
     }
 
     /// <summary>Index of the last recursive delete of a shorter prefix; 0 without one.</summary>

@@ -13,6 +13,9 @@ namespace Praetor.Runtime.Agent.Sync;
 /// <param name="hasTokens">Access control is on. Otherwise no tokens are sent, so that servers of the previous release understand the calls.</param>
 public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> callTimeout, bool hasTokens) : ICatalogAccess
 {
+    /// <summary>Called when a server has answered a write. Optional.</summary>
+    public Action? OnWritten { get; init; }
+
     /// <inheritdoc/>
     public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
     {
@@ -39,6 +42,7 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     private async ValueTask<string?> WriteAsync(CommandBuffer command, string token, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte> answer = await AskAsync(ServerMethod.Write, command.Span.ToArray(), wait: TimeSpan.Zero, token, cancellation).ConfigureAwait(false);
+        OnWritten?.Invoke();
         return ResultCodec.Decode(answer.Span).Refusal;
     }
 

@@ -1,0 +1,50 @@
+using Praetor.Core.State;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Watches;
+
+namespace Praetor.Api.Http.Reads;
+
+/// <summary>The state that a read is answered from: all of a server's, or one view of a client agent.</summary>
+internal interface IReadState
+{
+    /// <summary>The newest state.</summary>
+    StateRoot Root { get; }
+
+    /// <summary>Wakes blocking queries.</summary>
+    WatchHub Watches { get; }
+
+    /// <summary>True while a leader is known.</summary>
+    bool KnowsLeader { get; }
+
+    /// <summary>Time since the state was known to be a leader's.</summary>
+    TimeSpan SinceLeaderContact { get; }
+
+    /// <summary>Returns a state that satisfies the consistency.</summary>
+    ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
+
+    /// <summary>True if a blocking query that wakes must <see cref="ReadAsync"/> again.</summary>
+    bool NeedsConfirmation(ReadConsistency consistency);
+
+    /// <summary>The age of an answer to <c>?cached</c> if it is a hit; null for a miss.</summary>
+    /// <param name="isReused">True if its body was rendered for an earlier request.</param>
+    TimeSpan? CacheAge(bool isReused);
+}
+
+/// <summary>The state of a server.</summary>
+internal sealed class ServerState(ServerRuntime server) : IReadState
+{
+    public StateRoot Root => server.Root;
+
+    public WatchHub Watches => server.Watches;
+
+    public bool KnowsLeader => server.LeaderId is not null;
+
+    public TimeSpan SinceLeaderContact => server.SinceLeaderContact;
+
+    public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
+        server.ReadAsync(consistency, cancellation);
+
+    public bool NeedsConfirmation(ReadConsistency consistency) => consistency == ReadConsistency.Consistent;
+
+    public TimeSpan? CacheAge(bool isReused) => isReused ? TimeSpan.Zero : null;
+}

@@ -1,0 +1,111 @@
+using System.Globalization;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Api.Http.Views;
+
+/// <summary>
+/// Answers reads on a client agent from its views, with the handlers of a server. What a view cannot answer exactly is forwarded, and so
+/// is every refusal of a right. Thread-safe.
+/// </summary>
+/// <param name="views">The agent's views.</param>
+/// <param name="maxBlindTime">How long the rights of a token count without a server.</param>
+internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
+{
+    /// <summary>A request does not wait longer for the first snapshot of its view.</summary>
+    private static readonly TimeSpan s_snapshotLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns the handler of a route of the state.</summary>
+    /// <param name="route">The route as a server has it.</param>
+    /// <param name="forward">Passes a request on to a server.</param>
+    public ApiHandler HandlerOf(Route route, ApiHandler forward) => RequestTopics.Of(route) is not { } way
+        ? forward
+        : request => way.Find(request) is { } topic && route.Rules.Admits(request, out _)
+            ? AnswerAsync(request, route, topic, way.IsCacheable && request.ReadOptions.Cached, forward)
+            : forward(request);
+
+    private async ValueTask AnswerAsync(ApiRequest request, Route route, ViewTopic topic, bool isCached, ApiHandler forward)
+    {
+        bool waits = request.ReadOptions.Index > 0;
+        if (views.Find(request.Token, topic, willRepeat: isCached, waits) is { } view)
+        {
+            long begun = request.Services.Time.GetTimestamp();
+            RouteRules forwarded = request.Rules;
+            try
+            {
+                if (await OpenAsync(request, view, isCached).ConfigureAwait(false) is { } state)
+                {
+                    (request.State, request.Caller, request.Rules) = (state, state.Rights.Caller, route.Rules);
+                    request.SetHeader(HeaderNames.DefaultAclPolicy, state.Rights.AllowsByDefault ? "allow" : "deny");
+                    await route.Handler(request).ConfigureAwait(false);
+                    views.CountHit();
+                    return;
+                }
+            }
+            catch (Exception left) when (left is ViewUnavailableException or PermissionDeniedException && !request.HasResponseStarted)
+            {
+                (request.Caller, request.Rules) = (Caller.Unrestricted, forwarded);
+            }
+            finally
+            {
+                if (waits)
+                    view.RemoveWaiter();
+            }
+
+            if (waits)
+                ShortenWait(request, view, request.Services.Time.GetElapsedTime(begun));
+        }
+
+        await forward(request).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns null if the view has no content in time.</summary>
+    private async ValueTask<ViewState?> OpenAsync(ApiRequest request, View view, bool isCached)
+    {
+        ViewContent? content = views.Read(view);
+        var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null };
+        if ((content ?? await views.BeginAsync(view, s_snapshotLimit).ConfigureAwait(false)) is not { } begun)
+            return null;
+        state.Take(begun);
+        state.IsCached = isCached && AllowsCache(request, state.BlindTime);
+        state.IsHit &= state.IsCached;
+        // An idle stream has heard nothing since its last pulse, although its server may be in contact with the leader.
+        if (request.ReadOptions is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } options
+            && state.SinceLeaderContact > options.MaxStale)
+            state.Take(await views.ReadAfterAsync(view, BarrierKind.Default).ConfigureAwait(false));
+        return state;
+    }
+
+    /// <summary>Applies Cache-Control (http-core 3). Only a view without a stream has an age.</summary>
+    private static bool AllowsCache(ApiRequest request, TimeSpan age)
+    {
+        (long? maxAge, long ifError) = (null, 0);
+        foreach (string directive in request.Header("Cache-Control").Split(',', StringSplitOptions.TrimEntries))
+        {
+            if (directive.Equals("must-revalidate", StringComparison.OrdinalIgnoreCase))
+                return false;
+            maxAge = SecondsOf(directive, "max-age=") ?? maxAge;
+            ifError = SecondsOf(directive, "stale-if-error=") ?? ifError;
+        }
+
+        return maxAge is not { } seconds || (seconds > 0 && age.TotalSeconds <= Math.Max(seconds, ifError));
+    }
+
+    private static long? SecondsOf(string directive, string name) => directive.StartsWith(name, StringComparison.OrdinalIgnoreCase)
+        ? long.Parse(directive.AsSpan(name.Length), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture)
+        : null;
+
+    /// <summary>A server goes on with what is left of a wait. A restore ends all waits, as it does on a server.</summary>
+    private static void ShortenWait(ApiRequest request, View view, TimeSpan waited)
+    {
+        long leftMs = (long)(request.ReadOptions.Wait - waited).TotalMilliseconds;
+        bool isOver = leftMs <= 0 || view.End == ViewEnd.Replaced;
+        request.RemoveParameter(isOver ? "index" : "wait");
+        if (!isOver)
+            request.AddParameter("wait", string.Create(CultureInfo.InvariantCulture, $"{leftMs}ms"));
+    }
+}

@@ -1,0 +1,75 @@
+using Praetor.Api.Http.Reads;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
+using Praetor.Runtime.Watches;
+
+namespace Praetor.Api.Http.Views;
+
+/// <summary>One request's access to a view. Members throw <see cref="ViewUnavailableException"/> when only a server can answer.</summary>
+/// <param name="views">The agent's views.</param>
+/// <param name="view">The view.</param>
+/// <param name="time">Clock.</param>
+/// <param name="maxBlindTime">How long the token's rights count without a server (acl.down_policy).</param>
+internal sealed class ViewState(ViewFollower views, View view, TimeProvider time, TimeSpan maxBlindTime) : IReadState, ICallerResolver
+{
+    /// <summary>How long a stale read waits for the agent's own writes before it answers what it has.</summary>
+    private static readonly TimeSpan s_ownWritesLimit = TimeSpan.FromSeconds(1);
+
+    private ViewContent _content;
+
+    /// <summary>A default read is answered as a stale one.</summary>
+    public bool IsCached { get; set; }
+
+    /// <summary>The view had its content before the request came.</summary>
+    public bool IsHit { get; set; }
+
+    /// <summary>The rights of the token.</summary>
+    public ViewRights Rights => _content.Rights;
+
+    /// <summary>Time without a stream; zero while there is one.</summary>
+    public TimeSpan BlindTime => _content.IsCurrent ? TimeSpan.Zero : views.AgeOf(_content);
+
+    public StateRoot Root => Take(views.Read(view)).Root;
+
+    public WatchHub Watches => views.Watches;
+
+    public bool KnowsLeader => _content is { IsCurrent: true, Progress.Leader.IsKnown: true };
+
+    public TimeSpan SinceLeaderContact => views.AgeOf(_content) + TimeSpan.FromMilliseconds(_content.Progress.Leader.AgeMs);
+
+    public async ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation)
+    {
+        ValueTask<ViewContent?> reading = IsStale(consistency)
+            ? views.ReadStaleAsync(view, s_ownWritesLimit)
+            : views.ReadAfterAsync(view, consistency == ReadConsistency.Consistent ? BarrierKind.Consistent : BarrierKind.Default);
+        return Take(await reading.ConfigureAwait(false)).Root;
+    }
+
+    /// <summary>Without a stream, a wait would end as if nothing had changed. It must fail as a forwarded one does.</summary>
+    public bool NeedsConfirmation(ReadConsistency consistency) =>
+        consistency == ReadConsistency.Consistent || (!IsStale(consistency) && views.Read(view) is not { IsCurrent: true });
+
+    public TimeSpan? CacheAge(bool isReused) => IsHit ? BlindTime : null;
+
+    /// <summary>A view ends when its rights change, so they are those of its start.</summary>
+    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(Rights.Caller);
+
+    /// <summary>Makes a content the one that the answer comes from.</summary>
+    public ViewContent Take(ViewContent? content)
+    {
+        _content = content ?? throw new ViewUnavailableException();
+        return (Rights.ExpirationTime is { } end && end <= time.GetUtcNow()) || BlindTime > maxBlindTime
+            ? throw new ViewUnavailableException()
+            : _content;
+    }
+
+    private bool IsStale(ReadConsistency consistency) => IsCached || consistency == ReadConsistency.Stale;
+}
+
+/// <summary>A view cannot answer a request, or no longer. The request is forwarded.</summary>
+public sealed class ViewUnavailableException() : Exception("the view cannot answer");

@@ -1,0 +1,259 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Views.Publishing;
+
+namespace Praetor.Core.Views.Following;
+
+/// <summary>
+/// An agent's end of its stream: which calls to make, and what their answers mean. After each event, send all of <see cref="NextCall"/>
+/// and wake the readers of <see cref="TakeChanged"/>. Pure. Only <see cref="Read"/> and the numbers of barriers are thread-safe.
+/// </summary>
+/// <param name="maxBytes">Budget for all views.</param>
+/// <param name="readRights">Decodes the rights that a server has sent.</param>
+/// <param name="newStream">Returns a number that others cannot guess.</param>
+public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
+{
+    private const int FirstPauseMs = 50;
+    private const int LongestPauseMs = 1000;
+
+    private readonly ViewTable _views = new(maxBytes, readRights);
+    private OpenStream? _stream;
+    private ulong? _epoch;
+    private BarrierKind _wanted;
+    private long _nextBarrier = 1;
+    private long _failedBarrier;
+    private volatile int _failures;
+
+    /// <summary>Number of views.</summary>
+    public int Count => _views.Count;
+
+    /// <summary>An estimate of their memory.</summary>
+    public long Bytes => _views.Bytes;
+
+    /// <summary>Number of times that a view was too far behind, and had to ask for what differs.</summary>
+    public long Resets => _views.Resets;
+
+    /// <summary>Number of streams that a server has accepted.</summary>
+    public long Streams { get; private set; }
+
+    /// <summary>How far the stream has come.</summary>
+    public Progress Progress => _views.Published.Progress;
+
+    /// <summary>The number of a barrier that has not been sent yet, and so follows all that has happened until now.</summary>
+    public long NextBarrier => Volatile.Read(ref _nextBarrier);
+
+    /// <summary>Barriers up to this number must not be waited for any longer.</summary>
+    public long FailedBarrier => Volatile.Read(ref _failedBarrier);
+
+    /// <summary>True from a failed attempt to begin a stream until one succeeds.</summary>
+    public bool IsDown => _failures > 0;
+
+    /// <summary>When the next attempt is due while <see cref="IsDown"/>.</summary>
+    public long RetryAtMs { get; private set; }
+
+    /// <summary>Returns a view's content; null before its first snapshot and after its end.</summary>
+    public ViewContent? Read(View view)
+    {
+        HeldViews held = _views.Published;
+        return held.ByView.TryGetValue(view, out HeldView? found) ? new ViewContent(found, held.Progress) : null;
+    }
+
+    /// <summary>Begins a view. It may have ended at once.</summary>
+    public View Follow(string token, ViewTopic topic, long nowMs) => _views.Add(token, topic, nowMs);
+
+    /// <summary>Asks for a barrier. It holds for a view when that is current and its progress has the returned number.</summary>
+    public long AskBarrier(BarrierKind barrier)
+    {
+        Want(barrier);
+        return _nextBarrier;
+    }
+
+    /// <summary>Returns the next call to make, or null.</summary>
+    public ViewCall? NextCall(long nowMs)
+    {
+        if (_views.Count == 0)
+            Forget();
+        else if (_stream is null && nowMs >= RetryAtMs)
+            return Ask(_stream = new OpenStream(newStream()), resumeIndex: Progress.Index);
+        if (_stream is not { Applied: > 0 } stream)
+            return null;
+        if (stream.Asking is null && (_wanted != BarrierKind.None || _views.ToFollow.Count > 0 || _views.ToDrop.Count > 0))
+            return Ask(stream, resumeIndex: null);
+        return stream.Waiting is null ? stream.Waiting = new ViewCall(stream.Id) { Waits = true } : null;
+    }
+
+    /// <summary>Takes the answer to a call.</summary>
+    /// <exception cref="InvalidDataException">Malformed. All views have ended.</exception>
+    public void OnAnswer(ViewCall call, ReadOnlyMemory<byte> answer, long nowMs)
+    {
+        if (_stream is not { } stream || stream.Id != call.Stream)
+            return;
+        if (answer.IsEmpty)
+        {
+            OnFailure(call, nowMs);
+            return;
+        }
+
+        try
+        {
+            // A call counts as under way until its answer is applied, so at most two wait here.
+            stream.Early.Add(Tuple.Create(call, answer));
+            while (_stream == stream && stream.Early.Find(early => NumberOf(early.Item2) == stream.Applied) is { } next)
+            {
+                stream.Early.Remove(next);
+                Apply(stream, next.Item1, next.Item2.Span, nowMs);
+            }
+
+            if (stream.Early.Count > 1 || (stream.Early.Count > 0 && stream.Applied == 0))
+                throw new InvalidDataException("a delivery is missing");
+        }
+        catch (InvalidDataException)
+        {
+            EndAll(ViewEnd.Unsupported);
+            throw;
+        }
+
+        _views.Evict();
+        _views.Publish();
+    }
+
+    /// <summary>A call has no answer, which may have had changes. A new stream begins at once, unless this was the attempt at one.</summary>
+    public void OnFailure(ViewCall call, long nowMs)
+    {
+        if (_stream is not { } stream || stream.Id != call.Stream)
+            return;
+        _stream = null;
+        Want(stream.Asking?.Barrier ?? BarrierKind.None);
+        _views.LeaveAll();
+        _views.Publish();
+        // The second delivery shows that the server keeps the stream. Otherwise agent and server could start anew without a pause.
+        if (stream.Applied > 1 || (stream.Applied > 0 && nowMs - stream.OpenedMs >= FirstPauseMs))
+            return;
+        RetryAtMs = nowMs + Math.Min(FirstPauseMs << Math.Min(_failures, 8), LongestPauseMs);
+        _failures++;
+        FailBarriers();
+    }
+
+    /// <summary>Ends idle views. Without a server they are kept, since they could not be fetched again.</summary>
+    public void Tick(long nowMs)
+    {
+        if (!IsDown)
+            _views.EndIdle(nowMs);
+        _views.Publish();
+    }
+
+    /// <summary>Ends all views.</summary>
+    public void EndAll(ViewEnd reason)
+    {
+        _views.EndAll(reason);
+        _views.Publish();
+        Forget();
+    }
+
+    /// <summary>Returns the views whose content, standing or end has changed since the last time.</summary>
+    public View[] TakeChanged()
+    {
+        View[] changed = [.. _views.Changed];
+        _views.Changed.Clear();
+        return changed;
+    }
+
+    private static long NumberOf(ReadOnlyMemory<byte> answer) => new FieldReader(answer.Span).Index();
+
+    private void Want(BarrierKind barrier) => _wanted = barrier > _wanted ? barrier : _wanted;
+
+    private void FailBarriers()
+    {
+        Volatile.Write(ref _failedBarrier, Interlocked.Increment(ref _nextBarrier) - 1);
+        _wanted = BarrierKind.None;
+    }
+
+    /// <summary>Without views there is no stream. The server forgets it when the calls stop.</summary>
+    private void Forget()
+    {
+        (_stream, _wanted, _failures, RetryAtMs) = (null, BarrierKind.None, 0, 0);
+        _views.LeaveAll();
+    }
+
+    private ViewCall Ask(OpenStream stream, long? resumeIndex)
+    {
+        var follows = new List<FollowRequest>();
+        while (follows.Count < ViewCall.MaxFollows && _views.ToFollow.TryDequeue(out View? view))
+        {
+            if (view.End == ViewEnd.None)
+                follows.Add(_views.RequestFor(view));
+        }
+
+        // A new server may be behind the last one, and a new view must not be older than the forwarded answers before it.
+        if (follows.Count > 0)
+            Want(BarrierKind.Default);
+        stream.Asking = new ViewCall(stream.Id)
+        {
+            ResumeIndex = resumeIndex,
+            Barrier = _wanted,
+            MaxViewBytes = (int)Math.Min(maxBytes / 4, Publisher.MaxViewBytes),
+            Follows = follows,
+            Drops = [.. _views.ToDrop],
+        };
+        if (_wanted != BarrierKind.None)
+            stream.AskedBarrier = Interlocked.Increment(ref _nextBarrier) - 1;
+        _wanted = BarrierKind.None;
+        _views.ToDrop.Clear();
+        return stream.Asking;
+    }
+
+    private void Apply(OpenStream stream, ViewCall call, ReadOnlySpan<byte> answer, long nowMs)
+    {
+        var reader = new FieldReader(answer);
+        Delivery delivery = Delivery.Read(ref reader);
+        if (stream.Applied++ == 0 && !Open(stream, delivery, nowMs))
+            return;
+        Progress before = _views.Progress;
+        long barrier = before.Barrier;
+        if (call.Waits)
+            stream.Waiting = null;
+        else
+            stream.Asking = null;
+        if (call.Barrier != BarrierKind.None && delivery.IsConfirmed)
+            barrier = stream.AskedBarrier;
+        else if (call.Barrier != BarrierKind.None)
+            Volatile.Write(ref _failedBarrier, stream.AskedBarrier);
+        _views.Progress = new Progress(delivery.Index, barrier, nowMs, delivery.Leader) { Tables = delivery.Tables.After(before.Tables) };
+        while (!reader.AtEnd)
+            _views.Apply(ref reader, before);
+    }
+
+    /// <summary>Returns false if the server has another history than the views. They end, and their indexes with them.</summary>
+    private bool Open(OpenStream stream, in Delivery first, long nowMs)
+    {
+        bool isReplaced = (_epoch is { } known && known != first.Epoch) || first.Index < Progress.Index;
+        (_epoch, _failures, stream.OpenedMs) = (first.Epoch, 0, nowMs);
+        Streams++;
+        if (!isReplaced)
+            return true;
+        _views.Progress = HeldViews.None.Progress;
+        EndAll(ViewEnd.Replaced);
+        return false;
+    }
+
+    private sealed class OpenStream(ulong id)
+    {
+        public ulong Id => id;
+
+        /// <summary>Number of deliveries that are applied.</summary>
+        public long Applied { get; set; }
+
+        public long OpenedMs { get; set; }
+
+        /// <summary>The call that waits for changes.</summary>
+        public ViewCall? Waiting { get; set; }
+
+        /// <summary>The other call.</summary>
+        public ViewCall? Asking { get; set; }
+
+        /// <summary>Number of the last barrier that was sent.</summary>
+        public long AskedBarrier { get; set; }
+
+        /// <summary>Answers that have overtaken another.</summary>
+        public List<Tuple<ViewCall, ReadOnlyMemory<byte>>> Early { get; } = [];
+    }
+}

@@ -1,0 +1,110 @@
+using System.Collections.Immutable;
+using Praetor.Core.Codec;
+using Praetor.Core.State;
+using Praetor.Core.Views.Topics;
+
+namespace Praetor.Core.Views.Following;
+
+/// <summary>
+/// The head and rows of a view at one index. The state for queries is built by the first reader, so changes that nobody reads cost only
+/// their rows. Immutable.
+/// </summary>
+internal sealed class ViewRows
+{
+    /// <summary>Memory of a row besides its bytes: its objects, and its places in the indexes. Texts take twice their encoding.</summary>
+    private const int RowBytes = 400;
+
+    private const int EmptyBytes = 2048;
+
+    private static readonly ImmutableSortedDictionary<string, Row> s_noRows =
+        ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
+
+    private readonly Lock _gate = new();
+    private readonly TopicKind _kind;
+    private readonly string _name;
+    private readonly ImmutableSortedDictionary<string, Row> _rows;
+    private StateRoot? _built;
+    private volatile Tuple<TableIndexes, StateRoot>? _last;
+
+    private ViewRows(TopicKind kind, string name, ViewHead head, ImmutableSortedDictionary<string, Row> rows, long bytes) =>
+        (_kind, _name, Head, _rows, Bytes) = (kind, name, head, rows, bytes);
+
+    public ViewHead Head { get; }
+
+    /// <summary>An estimate of the memory that it takes.</summary>
+    public long Bytes { get; }
+
+    public static ViewRows Empty(ViewTopic topic) => new(TopicKind.Of(topic.Kind)!, topic.Name, new ViewHead(0), s_noRows, EmptyBytes);
+
+    /// <summary>Finds a row by its key, or returns null.</summary>
+    public object? Find(string key) => _rows.GetValueOrDefault(key)?.Value;
+
+    public ulong[] ToDigest()
+    {
+        ulong[] sums = new ulong[Digest.BucketsFor(_rows.Count)];
+        foreach (Row row in _rows.Values)
+            sums[Digest.BucketOf(row.KeyHash, sums.Length)] += row.Hash;
+        return sums;
+    }
+
+    /// <summary>Returns the view after the head and rows of a delivery.</summary>
+    /// <param name="reader">Stands at the head.</param>
+    /// <param name="replaced">The buckets of <see cref="ToDigest"/> whose rows are all replaced.</param>
+    public ViewRows Apply(ref FieldReader reader, int[] replaced)
+    {
+        ViewHead head = ViewHead.Read(ref reader).After(Head);
+        int count = reader.Int32();
+        if (head == Head && count == 0 && replaced.Length == 0)
+            return this;
+        ImmutableSortedDictionary<string, Row>.Builder rows = _rows.ToBuilder();
+        long bytes = Bytes;
+        int buckets = Digest.BucketsFor(_rows.Count);
+        foreach ((string key, Row row) in replaced.Length > 0 ? _rows : s_noRows)
+        {
+            if (replaced.Contains(Digest.BucketOf(row.KeyHash, buckets)) && rows.Remove(key))
+                bytes -= row.Bytes;
+        }
+
+        while (count-- > 0)
+        {
+            string key = reader.Text();
+            ReadOnlySpan<byte> value = reader.Bytes();
+            bytes -= rows.GetValueOrDefault(key)?.Bytes ?? 0;
+            if (value.IsEmpty)
+                rows.Remove(key);
+            else
+                bytes += (rows[key] = Decode(key, value)).Bytes;
+        }
+
+        return new ViewRows(_kind, _name, head, rows.ToImmutable(), bytes);
+    }
+
+    /// <summary>Returns the state for queries. It stays the same object while it can, for what was derived from it.</summary>
+    public StateRoot RootAt(TableIndexes tables)
+    {
+        if (_last is { } last && last.Item1 == tables)
+            return last.Item2;
+        lock (_gate)
+        {
+            _built ??= _kind.Build(_name, Head, Values()) with { LacksHiddenRows = Head.HasHidden };
+            StateRoot root = _kind.WithTables(_built, Head, tables);
+            _last = Tuple.Create(tables, root);
+            return root;
+        }
+    }
+
+    private IEnumerable<KeyValuePair<string, object>> Values()
+    {
+        foreach ((string key, Row row) in _rows)
+            yield return KeyValuePair.Create(key, row.Value);
+    }
+
+    private Row Decode(string key, ReadOnlySpan<byte> value)
+    {
+        var reader = new FieldReader(value);
+        ulong keyHash = Digest.HashOf(key);
+        return new Row(_kind.Read(key, ref reader), keyHash, Digest.HashOf(keyHash, value), RowBytes + (2 * (key.Length + value.Length)));
+    }
+
+    private sealed record Row(object Value, ulong KeyHash, ulong Hash, int Bytes);
+}

@@ -1,0 +1,210 @@
+using Praetor.Core.Codec;
+using Praetor.Core.Views.Publishing;
+
+namespace Praetor.Core.Views.Following;
+
+/// <summary>The views of an agent with their content, within its budget. Changes are visible after <see cref="Publish"/>.</summary>
+/// <param name="maxBytes">The budget.</param>
+/// <param name="readRights">Decodes the rights that a server has sent.</param>
+internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRights)
+{
+    /// <summary>Each token has compiled rules, and copies of the rows.</summary>
+    private const int MaxTokens = 256;
+
+    private const int IdleMs = 600_000;
+
+    private readonly Dictionary<int, View> _byId = [];
+    private readonly Dictionary<string, TokenUse> _tokens = new(StringComparer.Ordinal);
+    private volatile HeldViews _published = HeldViews.None;
+    private HeldViews _next = HeldViews.None;
+    private int _lastId;
+
+    /// <summary>Views whose content, standing or end has changed since the list was cleared.</summary>
+    public List<View> Changed { get; } = [];
+
+    /// <summary>Views that the server must be asked for.</summary>
+    public Queue<View> ToFollow { get; } = new();
+
+    /// <summary>Numbers of ended views that the server may still have.</summary>
+    public List<int> ToDrop { get; } = [];
+
+    public HeldViews Published => _published;
+
+    public Progress Progress { get => _next.Progress; set => _next = _next with { Progress = value }; }
+
+    public int Count => _byId.Count;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Number of times that a server has told a view to ask again.</summary>
+    public long Resets { get; private set; }
+
+    public void Publish() => _published = _next;
+
+    /// <summary>Adds a view without content. It has ended already if there is no room.</summary>
+    public View Add(string token, ViewTopic topic, long nowMs)
+    {
+        var view = new View(unchecked(++_lastId), token, topic) { LastUseMs = nowMs };
+        if (Count >= Publisher.MaxViewsOfAgent || (_tokens.Count >= MaxTokens && !_tokens.ContainsKey(token)))
+        {
+            view.End = ViewEnd.TooMany;
+            Changed.Add(view);
+            return view;
+        }
+
+        _tokens.TryAdd(token, new TokenUse());
+        _tokens[token].Views++;
+        ToFollow.Enqueue(_byId[view.Id] = view);
+        return view;
+    }
+
+    public FollowRequest RequestFor(View view)
+    {
+        HeldView? held = _next.ByView.GetValueOrDefault(view);
+        ViewRights? rights = held?.Rights ?? _tokens[view.Token].Rights;
+        _tokens[view.Token].Asked[view] = rights;
+        return new FollowRequest(view.Id, view.Topic, view.Token, rights?.Hash ?? 0, held?.Rows.ToDigest() ?? []);
+    }
+
+    /// <summary>Applies one item of a delivery. <paramref name="before"/> is the progress of the one before.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public void Apply(ref FieldReader reader, Progress before)
+    {
+        View? view = _byId.GetValueOrDefault(reader.Int32());
+        var item = (DeliveryItem)reader.Byte();
+        HeldView? held = view is null ? null : _next.ByView.GetValueOrDefault(view);
+        if (item == DeliveryItem.End)
+        {
+            var reason = (ViewEnd)reader.Byte();
+            if (view is not null && reason == ViewEnd.Lagged)
+                Lag(view, before);
+            else if (view is not null)
+                End(view, reason is > ViewEnd.None and <= ViewEnd.Unknown ? reason : ViewEnd.Unsupported);
+            return;
+        }
+
+        ReadOnlySpan<byte> sentRights = item == DeliveryItem.Snapshot ? reader.Bytes() : [];
+        int[] replaced = item == DeliveryItem.Snapshot ? reader.List(1, static (ref from) => from.Int32()) ?? [] : [];
+        if (view is null)
+        {
+            SkipRows(ref reader);
+            return;
+        }
+
+        ViewRights rights = item switch
+        {
+            DeliveryItem.Snapshot => RightsOf(view, sentRights),
+            DeliveryItem.Changes when held is { LeftAt: null } => held.Rights,
+            _ => throw new InvalidDataException("changes of a view that has not begun"),
+        };
+        ViewRows rows = (held?.Rows ?? ViewRows.Empty(view.Topic)).Apply(ref reader, replaced);
+        Put(view, new HeldView(rows, rights));
+        if (rows.Bytes > maxBytes / 2)
+            End(view, ViewEnd.TooLarge);
+        else if (held is null && rows.Head.Index == 0 && !view.HasWaiters)
+            End(view, ViewEnd.Unknown);
+    }
+
+    /// <summary>Notes that the stream has ended: all views keep their rows, and must be asked for again.</summary>
+    public void LeaveAll()
+    {
+        ToFollow.Clear();
+        ToDrop.Clear();
+        foreach (View view in _byId.Values)
+            Leave(view, Progress);
+    }
+
+    /// <summary>Ends the views that were read longest ago until the rest fits. Those that a reader waits for go last.</summary>
+    public void Evict()
+    {
+        if (Bytes <= maxBytes)
+            return;
+        // Readers may change a view's last use while this sorts.
+        List<Tuple<long, View>> order = [];
+        foreach (View view in _byId.Values)
+            order.Add(Tuple.Create(view.HasWaiters ? long.MaxValue : view.LastUseMs, view));
+        order.Sort(static (one, other) => (one.Item1, other.Item2.Id).CompareTo((other.Item1, one.Item2.Id)));
+        // With a tenth to spare, not each further view sorts all.
+        for (int i = 0; i < order.Count && Bytes > maxBytes - (maxBytes / 10); i++)
+            End(order[i].Item2, ViewEnd.Evicted);
+    }
+
+    public void EndIdle(long nowMs)
+    {
+        foreach (View view in _byId.Values)
+        {
+            if (view.HasWaiters)
+                view.LastUseMs = nowMs;
+            else if (nowMs - view.LastUseMs > IdleMs)
+                End(view, ViewEnd.Idle);
+        }
+    }
+
+    public void EndAll(ViewEnd reason)
+    {
+        foreach (View view in _byId.Values)
+            End(view, reason);
+    }
+
+    private void End(View view, ViewEnd reason)
+    {
+        view.End = reason;
+        _byId.Remove(view.Id);
+        Put(view, null);
+        ToDrop.Add(view.Id);
+        TokenUse token = _tokens[view.Token];
+        token.Asked.Remove(view);
+        if (reason == ViewEnd.Rights)
+            token.Rights = null;
+        if (--token.Views == 0)
+            _tokens.Remove(view.Token);
+    }
+
+    private void Lag(View view, Progress at)
+    {
+        Resets++;
+        Leave(view, at);
+    }
+
+    private void Leave(View view, Progress at)
+    {
+        if (_next.ByView.GetValueOrDefault(view) is { LeftAt: null } held)
+            Put(view, held with { LeftAt = at });
+        ToFollow.Enqueue(view);
+    }
+
+    private void Put(View view, HeldView? held)
+    {
+        Bytes += (held?.Rows.Bytes ?? 0) - (_next.ByView.GetValueOrDefault(view)?.Rows.Bytes ?? 0);
+        _next = _next with { ByView = held is null ? _next.ByView.Remove(view) : _next.ByView.SetItem(view, held) };
+        Changed.Add(view);
+    }
+
+    /// <summary>Views of one token share its compiled rules.</summary>
+    private ViewRights RightsOf(View view, ReadOnlySpan<byte> sent)
+    {
+        TokenUse token = _tokens[view.Token];
+        token.Asked.Remove(view, out ViewRights? asked);
+        if (sent.IsEmpty)
+            return asked ?? throw new InvalidDataException("a view without rights");
+        return token.Rights is { } known && known.Encoded.Span.SequenceEqual(sent) ? known : token.Rights = readRights(sent.ToArray());
+    }
+
+    private static void SkipRows(ref FieldReader reader)
+    {
+        ViewHead.Read(ref reader);
+        for (long texts = 2L * reader.Int32(); texts > 0; texts--)
+            reader.Bytes();
+    }
+
+    private sealed class TokenUse
+    {
+        public int Views { get; set; }
+
+        /// <summary>The newest rights that a server has sent; null if there are none, or they may have changed.</summary>
+        public ViewRights? Rights { get; set; }
+
+        /// <summary>The rights that each request under way has named.</summary>
+        public Dictionary<View, ViewRights?> Asked { get; } = [];
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text;
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+using Praetor.Core.Ports;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Views.Topics;
+
+/// <summary>A kind of view whose rows are nodes, instances and checks. The first letter of a key tells which.</summary>
+internal abstract class CatalogTopic : TopicKind
+{
+    public override Authorizer? RightsFor(string name, ViewRights rights) =>
+        rights.Caller.Authorizer is { NodeReadAll: true, ServiceReadAll: true } ? Authorizer.Everything : rights.Caller.Authorizer;
+
+    public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
+    {
+        switch (row)
+        {
+            case NodeRecord node:
+                CatalogCodec.Write(writer, node, withIndexes: true);
+                writer.Int(node.LeaseMs);
+                break;
+            case ServiceRecord service:
+                CatalogCodec.Write(writer, service, withIndexes: true);
+                writer.Int(service.LeaseMs);
+                break;
+            default:
+                CatalogCodec.Write(writer, (CheckRecord)row, withIndexes: true);
+                break;
+        }
+
+        return ViewEnd.None;
+    }
+
+    public override object Read(string key, ref FieldReader reader) => key switch
+    {
+        ['n', ..] => CatalogCodec.ReadNode(ref reader, withIndexes: true) with { LeaseMs = reader.Int32() },
+        ['s', ..] => CatalogCodec.ReadService(ref reader, withIndexes: true) with { LeaseMs = reader.Int32() },
+        _ => CatalogCodec.ReadCheck(ref reader, withIndexes: true),
+    };
+
+    /// <summary>Answers about a name that does not exist show the indexes of whole tables.</summary>
+    public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables) =>
+        head.Index > 0 ? built : built with { Catalog = built.Catalog.With(tables.Catalog) };
+
+    protected static void Add(RowList rows, NodeRecord node) => rows.Add("n" + CatalogKey.Lower(node.Name), node);
+
+    protected static void Add(RowList rows, ServiceRecord service) => rows.Add(KeyOf('s', service.Node, service.Id), service);
+
+    protected static void Add(RowList rows, CheckRecord check) => rows.Add(KeyOf('c', check.Node, check.CheckId), check);
+
+    /// <summary>Returns an open batch with these rows.</summary>
+    protected static CatalogBatch BatchOf(IEnumerable<KeyValuePair<string, object>> rows)
+    {
+        var batch = new CatalogBatch(CatalogTables.Empty, new ChangeSet());
+        foreach ((_, object row) in rows)
+        {
+            if (row is NodeRecord node)
+                batch.RestoreNode(node, node.ModifyIndex);
+            else if (row is ServiceRecord service)
+                batch.RestoreService(service);
+            else
+                batch.RestoreCheck((CheckRecord)row);
+        }
+
+        return batch;
+    }
+
+    private static string KeyOf(char letter, string node, string id) => letter + Encoding.UTF8.GetString(CatalogKey.Of(node, id));
+}

@@ -1,0 +1,113 @@
+using Praetor.Core.Mvcc;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Views.Topics;
+
+/// <summary>The instances of a service with their nodes and checks, and all checks that carry its name. A part is a node.</summary>
+internal sealed class ServiceTopic : CatalogTopic
+{
+    public static readonly ServiceTopic Instance = new();
+
+    public override void FindChanges(StateRoot before, StateRoot after, IChangedTopics changed)
+    {
+        (CatalogTables was, CatalogTables now) = (before.Catalog, after.Catalog);
+        if (ReferenceEquals(was, now))
+            return;
+        foreach (string name in now.ServicesChangedSince(was))
+            changed.AddHead(CatalogKey.Lower(name));
+        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        {
+            AddInstance(old);
+            AddInstance(service);
+        }
+
+        var nodes = new HashSet<string>(StringComparer.Ordinal);
+        foreach ((_, CheckRecord? old, CheckRecord? check) in OrderedIndexDifference.Between(was.ChecksByNode, now.ChecksByNode))
+        {
+            AddCheck(old);
+            AddCheck(check);
+        }
+
+        foreach ((_, NodeEntry? old, NodeEntry? entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
+        {
+            if (entry is not null && old is not null && !ReferenceEquals(old.Node, entry.Node))
+                nodes.Add(entry.Node.Name);
+        }
+
+        foreach (string node in nodes)
+        {
+            foreach (ServiceRecord service in now.ServicesOfNode(node))
+                AddInstance(service);
+            foreach (CheckRecord check in now.ChecksOfNode(node))
+                AddPart(check.ServiceName, node);
+        }
+
+        void AddPart(string service, string node) => changed.AddRows(CatalogKey.Lower(service), CatalogKey.Lower(node));
+
+        void AddInstance(ServiceRecord? service)
+        {
+            if (service is not null)
+                AddPart(service.Name, service.Node);
+        }
+
+        void AddCheck(CheckRecord? check)
+        {
+            if (check is null)
+                return;
+            AddPart(check.ServiceName, check.Node);
+            if (check.ServiceId.Length == 0)
+                nodes.Add(check.Node);
+            else
+                AddInstance(now.FindService(check.Node, check.ServiceId));
+        }
+    }
+
+    public override ViewHead HeadOf(StateRoot root, string name) =>
+        root.Catalog.ByName.Groups.TryGet(CatalogKey.Of(name), out ServiceGroup? group)
+            ? new ViewHead(group.Index, group.IndexWithoutChecks, group.Name)
+            : new ViewHead(0);
+
+    public override void AddRows(StateRoot root, string name, string? part, RowList rows)
+    {
+        CatalogTables catalog = root.Catalog;
+        byte[] below = part is null ? CatalogKey.Below(name) : CatalogKey.Below(name, part);
+        foreach ((_, ServiceRecord service) in catalog.ByName.Members.Scan(below))
+        {
+            if (!rows.Shows(rows.Viewer.Sees(service)) || catalog.FindNode(service.Node) is not { } node)
+                continue;
+            Add(rows, node);
+            Add(rows, service);
+            foreach (CheckRecord check in catalog.ChecksOfInstance(node.Name, "").Concat(catalog.ChecksOfInstance(node.Name, service.Id)))
+                Add(rows, check);
+        }
+
+        // After an instance has got another name, its checks still carry the old one.
+        foreach ((_, CheckRecord check) in catalog.ChecksByService.Scan(below))
+        {
+            if (!rows.Viewer.Sees(check))
+            {
+                // Without a hidden instance, only answers about checks would say that rows are hidden. A view has one flag for all.
+                if (!catalog.ByName.Members.TryGet(CatalogKey.Of(name, check.Node, check.ServiceId), out ServiceRecord? owner)
+                    || rows.Viewer.Sees(owner))
+                    rows.Refusal = ViewEnd.Unsupported;
+            }
+            else if (check.ServiceId.Length > 0 && catalog.FindNode(check.Node) is { } node)
+            {
+                Add(rows, node);
+                Add(rows, check);
+            }
+        }
+    }
+
+    public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
+    {
+        CatalogBatch batch = BatchOf(rows);
+        if (head.Index > 0)
+            batch.RestoreGroup(head.Name, head.Index, head.IndexWithoutChecks);
+        return StateRoot.Empty with { Catalog = batch.Commit() };
+    }
+
+    public override WatchTopic[] WatchTopicsOf(string name) =>
+        [WatchTopic.Service(name), WatchTopic.Named(WatchKind.ServiceWithoutChecks, name)];
+}

@@ -1,0 +1,65 @@
+using System.Text;
+
+namespace Praetor.Core.Views;
+
+/// <summary>What a view can follow. Wire format: existing values never change.</summary>
+public enum ViewKind : byte
+{
+    /// <summary>The instances of a service, with their nodes and checks.</summary>
+    Service = 1,
+
+    /// <summary>One key.</summary>
+    Key = 2,
+
+    /// <summary>All keys with a prefix.</summary>
+    Prefix = 3,
+}
+
+/// <summary>The subject of a view.</summary>
+/// <param name="Kind">The kind.</param>
+/// <param name="Name">A name of the catalog in lower case, or a key with one character for each byte.</param>
+public readonly record struct ViewTopic(ViewKind Kind, string Name)
+{
+    /// <summary>Longer names are not followed.</summary>
+    public const int MaxNameLength = 512;
+
+    /// <summary>The topic of a name in the catalog, whose case does not matter.</summary>
+    public static ViewTopic Named(ViewKind kind, string name) => new(kind, name.ToLowerInvariant());
+
+    /// <summary>The topic of a key or a prefix.</summary>
+    public static ViewTopic Keyed(ViewKind kind, ReadOnlySpan<byte> key) => new(kind, Encoding.Latin1.GetString(key));
+}
+
+/// <summary>Why a view is no longer followed. Wire format: existing values never change.</summary>
+public enum ViewEnd : byte
+{
+    /// <summary>It has not ended.</summary>
+    None = 0,
+
+    /// <summary>The agent is too far behind. It keeps its rows, and asks for what differs.</summary>
+    Lagged = 1,
+
+    /// <summary>The token is unknown or has expired, its rights have changed, or they do not allow the read.</summary>
+    Rights = 2,
+
+    /// <summary>The view, or one of its values, is too large.</summary>
+    TooLarge = 3,
+
+    /// <summary>The agent or the server has as many views or tokens as it may.</summary>
+    TooMany = 4,
+
+    /// <summary>The server has no such views, or cannot give exact rows for this one.</summary>
+    Unsupported = 5,
+
+    /// <summary>The state was restored, or is that of another cluster.</summary>
+    Replaced = 6,
+
+    /// <summary>Nobody has read it for a long time.</summary>
+    Idle = 7,
+
+    /// <summary>It has made room for views that were read later.</summary>
+    Evicted = 8,
+
+    /// <summary>Nothing has this name, and nobody waits for it.</summary>
+    Unknown = 9,
+}
