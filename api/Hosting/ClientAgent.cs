@@ -94,7 +94,8 @@ internal sealed class ClientAgent : IDatacenter
         };
     }
 
-    public IDnsListener ListenDns(DnsServerOptions options) => DnsForwarder.Start(options, _servers, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));
+    public IDnsListener ListenDns(DnsServerOptions options) =>
+        DnsForwarder.Start(options, _servers, _views, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => _own.SendAsync(request, cancellation);
 

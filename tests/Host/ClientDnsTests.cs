@@ -117,7 +117,8 @@ public sealed class ClientDnsTests
 
         await cluster.Agents[0].StopAsync();
 
-        Assert.Equal("SERVFAIL", (await DnsClient.AskAsync(DnsOf(client), query)).Code);
+        // A view answers until the agent has noticed the end of its stream.
+        await client.UntilAsync(async () => (await DnsClient.AskAsync(DnsOf(client), query)).Code == "SERVFAIL", "SERVFAIL");
     }
 
     [Fact]

@@ -11,12 +11,13 @@ using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Dns.Forwarding;
 
 /// <summary>
-/// The DNS interface of a client agent. Sends each query with this agent's settings to a server and returns the reply unchanged. Queries
-/// for recursors go to this agent's own. Thread-safe.
+/// The DNS interface of a client agent. Answers from its views what it can. Sends other queries with this agent's settings to a server
+/// and returns the reply unchanged. Queries for recursors go to this agent's own. Thread-safe.
 /// </summary>
 public sealed class DnsForwarder : IDnsListener
 {
@@ -33,6 +34,7 @@ public sealed class DnsForwarder : IDnsListener
     private readonly DeferredAnswers _answers;
     private readonly LastReplies _last;
     private readonly ServerQuestions _questions;
+    private readonly ServiceViews? _views;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _room = new(MaxUnderWay);
@@ -41,9 +43,10 @@ public sealed class DnsForwarder : IDnsListener
     private readonly List<Task> _udpLoops = [];
     private byte[] _settings;
 
-    private DnsForwarder(DnsServerOptions options, DnsZone zone, ServerRouter servers, Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
+    private DnsForwarder(DnsServerOptions options, DnsZone zone, ServerRouter servers, ViewFollower? views,
+        Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
     {
-        // A client agent has no state. This backend only answers queries that need none.
+        // A client agent has no state. This backend only answers queries that need none, or that bring a view.
         _backend = new DnsBackend(zone, options.Agent, new DnsState(static () => throw new InvalidOperationException("no state"), static () => false), options.Options, time, logger)
         {
             Meters = options.Meters,
@@ -52,6 +55,7 @@ public sealed class DnsForwarder : IDnsListener
         _last = new LastReplies(_backend, callerOf);
         _questions = new ServerQuestions(CallAsync, _last, time);
         _responders = new ResponderPool(_backend, options.Seed);
+        _views = views is null ? null : new ServiceViews(views, _backend, _responders, _last);
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
         _servers = servers;
@@ -63,9 +67,11 @@ public sealed class DnsForwarder : IDnsListener
     /// <summary>Binds all addresses and starts to answer. <paramref name="callerOf"/> gives the rights for <see cref="LastReplies"/>.</summary>
     /// <exception cref="SocketException">An address cannot be bound.</exception>
     /// <exception cref="ArgumentException">A domain or the datacenter cannot be written as DNS labels.</exception>
-    public static DnsForwarder Start(DnsServerOptions options, ServerRouter servers, Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
+    public static DnsForwarder Start(DnsServerOptions options, ServerRouter servers, ViewFollower? views,
+        Func<string, Core.Acl.Caller?> callerOf, TimeProvider time, ILogger logger)
     {
-        var forwarder = new DnsForwarder(options, new DnsZone(options.Domain, options.AltDomain, options.Datacenter), servers, callerOf, time, logger);
+        var zone = new DnsZone(options.Domain, options.AltDomain, options.Datacenter);
+        var forwarder = new DnsForwarder(options, zone, servers, views, callerOf, time, logger);
         foreach ((Socket udp, Socket tcp) in BoundSockets.Bind(options.Addresses))
             forwarder.Listen(udp, tcp);
         return forwarder;
@@ -161,12 +167,23 @@ public sealed class DnsForwarder : IDnsListener
     /// <summary>Returns the reply, or SERVFAIL if no server answers and no last reply is known.</summary>
     private async ValueTask<PooledReply> AskAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
     {
-        if (AnswerAlone(packet.Span, asker.Transport) is { } alone)
-            return alone;
-        if (await _questions.AskAsync(packet, asker with { Token = _options.Token() }, resolved, cancellation).ConfigureAwait(false) is { } reply)
-            return reply;
-        using LentResponder lent = _responders.Take();
-        return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), IDnsAnswers.LengthBytes);
+        long begun = _backend.Meters?.Begin() ?? 0;
+        (ZoneKind Zone, RecordType Type) asked;
+        string service;
+        using (LentResponder lent = _responders.Take())
+        {
+            if (lent.Responder.TryAnswerWithoutState(packet.Span, asker.Transport, lent.Buffer, out int length))
+                return lent.Keep(length, IDnsAnswers.LengthBytes);
+            (asked, service) = (lent.Responder.Asked, lent.Responder.AskedService);
+        }
+
+        asker = asker with { Token = _options.Token() };
+        ViewQuestion? viewed = service.Length > 0 && asker.Reader is null ? _views?.Find(service, packet.Span, asker, resolved) : null;
+        PooledReply reply = await _questions.AskAsync(packet, asker, resolved, cancellation, viewed).ConfigureAwait(false)
+            ?? Fail(packet.Span, asker.Transport);
+        if (reply.Array is not null)
+            _backend.Meters?.Answered(begun, asked.Zone, asked.Type);
+        return reply;
     }
 
     private async ValueTask<PooledReply> CallAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
@@ -176,10 +193,10 @@ public sealed class DnsForwarder : IDnsListener
         return DnsQueryCodec.DecodeAnswer(answer.Span, IDnsAnswers.LengthBytes);
     }
 
-    private PooledReply? AnswerAlone(ReadOnlySpan<byte> packet, DnsTransport transport)
+    private PooledReply Fail(ReadOnlySpan<byte> packet, DnsTransport transport)
     {
         using LentResponder lent = _responders.Take();
-        return lent.Responder.TryAnswerWithoutState(packet, transport, lent.Buffer, out int length) ? lent.Keep(length, IDnsAnswers.LengthBytes) : null;
+        return lent.Keep(lent.Responder.Fail(packet, transport, lent.Buffer), IDnsAnswers.LengthBytes);
     }
 
     private static SocketAddress Copy(SocketAddress from)

@@ -9,7 +9,7 @@ using Praetor.Core.Acl;
 
 namespace Praetor.Api.Dns.Forwarding;
 
-/// <summary>The last reply of a server to each question, for the time in which no server answers (dns 10.1). Thread-safe.</summary>
+/// <summary>The last reply of a server or a view to each question, for when no server answers (dns 10.1). Thread-safe.</summary>
 /// <param name="backend">Options, DNS token, clock and log.</param>
 /// <param name="callerOf">Returns the same caller for a token until its rights change; null if they are unknown or have ended. Must not block.</param>
 internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> callerOf)
@@ -32,6 +32,15 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
     private int _recentBytes;
     private string _token = "";
     private Caller? _caller;
+    private long? _rightsChangedAt;
+
+    /// <summary>Notes the result of an attempt, unless it is for a person or still lacks hosts.</summary>
+    public void Note(ReadOnlySpan<byte> packet, LateAsker asker, PooledReply reply)
+    {
+        ReadOnlySpan<byte> bytes = reply.Array is { } frame ? frame.AsSpan(IDnsAnswers.LengthBytes, reply.Length) : [];
+        if (asker.Reader is null && reply.Length != Responder.NeedsHosts)
+            Note(packet, asker.Transport, asker.Token ?? "", bytes);
+    }
 
     /// <summary>Keeps a reply without an error. Any other ends all replies for the name, which is gone or may no longer be read.</summary>
     /// <param name="packet">The request.</param>
@@ -75,6 +84,17 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
         request.Question.CopyTo(reply[DnsLimits.HeaderBytes..]);
         backend.MarkLastKnown(reply, request.Question.Length, "server", age);
         return new PooledReply(frame, reply.Length, []);
+    }
+
+    /// <summary>True if a reply of this age could be used: it is young enough, and the DNS token still has the rights it had.</summary>
+    public bool Allows(TimeSpan age)
+    {
+        lock (_gate)
+        {
+            FollowRights(backend.Token());
+            return _caller is not null && age < backend.Settings.Options.LastKnownMaxAge
+                && (_rightsChangedAt is not { } changed || age < backend.Time.GetElapsedTime(changed));
+        }
     }
 
     /// <summary>Drops all replies.</summary>
@@ -139,7 +159,10 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
     private void FollowRights(string token)
     {
         Caller? caller = callerOf(token);
-        if (token != _token || (_caller is not null && !ReferenceEquals(caller, _caller)))
+        bool hasChanged = _caller is not null && !ReferenceEquals(caller, _caller);
+        if (hasChanged)
+            _rightsChangedAt = backend.Time.GetTimestamp();
+        if (hasChanged || token != _token)
             Clear();
         (_token, _caller) = (token, caller);
     }

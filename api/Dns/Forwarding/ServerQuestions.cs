@@ -1,11 +1,10 @@
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Recursion;
-using Praetor.Api.Dns.Sockets;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Dns.Forwarding;
 
-/// <summary>Decides how long a client agent waits for a server, and when its last reply answers instead (dns 10.1). Thread-safe.</summary>
+/// <summary>Decides how long a client agent waits for a server, and when the last known state answers (dns 10.1). Thread-safe.</summary>
 /// <param name="ask">Asks a server. Throws if none answers.</param>
 /// <param name="last">The last replies.</param>
 /// <param name="time">Clock.</param>
@@ -23,30 +22,44 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
     /// <summary>Further wait if there is no last reply. Resolvers give up after five seconds.</summary>
     private static readonly TimeSpan s_furtherPatience = TimeSpan.FromSeconds(3);
 
+    private static readonly Task<PooledReply?> s_noReply = Task.FromResult<PooledReply?>(null);
+
     private int _replies;
     private int _lateCalls;
 
     /// <summary>True if no server has replied to any query since one waited in vain.</summary>
     private volatile bool _isOutage;
 
-    /// <summary>Returns the reply of a server, otherwise the last one, otherwise null.</summary>
-    public async ValueTask<PooledReply?> AskAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
+    /// <summary>Returns the reply of the question's view, otherwise that of a server, otherwise the last known, otherwise null.</summary>
+    public async ValueTask<PooledReply?> AskAsync(
+        ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation, ViewQuestion? viewed = null)
     {
         // The answer for a person depends on a second token, so it is neither kept nor replaced.
         if (asker.Reader is not null)
-            return await CallAsync(packet, asker, resolved, cancellation).ConfigureAwait(false);
+            return await CallAsync(packet, asker, resolved, null, s_noReply, cancellation).ConfigureAwait(false);
         if (_isOutage && Volatile.Read(ref _lateCalls) >= MaxLateCalls)
-            return last.Find(packet.Span, asker.Transport);
+            return FindLastKnown(packet.Span, asker, viewed);
+
+        // An answer that needed no server tells nothing about an outage. A wait for a barrier counts as one for a server.
+        Task<PooledReply?> ofView = viewed?.Views.AnswerAsync(viewed).AsTask() ?? s_noReply;
+        if (ofView.IsCompleted && await ofView.ConfigureAwait(false) is { } atOnce)
+        {
+            last.Note(packet.Span, asker, atOnce);
+            return atOnce;
+        }
 
         int repliesBefore = Volatile.Read(ref _replies);
         // The call may outlive the buffer of the packet.
-        Task<PooledReply?> call = CallAsync(packet.ToArray(), asker, resolved, cancellation);
+        Task<PooledReply?> call = CallAsync(viewed?.Packet ?? packet.ToArray(), asker, resolved, viewed, ofView, cancellation);
         if (await WithinAsync(call, _isOutage ? s_outagePatience : s_patience).ConfigureAwait(false) is { } reply)
             return reply;
         _isOutage = Volatile.Read(ref _replies) == repliesBefore;
         _ = CountLateAsync(call);
-        return last.Find(packet.Span, asker.Transport) ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
+        return FindLastKnown(packet.Span, asker, viewed) ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
     }
+
+    private PooledReply? FindLastKnown(ReadOnlySpan<byte> packet, LateAsker asker, ViewQuestion? viewed) =>
+        viewed?.Views.AnswerLastKnown(viewed) ?? last.Find(packet, asker.Transport);
 
     private async ValueTask<PooledReply?> WithinAsync(Task<PooledReply?> call, TimeSpan patience)
     {
@@ -61,15 +74,20 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
         Interlocked.Decrement(ref _lateCalls);
     }
 
-    private async Task<PooledReply?> CallAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
+    private async Task<PooledReply?> CallAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, ViewQuestion? viewed,
+        Task<PooledReply?> ofView, CancellationToken cancellation)
     {
         try
         {
-            PooledReply reply = await ask(packet, asker, resolved, cancellation).ConfigureAwait(false);
+            if (await ofView.ConfigureAwait(false) is not { } reply)
+            {
+                reply = await ask(packet, asker, resolved, cancellation).ConfigureAwait(false);
+                viewed?.Views.NoteServerReply(viewed.View);
+            }
+
             Interlocked.Increment(ref _replies);
             _isOutage = false;
-            if (asker.Reader is null && reply.Length != Responder.NeedsHosts)
-                last.Note(packet.Span, asker.Transport, asker.Token ?? "", reply.Array is { } frame ? frame.AsSpan(IDnsAnswers.LengthBytes, reply.Length) : []);
+            last.Note(packet.Span, asker, reply);
             return reply;
         }
         catch (Exception failed) when (failed is IOException or OverloadedException or InvalidDataException)

@@ -43,6 +43,12 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
         // A peer means its own catalog. It could also make one question cost a large lookup for each of its instances.
         if (isImported)
             return;
+        if (scope.HasOneService)
+        {
+            scope.LacksRows = true;
+            return;
+        }
+
         if (depth >= MaxDepth)
         {
             DnsLog.InfiniteRecursion(logger, NameText.ToText(host.HostName));

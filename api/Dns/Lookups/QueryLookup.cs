@@ -34,11 +34,16 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         return AddOrFailOver(scope, question, query, result, answers, additional, depth);
     }
 
+    /// <summary>True if <c>dns_config.failover</c> applies to a question about a service.</summary>
+    public static bool FailsOver(LookupScope scope, Question question) =>
+        scope.Settings.Options is not { FailoverNearest: <= 0, FailoverDatacenters.Count: 0 }
+        && question.Parts is { Kind: not NameKind.Ingress, Datacenter.IsEmpty: true, Peer.IsEmpty: true };
+
     /// <summary>Looks for a service without a healthy instance in other datacenters, as a prepared query would (datacenters 11.2).</summary>
     public LookupOutcome FailOver(LookupScope scope, Question question, RecordList answers, RecordList additional)
     {
         DnsOptions options = scope.Settings.Options;
-        if (options is { FailoverNearest: <= 0, FailoverDatacenters.Count: 0 } || question.Parts is not { Kind: not NameKind.Ingress, Datacenter.IsEmpty: true, Peer.IsEmpty: true })
+        if (!FailsOver(scope, question))
             return LookupOutcome.NotFound;
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         string tag = question.Text(question.Parts.Tag, buffer).ToString();

@@ -30,6 +30,9 @@ public sealed class Responder
     /// <summary>Result of <see cref="Answer"/>: run <see cref="WantedQuery"/> in other datacenters first.</summary>
     public const int NeedsFailover = -5;
 
+    /// <summary>Result of <see cref="Answer"/>: the answer needs more than <see cref="ResolvedInputs.Service"/>.</summary>
+    public const int NeedsServer = -6;
+
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
@@ -77,20 +80,31 @@ public sealed class Responder
     /// <summary>The prepared query that found nothing here.</summary>
     public PreparedQuery? WantedQuery => _scope?.FailedQuery;
 
+    /// <summary>Zone and type of the last question.</summary>
+    internal (ZoneKind Zone, RecordType Type) Asked => (_question.Parts.Zone, _question.Type);
+
+    /// <summary>The local service whose instances the last question asks for; empty if it asks for anything else.</summary>
+    internal string AskedService =>
+        _question is { Parts: { Zone: ZoneKind.Catalog, Kind: NameKind.Service, Peer.IsEmpty: true }, Type: not RecordType.Axfr }
+        && !IsAboutDomain && _question.IsLocal(_backend.Zone) && ParentName.Parse(_question.LowerName, _question.Parts) is null
+            ? _question.Text(_question.Parts.Subject, stackalloc char[DnsLimits.NameChars]).ToString()
+            : "";
+
     /// <summary>Answers a packet. An exception is logged and becomes SERVFAIL.</summary>
     /// <param name="packet">The request; any bytes.</param>
     /// <param name="asker">The client; its transport determines the size rules.</param>
     /// <param name="reply">Receives the reply. At least <see cref="DnsLimits.MessageBytes"/> long; must not overlap the packet.</param>
     /// <param name="gathered">Inputs that an earlier attempt needed.</param>
     /// <returns>Length of the reply; 0 to send none; or <see cref="Recurse"/>, <see cref="NeedsHosts"/>, <see cref="NeedsFresh"/>,
-    /// <see cref="AskDatacenter"/> or <see cref="NeedsFailover"/>.</returns>
+    /// <see cref="AskDatacenter"/>, <see cref="NeedsFailover"/> or <see cref="NeedsServer"/>.</returns>
     public int Answer(ReadOnlySpan<byte> packet, in DnsClientInfo asker, Span<byte> reply, ResolvedInputs gathered = default)
     {
         AnswerSettings settings = _backend.Settings;
         if (TryAnswerWithoutState(packet, asker.Transport, settings, reply, out DnsRequest request, out int early))
             return early;
 
-        long begun = _backend.Meters?.Begin() ?? 0;
+        // A client agent counts its queries itself, since one may take several attempts.
+        long begun = gathered.Service is null ? _backend.Meters?.Begin() ?? 0 : 0;
         _missing = 0;
         _isLastKnown = false;
         _scope?.FailedQuery = null;
@@ -114,6 +128,8 @@ public sealed class Responder
         int length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, asker.Transport, reply);
         if (_isLastKnown && _reply.Code == ResponseCode.NoError)
             _backend.MarkLastKnown(reply[..length], request.Question.Length, "leader", _backend.State.SinceLeader());
+        if (gathered.Service?.LastKnownAge is { } age && _reply.Code == ResponseCode.NoError)
+            _backend.MarkLastKnown(reply[..length], request.Question.Length, "server", age);
         if (_encoder.Kept < _reply.Answers.Count && _backend.Logger.IsEnabled(LogLevel.Debug))
             DnsLog.Truncated(_backend.Logger, asker.Transport.ToString(), NameText.ToText(request.Name), _encoder.Kept, _reply.Answers.Count, length);
         _backend.Meters?.Answered(begun, _question.Parts.Zone, request.Type);
@@ -220,6 +236,12 @@ public sealed class Responder
         }
 
         LookupScope scope = PrepareScope(settings, request.Edns, asker, gathered);
+        if (gathered.Service is { } service)
+        {
+            FillService(scope, service);
+            return;
+        }
+
         bool needsState = _question.Parts is not { Zone: ZoneKind.Catalog, Kind: NameKind.Invalid or NameKind.Address };
         if (needsState && gathered.Fresh is null && MustAskLeader(settings) && !TryUseLastKnown(scope, gathered.IsLeaderSilent))
             return;
@@ -294,8 +316,20 @@ public sealed class Responder
         Conclude(scope, isAbsent && IsParentName(asker) ? LookupOutcome.NoData : outcome);
     }
 
-    /// <summary>Only a server in contact with a leader knows that a name does not exist.</summary>
-    private bool IsAbsenceCertain => !_isLastKnown && _backend.State.KnowsLeader;
+    /// <summary>Answers a question that has an <see cref="AskedService"/> from the rows of that service.</summary>
+    private void FillService(LookupScope scope, ServiceState service)
+    {
+        scope.See(service.Root, service.Rights);
+        LookupOutcome outcome = _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0);
+        bool isAbsent = outcome == LookupOutcome.NotFound;
+        if (scope.LacksRows || (isAbsent && QueryLookup.FailsOver(scope, _question)))
+            _missing = NeedsServer;
+        else
+            Conclude(scope, isAbsent && service.LastKnownAge is not null ? LookupOutcome.Uncertain : outcome);
+    }
+
+    /// <summary>Only a server in contact with a leader knows that a name does not exist, and a view that it feeds.</summary>
+    private bool IsAbsenceCertain => !_isLastKnown && (_scope!.HasOneService || _backend.State.KnowsLeader);
 
     private bool IsParentName(in DnsClientInfo asker)
     {
@@ -392,6 +426,7 @@ public sealed class Responder
         _scope.Resolved = gathered.Hosts;
         _scope.FoundElsewhere = gathered.Elsewhere;
         _scope.Wanted.Clear();
+        (_scope.HasOneService, _scope.LacksRows) = (gathered.Service is not null, false);
         _scope.HasEdns = edns.Present;
         _scope.Agent = asker.Agent ?? _backend.Agent;
         _scope.Reader = ReaderOf(asker);

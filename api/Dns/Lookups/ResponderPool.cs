@@ -80,7 +80,8 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
         }
     }
 
-    private PooledReply Answer(ReadOnlySpan<byte> packet, LateAsker asker, ResolvedInputs gathered, int offset)
+    /// <summary>Makes one attempt with the given inputs, without waiting.</summary>
+    public PooledReply Answer(ReadOnlySpan<byte> packet, LateAsker asker, ResolvedInputs gathered, int offset)
     {
         using LentResponder lent = Take();
         return lent.Keep(lent.Responder.Answer(packet, new DnsClientInfo(asker.Transport, asker.Address, asker.Agent, asker.Token, asker.Reader), lent.Buffer, gathered), offset);

@@ -1,0 +1,102 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Praetor.Api.Dns.Lookups;
+using Praetor.Api.Dns.Sockets;
+using Praetor.Api.Dns.Wire;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Core.Views.Publishing;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Api.Dns.Forwarding;
+
+/// <summary>Answers questions about a service on a client agent from the view of that service (dns 10.2). Thread-safe.</summary>
+/// <param name="views">The agent's views.</param>
+/// <param name="backend">Options and clock.</param>
+/// <param name="responders">Write the replies.</param>
+/// <param name="last">The last replies. They decide what may be used while no server answers.</param>
+internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, ResponderPool responders, LastReplies last)
+{
+    /// <summary>A stream that has missed a pulse may lead to a frozen server.</summary>
+    private static readonly TimeSpan s_silenceLimit = TimeSpan.FromMilliseconds(Publisher.PulseMs + 1000);
+
+    /// <summary>How long a stale answer waits for the agent's own writes.</summary>
+    private static readonly TimeSpan s_ownWritesLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>Views that were without a stream when a server answered for them, and how far they had come.</summary>
+    private readonly ConditionalWeakTable<View, Progress> _outdated = [];
+
+    /// <summary>Returns null if the service has no view. A question that comes again begins one.</summary>
+    public ViewQuestion? Find(string service, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts) =>
+        views.Find(asker.Token ?? "", ViewTopic.Named(ViewKind.Service, service), willRepeat: false, waits: false) is { } view
+            ? new ViewQuestion(this, view, packet.ToArray(), asker, hosts)
+            : null;
+
+    /// <summary>Returns the reply that a server in contact with the leader would give; null if a server must be asked.</summary>
+    public async ValueTask<PooledReply?> AnswerAsync(ViewQuestion question)
+    {
+        if (views.Read(question.View) is not { } known || !HasLeader(known))
+            return null;
+        DnsOptions options = backend.Settings.Options;
+        TimeSpan sinceLeader = views.AgeOf(known) + TimeSpan.FromMilliseconds(known.Progress.Leader.AgeMs);
+        ViewContent? read = options.AllowStale && sinceLeader <= options.MaxStale
+            ? await views.ReadStaleAsync(question.View, s_ownWritesLimit).ConfigureAwait(false)
+            : await views.ReadAfterAsync(question.View, BarrierKind.Default).ConfigureAwait(false);
+        if (read is not { } content || !HasLeader(content) || Answer(question, content, lastKnownAge: null) is not { } reply)
+            return null;
+        if (reply.Array is not null)
+            views.CountHit();
+        return reply;
+    }
+
+    /// <summary>Returns the reply for the time in which no server answers (dns 10.1); null if the view has none that may be used.</summary>
+    public PooledReply? AnswerLastKnown(ViewQuestion question)
+    {
+        if (views.Read(question.View) is not { } content || !last.Allows(views.AgeOf(content)))
+            return null;
+        if (_outdated.TryGetValue(question.View, out Progress? outdated) && ReferenceEquals(outdated, content.Progress))
+            return null;
+        // Recursors may be out of reach, too. The last reply has what they said.
+        if (Answer(question, content, views.AgeOf(content)) is not { Array: { } frame } reply)
+            return null;
+        if ((frame[IDnsAnswers.LengthBytes + 3] & 0xF) == (int)ResponseCode.NoError)
+        {
+            views.CountHit();
+            return reply;
+        }
+
+        // The view has seen the name go, so its last replies are wrong.
+        last.Note(question.Packet, question.Asker, reply);
+        ArrayPool<byte>.Shared.Return(frame);
+        return null;
+    }
+
+    /// <summary>Notes that a server has answered. A view without a stream must not bring back what it had before.</summary>
+    public void NoteServerReply(View view)
+    {
+        if (views.Read(view) is { } content && !HasStream(content))
+            _outdated.AddOrUpdate(view, content.Progress);
+    }
+
+    private bool HasStream(ViewContent content) => content.IsCurrent && views.AgeOf(content) <= s_silenceLimit;
+
+    private bool HasLeader(ViewContent content) => HasStream(content) && content.Progress.Leader.IsKnown;
+
+    private PooledReply? Answer(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge)
+    {
+        if (content.Rights.ExpirationTime <= backend.Time.GetUtcNow())
+            return null;
+        var state = new ServiceState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
+        var inputs = new ResolvedInputs(question.Hosts, null, Service: state);
+        PooledReply reply = responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
+        return reply.Length == Responder.NeedsServer ? null : reply;
+    }
+}
+
+/// <summary>A question about a service that has a view.</summary>
+/// <param name="Views">Answers it.</param>
+/// <param name="View">The view.</param>
+/// <param name="Packet">A copy of the request, since a wait may outlive its buffer.</param>
+/// <param name="Asker">The client, with the DNS token.</param>
+/// <param name="Hosts">Hosts resolved by recursors; null if none were queried.</param>
+internal sealed record ViewQuestion(ServiceViews Views, View View, byte[] Packet, LateAsker Asker, ResolvedHosts? Hosts);
