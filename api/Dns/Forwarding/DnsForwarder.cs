@@ -174,13 +174,15 @@ public sealed class DnsForwarder : IDnsListener
         {
             if (lent.Responder.TryAnswerWithoutState(packet.Span, asker.Transport, lent.Buffer, out int length))
                 return lent.Keep(length, IDnsAnswers.LengthBytes);
-            (asked, service) = (lent.Responder.Asked, lent.Responder.AskedService);
+            (asked, service) = (lent.Responder.Asked, asker.Reader is null ? lent.Responder.AskedService : "");
         }
 
         asker = asker with { Token = _options.Token() };
-        ViewQuestion? viewed = service.Length > 0 && asker.Reader is null ? _views?.Find(service, packet.Span, asker, resolved) : null;
+        ViewQuestion? viewed = service.Length > 0 ? _views?.Find(service, packet.Span, asker, resolved) : null;
         PooledReply reply = await _questions.AskAsync(packet, asker, resolved, cancellation, viewed).ConfigureAwait(false)
             ?? Fail(packet.Span, asker.Transport);
+        if (service.Length > 0 && ServiceViews.HasCode(reply, ResponseCode.NameError))
+            _views?.NoteAbsence(asker.Token ?? "");
         if (reply.Array is not null)
             _backend.Meters?.Answered(begun, asked.Zone, asked.Type);
         return reply;

@@ -10,7 +10,7 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Dns.Forwarding;
 
-/// <summary>Answers questions about a service on a client agent from the view of that service (dns 10.2). Thread-safe.</summary>
+/// <summary>Answers questions about a service on a client agent, from its view or from that of all names (dns 10.2). Thread-safe.</summary>
 /// <param name="views">The agent's views.</param>
 /// <param name="backend">Options and clock.</param>
 /// <param name="responders">Write the replies.</param>
@@ -26,11 +26,22 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     /// <summary>Views that were without a stream when a server answered for them, and how far they had come.</summary>
     private readonly ConditionalWeakTable<View, Progress> _outdated = [];
 
-    /// <summary>Returns null if the service has no view. A question that comes again begins one.</summary>
-    public ViewQuestion? Find(string service, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts) =>
-        views.Find(asker.Token ?? "", ViewTopic.Named(ViewKind.Service, service), willRepeat: false, waits: false) is { } view
-            ? new ViewQuestion(this, view, packet.ToArray(), asker, hosts)
-            : null;
+    private volatile View? _names;
+
+    /// <summary>Returns null if no view knows about the service. A question that comes again begins one.</summary>
+    public ViewQuestion? Find(string service, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
+    {
+        ViewTopic topic = ViewTopic.Named(ViewKind.Service, service);
+        View? view = _names is { } names && names.Token == asker.Token && views.Read(names) is { } all && HasStream(all)
+            && all.Find(topic.Name) is null
+            ? names
+            : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false);
+        return view is null ? null : new ViewQuestion(this, view, topic.Name, packet.ToArray(), asker, hosts);
+    }
+
+    /// <summary>Notes that a service was not found. If that happens again, the agent follows the names of all services.</summary>
+    public void NoteAbsence(string token) =>
+        _names = views.Find(token, new ViewTopic(ViewKind.ServiceNames, ""), willRepeat: false, waits: false);
 
     /// <summary>Returns the reply that a server in contact with the leader would give; null if a server must be asked.</summary>
     public async ValueTask<PooledReply?> AnswerAsync(ViewQuestion question)
@@ -59,7 +70,7 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
         // Recursors may be out of reach, too. The last reply has what they said.
         if (Answer(question, content, views.AgeOf(content)) is not { Array: { } frame } reply)
             return null;
-        if ((frame[IDnsAnswers.LengthBytes + 3] & 0xF) == (int)ResponseCode.NoError)
+        if (HasCode(reply, ResponseCode.NoError))
         {
             views.CountHit();
             return reply;
@@ -78,6 +89,10 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
             _outdated.AddOrUpdate(view, content.Progress);
     }
 
+    /// <summary>True if there is a reply, and it has this code.</summary>
+    public static bool HasCode(PooledReply reply, ResponseCode code) =>
+        reply.Array is { } frame && (frame[IDnsAnswers.LengthBytes + 3] & 0xF) == (int)code;
+
     private bool HasStream(ViewContent content) => content.IsCurrent && views.AgeOf(content) <= s_silenceLimit;
 
     private bool HasLeader(ViewContent content) => HasStream(content) && content.Progress.Leader.IsKnown;
@@ -86,6 +101,9 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     {
         if (content.Rights.ExpirationTime <= backend.Time.GetUtcNow())
             return null;
+        // The service has appeared during a wait.
+        if (question.View.Topic.Kind == ViewKind.ServiceNames && content.Find(question.Service) is not null)
+            return null;
         var state = new ServiceState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
         var inputs = new ResolvedInputs(question.Hosts, null, Service: state);
         PooledReply reply = responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
@@ -93,10 +111,11 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     }
 }
 
-/// <summary>A question about a service that has a view.</summary>
+/// <summary>A question about a service, with the view that knows about it.</summary>
 /// <param name="Views">Answers it.</param>
 /// <param name="View">The view.</param>
+/// <param name="Service">Name of the service, in lower case.</param>
 /// <param name="Packet">A copy of the request, since a wait may outlive its buffer.</param>
 /// <param name="Asker">The client, with the DNS token.</param>
 /// <param name="Hosts">Hosts resolved by recursors; null if none were queried.</param>
-internal sealed record ViewQuestion(ServiceViews Views, View View, byte[] Packet, LateAsker Asker, ResolvedHosts? Hosts);
+internal sealed record ViewQuestion(ServiceViews Views, View View, string Service, byte[] Packet, LateAsker Asker, ResolvedHosts? Hosts);

@@ -13,6 +13,9 @@ public enum ViewKind : byte
 
     /// <summary>All keys with a prefix.</summary>
     Prefix = 3,
+
+    /// <summary>The names of all services.</summary>
+    ServiceNames = 20,
 }
 
 /// <summary>The subject of a view.</summary>

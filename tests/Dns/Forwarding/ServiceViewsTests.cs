@@ -138,6 +138,50 @@ public sealed class ServiceViewsTests
         Assert.Equal("a.web.service.consul. 7 A 10.0.0.1", Assert.Single((await AskAsync(cluster.Client, tagged)).Answers).ToString());
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("\"allow_stale\": false", false)]
+    public async Task Unknown_names_share_one_view_until_they_are_registered(string setting, bool writesAtAgent)
+    {
+        await using ViewCluster cluster = await StartAsync(setting);
+        await UseTokenAsync(cluster.Client, "root");
+        var late = new DnsQuery("late.service.consul");
+        int asked = 0;
+        await cluster.Client.UntilAsync(async () =>
+        {
+            DnsQuery query = new($"x{asked++}.service.consul");
+            Assert.Equal(Shown(await AskAsync(cluster.Server, query)), Shown(await AskAsync(cluster.Client, query)));
+            return await cluster.MetricAsync("views_hits") > 0;
+        }, "answer from a view");
+        Assert.Equal("NXDOMAIN", (await FollowAsync(cluster, late)).Code);
+        await cluster.Client.UntilAsync(async () => await cluster.MetricAsync("views_count") == 1, "single view");
+        Assert.Single((await AskAsync(cluster.Client, s_web)).Answers);
+
+        HostedAgent writer = writesAtAgent ? cluster.Client : cluster.Server;
+        await RegisterAsync(writer, "n2", "Late");
+        Assert.Equal(["10.0.0.2"], (await AskAsync(cluster.Client, late)).AnswerData);
+        Assert.Equal(200, (await writer.SendAsync("PUT", "/v1/catalog/deregister", """{"Node": "n2"}""")).Status);
+        Assert.Equal("NXDOMAIN", (await FollowAsync(cluster, late)).Code);
+
+        await cluster.Server.StopAsync();
+        await cluster.Client.UntilAsync(async () => (await AskAsync(cluster.Client, late)).Code == "SERVFAIL", "SERVFAIL");
+    }
+
+    [Fact]
+    public async Task A_token_that_may_not_read_all_services_gets_no_list_of_their_names()
+    {
+        await using ViewCluster cluster = await StartAsync("");
+        int asked = 0;
+
+        await cluster.Client.UntilAsync(async () =>
+        {
+            Assert.Equal("NXDOMAIN", (await AskAsync(cluster.Client, new DnsQuery($"x{asked++}.service.consul"))).Code);
+            return await cluster.MetricAsync("""views_ended{reason="rights"}""") > 0;
+        }, "refused view");
+
+        Assert.Equal(0, await cluster.MetricAsync("views_hits"));
+    }
+
     [Fact]
     public async Task Each_query_is_counted_once_at_the_agent()
     {

@@ -17,6 +17,7 @@ internal abstract class TopicKind
         ViewKind.Service => ServiceTopic.Instance,
         ViewKind.Key => KeyTopic.Instance,
         ViewKind.Prefix => PrefixTopic.Instance,
+        ViewKind.ServiceNames => ServiceNamesTopic.Instance,
         _ => null,
     };
 
