@@ -14,6 +14,9 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
     private readonly SortedList<int, KindFeeds> _feeds = [];
     private readonly Dictionary<string, HashSet<SubscriberToken>> _tokensByAccessor = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>Tokens that were resolved since the last step. One may be missing in both states of the next step.</summary>
+    private readonly HashSet<string> _newAccessors = new(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Agents that have something due since the list was cleared.</summary>
     public List<Subscriber> Woken { get; } = [];
 
@@ -37,6 +40,7 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
             subscriber.Tokens[follow.Token] = token = new SubscriberToken(subscriber, follow.Token, rights);
             _tokensByAccessor.TryAdd(token.AccessorId, []);
             _tokensByAccessor[token.AccessorId].Add(token);
+            _newAccessors.Add(token.AccessorId);
         }
 
         if (!_feeds.TryGetValue((int)follow.Topic.Kind, out KindFeeds? feeds))
@@ -75,6 +79,7 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
     {
         if (!ReferenceEquals(before.Acl, after.Acl))
             CheckRights(before.Acl, after.Acl);
+        _newAccessors.Clear();
         var news = new List<(Feed Feed, ViewEnd End)>();
         foreach (KindFeeds feeds in _feeds.Values)
             feeds.Advance(before, after, news);
@@ -110,7 +115,7 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
         IEnumerable<string> accessors = concernsAll
             ? _tokensByAccessor.Keys
             : OrderedIndexDifference.Between(before.Tokens.ById, after.Tokens.ById)
-                .Select(static token => (token.After ?? token.Before)!.AccessorId);
+                .Select(static token => (token.After ?? token.Before)!.AccessorId).Concat(_newAccessors);
         foreach (string accessor in accessors.ToArray())
         {
             (string? secret, ulong? hash) = (null, null);
