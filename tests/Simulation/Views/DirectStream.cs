@@ -1,0 +1,86 @@
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Core.Views.Publishing;
+using Praetor.Runtime.Views;
+using Praetor.Tests.State;
+
+namespace Praetor.Tests.Simulation.Views;
+
+/// <summary>One agent and one server without a network between them.</summary>
+internal sealed class DirectStream
+{
+    private readonly Queue<(ViewCall Call, byte[] Answer)> _answers = new();
+    private readonly TokenRights _rights;
+    private ulong _streams;
+
+    public DirectStream(long maxBytes = 64 << 20, bool hasTokens = false)
+    {
+        _rights = hasTokens
+            ? PublishedStates.RightsIn(() => State.Root)
+            : new TokenRights(null, allowsByDefault: true, needsListRight: false);
+        Follower = new Follower(maxBytes, TokenRights.Decode, () => ++_streams);
+        Publisher = new Publisher(State.Heap, _rights.Of);
+    }
+
+    public StateHarness State { get; } = new();
+
+    public Publisher Publisher { get; private set; }
+
+    public Follower Follower { get; }
+
+    public string ClusterId { get; set; } = "cluster";
+
+    /// <summary>What the publisher is given in place of the newest state.</summary>
+    public StateRoot? OlderRoot { get; set; }
+
+    public bool ConfirmsBarriers { get; set; } = true;
+
+    public long NowMs { get; set; }
+
+    public DateTimeOffset Now { get; set; }
+
+    /// <summary>The bytes of all answers so far.</summary>
+    public List<byte> Sent { get; } = [];
+
+    public View Follow(ViewKind kind, string name, string token = "") => Follower.Follow(token, new ViewTopic(kind, name), NowMs);
+
+    public StateRoot RootOf(View view) => Assert.NotNull(Follower.Read(view)).Root;
+
+    /// <summary>Lets the server see the present. The agent reads nothing.</summary>
+    public void Advance()
+    {
+        Publisher.Advance(new ServerNow(OlderRoot ?? State.Root, ClusterId, new LeaderContact(true, 0), NowMs, Now));
+        Publisher.Tick();
+    }
+
+    /// <summary>Passes calls and answers until the agent waits. Returns the bytes that the server has sent meanwhile.</summary>
+    public int Settle()
+    {
+        int before = Sent.Count;
+        Advance();
+        do
+        {
+            while (_answers.TryDequeue(out (ViewCall Call, byte[] Answer) next))
+                Follower.OnAnswer(next.Call, next.Answer, NowMs);
+            while (Follower.NextCall(NowMs) is { } call)
+                Publisher.Take("agent", ViewCall.Decode(call.Encode()), ConfirmsBarriers, answer => Send(call, answer));
+        }
+        while (_answers.Count > 0);
+        return Sent.Count - before;
+    }
+
+    /// <summary>Ends the stream. The next one is with a server that knows nothing of it.</summary>
+    public void ChangeServer()
+    {
+        NowMs += 1000;
+        Publisher.CloseAll();
+        Publisher = new Publisher(State.Heap, _rights.Of);
+    }
+
+    private void Send(ViewCall call, byte[] answer)
+    {
+        Sent.AddRange(answer);
+        _answers.Enqueue((call, answer));
+    }
+}

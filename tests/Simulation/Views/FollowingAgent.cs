@@ -1,0 +1,103 @@
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Core.Views.Publishing;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Tests.Simulation.Views;
+
+/// <summary>An agent that drives a real <see cref="Follower"/> as its shell does, over a network that delays and loses.</summary>
+internal sealed class FollowingAgent
+{
+    private const int MaxViews = 8;
+
+    private readonly ViewScenario _world;
+    private readonly string _name;
+    private readonly Follower _follower;
+    private readonly ViewInvariants _invariants;
+    private int _server;
+    private long _retryAtMs;
+
+    public FollowingAgent(ViewScenario world, string name, long maxBytes)
+    {
+        (_world, _name, _server) = (world, name, world.Random.Next(world.Servers.Count));
+        _follower = new Follower(maxBytes, TokenRights.Decode, () => (ulong)world.Random.NextInt64());
+        _invariants = new ViewInvariants(world, _follower, maxBytes);
+    }
+
+    /// <summary>Until then it reaches no server.</summary>
+    public long CutUntilMs { get; set; }
+
+    /// <summary>A program asks a new question.</summary>
+    public void Follow() => Run(() =>
+    {
+        if (_follower.Count >= MaxViews || _follower.IsDown)
+            return;
+        View view = _follower.Follow(_world.Log.AnySecret(), _world.Log.AnyTopic(), _world.NowMs);
+        if (_world.Random.Next(3) != 0)
+            view.AddWaiter();
+        _invariants.Add(view);
+    });
+
+    /// <summary>A program makes a read that needs a barrier.</summary>
+    public void Read() => Run(() =>
+    {
+        if (!_follower.IsDown && _invariants.AnyView() is { } view)
+            _invariants.Await(view, _follower.AskBarrier(_world.Random.Next(2) == 0 ? BarrierKind.Default : BarrierKind.Consistent));
+    });
+
+    public void Stop() => Run(() => _follower.EndAll(ViewEnd.Idle));
+
+    public void CheckConvergence() => _invariants.CheckConvergence();
+
+    private void Run(Action step)
+    {
+        step();
+        while (_follower.NextCall(_world.NowMs) is { } call)
+            Send(call);
+        if (_follower.IsDown && _follower.RetryAtMs > Math.Max(_world.NowMs, _retryAtMs))
+            _world.After((_retryAtMs = _follower.RetryAtMs) - _world.NowMs, () => Run(static () => { }));
+        View[] changed = _follower.TakeChanged();
+        _invariants.Check(_world.Strikes(ViewSabotage.ChangeNotReported) ? [] : changed);
+    }
+
+    private void Send(ViewCall call)
+    {
+        int server = _server;
+        bool isOver = false;
+        _world.After(2 * Publisher.PulseMs, () => End(null));
+        Travel(() => _world.Servers[server].Take(_name, call.Encode(), answer =>
+        {
+            byte[] sent = answer.Length > 0 ? Inspected(answer) : answer;
+            Travel(() => End(sent));
+        }));
+
+        void Travel(Action arrive)
+        {
+            if (!_world.HasFaults)
+                _world.After(_world.Random.Next(5), arrive);
+            else if (_world.NowMs < CutUntilMs || _world.Random.Next(50) == 0)
+                _world.After(_world.Random.Next(400), () => End(null));
+            else
+                _world.After(_world.Random.Next(_world.Random.Next(10) == 0 ? 300 : 20), arrive);
+        }
+
+        void End(byte[]? answer)
+        {
+            if (isOver)
+                return;
+            isOver = true;
+            if (answer is not { Length: > 0 } && _server == server)
+                _server = _world.Random.Next(_world.Servers.Count);
+            Run(answer is null ? () => _follower.OnFailure(call, _world.NowMs) : () => _follower.OnAnswer(call, answer, _world.NowMs));
+        }
+    }
+
+    private byte[] Inspected(byte[] delivery)
+    {
+        List<DeliveredItem> items = DeliveredItem.AllOf(delivery, out Delivery start);
+        _invariants.CheckSent(items, _world.States[start.Leader]);
+        return items.Find(static item => item.Kind == DeliveryItem.Changes) is { } lost && _world.Strikes(ViewSabotage.ChangeDropped)
+            ? [.. delivery[..lost.Bytes.Start], .. delivery[lost.Bytes.End..]]
+            : delivery;
+    }
+}

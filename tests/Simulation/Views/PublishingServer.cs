@@ -1,0 +1,125 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Ports;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Publishing;
+using Praetor.Runtime.Views;
+using Praetor.Storage.Heap;
+
+namespace Praetor.Tests.Simulation.Views;
+
+/// <summary>A server that applies the log at its own pace, and drives a real <see cref="Publisher"/> as its shell does.</summary>
+internal sealed class PublishingServer
+{
+    private readonly ViewScenario _world;
+    private readonly TokenRights _rights;
+    private readonly Dictionary<string, ViewRights?> _kept = [];
+    private readonly int _lagMs;
+    private MemoryRecordHeap _heap = null!;
+    private StateMachine _machine = null!;
+
+    public PublishingServer(ViewScenario world, int lagMs)
+    {
+        (_world, _lagMs) = (world, lagMs);
+        _rights = PublishedStates.RightsIn(() => _machine.Root);
+        Start(world.Log.Count);
+    }
+
+    public Publisher Publisher { get; private set; } = null!;
+
+    /// <summary>Until then it has no leader: it applies nothing, and confirms no barrier.</summary>
+    public long CutUntilMs { get; set; }
+
+    private bool IsCut => _world.HasFaults && _world.NowMs < CutUntilMs;
+
+    private int Applied => (int)_machine.Root.Index;
+
+    /// <summary>Learns of the log's present end after its delay.</summary>
+    public void OnCommit()
+    {
+        int through = _world.Log.Count;
+        _world.After(_world.Random.Next(_world.HasFaults ? _lagMs : 5), () =>
+        {
+            if (Apply(through) && _world.Sabotage != ViewSabotage.WritesWakeNobody)
+                Advance();
+        });
+    }
+
+    public void Tick()
+    {
+        if (_world.Sabotage == ViewSabotage.WritesWakeNobody && Publisher.Views > 0)
+            return;
+        Advance();
+        Publisher.Tick();
+    }
+
+    /// <summary>Loads the leader's snapshot under its open streams.</summary>
+    public void Reload()
+    {
+        _machine.Restore(_world.Log.SnapshotAt(_world.Random.Next(Applied, _world.Log.Count + 1)), new ChangeSet());
+        Advance();
+    }
+
+    /// <summary>Loses its publisher, and the end of its state.</summary>
+    public void Restart()
+    {
+        Publisher.CloseAll();
+        Start(Applied - _world.Random.Next(Math.Min(Applied, 20)));
+    }
+
+    public void Take(string agent, byte[] request, Action<byte[]> answer)
+    {
+        ViewCall call = Tampered(ViewCall.Decode(request));
+        int committed = _world.Log.Count;
+        _world.After(call.Barrier == BarrierKind.None ? 0 : _world.Random.Next(20), () =>
+        {
+            bool isConfirmed = call.Barrier != BarrierKind.None && !IsCut;
+            if (isConfirmed && (_world.Sabotage != ViewSabotage.BarrierNotAwaited || call.ResumeIndex is not null))
+                Apply(committed);
+            PublishedState state = Advance();
+            bool isOvertaken = _world.Random.Next(4) == 0 && Apply(_world.Random.Next(Applied, _world.Log.Count + 1));
+            state.Newest = _machine.Root;
+            Publisher.Take(agent, call, isConfirmed, answer);
+            if (isOvertaken)
+                _world.After(1, () => Advance());
+        });
+    }
+
+    private void Start(int index)
+    {
+        _machine = new StateMachine(_heap = new MemoryRecordHeap());
+        _machine.Restore(_world.Log.SnapshotAt(index), new ChangeSet());
+        Publisher = new Publisher(_heap, RightsOf);
+    }
+
+    private bool Apply(int through)
+    {
+        if (IsCut || through <= Applied)
+            return false;
+        LogEntry[] entries = _world.Log.Between(Applied, through);
+        _machine.Apply(entries, new CommandResult[entries.Length], new ChangeSet());
+        return true;
+    }
+
+    private PublishedState Advance()
+    {
+        var state = new PublishedState(_machine.Root, _heap);
+        StateRoot root = _world.Sabotage == ViewSabotage.RestoreUnnoticed ? state.Root with { LastRestore = "" } : state.Root;
+        Publisher.Advance(new ServerNow(root, "cluster", _world.States.Add(state), _world.NowMs, DateTimeOffset.UnixEpoch));
+        return state;
+    }
+
+    private ViewCall Tampered(ViewCall call) => _world.Sabotage switch
+    {
+        ViewSabotage.DigestIgnored => call with { Follows = [.. call.Follows.Select(static follow => follow with { Digest = [] })] },
+        ViewSabotage.ResumeIndexIgnored when call.ResumeIndex is not null => call with { ResumeIndex = 0 },
+        _ => call,
+    };
+
+    private ViewRights? RightsOf(string secret) => (_world.Sabotage, _rights.Of(secret)) switch
+    {
+        (ViewSabotage.RightsKept, var rights) => _kept.TryAdd(secret, rights) ? rights : _kept[secret],
+        (ViewSabotage.RowsUnfiltered, { } rights) => new(rights.Caller with { Authorizer = Authorizer.Everything }, rights.Encoded),
+        (_, var rights) => rights,
+    };
+}

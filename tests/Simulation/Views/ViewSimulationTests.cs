@@ -1,0 +1,43 @@
+namespace Praetor.Tests.Simulation.Views;
+
+/// <summary>Views of agents in a cluster with faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
+public sealed class ViewSimulationTests
+{
+    private const int UsualSeeds = 16;
+
+    [Fact]
+    public void Every_view_equals_the_state_of_its_server()
+    {
+        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+        Dictionary<string, int> counts = [];
+
+        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+            new ViewScenario(seed, ViewSabotage.None, counts).Run();
+
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
+        string[] cases = ["compared", "with hidden rows", "confirmed", "resumed", "converged", "Rights", "Replaced", "Evicted", "TooLarge"];
+        if (seeds >= UsualSeeds)
+            Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
+    }
+
+    [Theory]
+    [InlineData(ViewSabotage.ChangeDropped, "wrong (rows|index)")]
+    [InlineData(ViewSabotage.DigestIgnored, "wrong rows")]
+    [InlineData(ViewSabotage.BarrierNotAwaited, "stale read")]
+    [InlineData(ViewSabotage.ResumeIndexIgnored, "index went back")]
+    [InlineData(ViewSabotage.RestoreUnnoticed, "wrong index|index went back")]
+    [InlineData(ViewSabotage.RightsKept, "wrong rights|hidden row")]
+    [InlineData(ViewSabotage.RowsUnfiltered, "hidden row")]
+    [InlineData(ViewSabotage.ChangeNotReported, "unreported change")]
+    [InlineData(ViewSabotage.WritesWakeNobody, "no convergence")]
+    public void Every_sabotage_is_found(ViewSabotage sabotage, string violation)
+    {
+        SimulationException found = Assert.Throws<SimulationException>(() =>
+        {
+            for (int seed = 1; seed <= 50; seed++)
+                new ViewScenario(seed, sabotage, []).Run();
+        });
+
+        Assert.Matches(violation, found.Message);
+    }
+}
