@@ -29,8 +29,10 @@ public class FrozenEnumTests
 
     [Fact]
     public void Methods_between_nodes_keep_their_values() => Assert.Equal(
-        "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9 ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18 Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31 WanExchange=32 ProposeTraced=46"
-        + " Views=47", Values<ServerMethod>());
+        "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9"
+        + " ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18"
+        + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
+        + " WanExchange=32 ProposeTraced=46 Views=47", Values<ServerMethod>());
 
     [Fact]
     public void Gossip_messages_keep_their_values() => Assert.Equal(

@@ -40,7 +40,8 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
             return null;
         TryNumber(tags, "expect", out int expect);
         TryNumber(tags, Core.State.FeatureLevel.Tag, out int level);
-        return new DatacenterServer(id, member.Name, new IPEndPoint(address, port).ToString(), member.Status, expect, tags.ContainsKey("bootstrap"), tags.GetValueOrDefault(PoolClusters.Tag, ""), level)
+        (string endPoint, string clusterId) = (new IPEndPoint(address, port).ToString(), tags.GetValueOrDefault(PoolClusters.Tag, ""));
+        return new DatacenterServer(id, member.Name, endPoint, member.Status, expect, tags.ContainsKey("bootstrap"), clusterId, level)
         {
             HasViews = tags.ContainsKey(OwnMember.ViewsTag),
         };

@@ -116,7 +116,7 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
         _views.Publish();
     }
 
-    /// <summary>A call has no answer, which may have had changes. A new stream begins at once, unless this was the attempt at one.</summary>
+    /// <summary>An answer is lost, maybe with changes. A new stream begins at once, unless this was the attempt at one.</summary>
     public void OnFailure(ViewCall call, long nowMs)
     {
         if (_stream is not { } stream || stream.Id != call.Stream)
