@@ -86,7 +86,7 @@ internal sealed class ClientAgent : IDatacenter
         return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))
         {
             Callers = _callers,
-            OnStreamedWrite = NoteWrite,
+            Views = _views,
             Tracer = _context.Tracer,
             Fairness = _context.Fairness,
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),

@@ -15,6 +15,7 @@ using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Peering;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Tracing;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Http;
 
@@ -88,8 +89,8 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Passes requests for other datacenters on; null if there are none.</summary>
     internal DatacenterForwarder? Datacenters { get; init; }
 
-    /// <summary>Called before the answer to a write that was forwarded as a stream is passed on. Optional.</summary>
-    internal Action? OnStreamedWrite { get; init; }
+    /// <summary>The views of a client agent; null on a server, and while they are off.</summary>
+    internal ViewFollower? Views { get; init; }
 
     /// <summary>Counts requests by client, and slows floods. Optional.</summary>
     internal FairGate? Fairness { get; init; }

@@ -40,6 +40,18 @@ internal sealed class TopEndpoint(ClientTable clients)
         foreach (TopRow row in rows.Take(limit))
             Write(json, row);
         json.EndArray();
+        if (request.Services.Views?.Figures is { } views)
+        {
+            json.Name("Views"u8);
+            json.BeginObject();
+            json.Member("Count"u8, views.Count);
+            json.Member("Bytes"u8, views.Bytes);
+            json.Member("Hits"u8, views.Hits);
+            json.Member("Resets"u8, views.Resets);
+            json.Member("LagMilliseconds"u8, views.LagMs);
+            json.EndObject();
+        }
+
         json.EndObject();
         return request.RespondJsonAsync();
     }

@@ -98,7 +98,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
                 request.ResponseHeaders[name] = values;
             HasStarted = true;
             if (request.Method != "GET")
-                request.Services.OnStreamedWrite?.Invoke();
+                request.Services.Views?.NoteWrite();
             request.StartStream(status);
             return soFar[(HeadLengthBytes + length)..];
         }

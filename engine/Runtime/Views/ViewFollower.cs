@@ -39,13 +39,14 @@ public sealed class ViewFollower : IDisposable
     private readonly ITimer _ticks;
     private readonly ITimer _retry;
     private long _writeBarrier;
+    private long _hits;
 
     /// <summary>Creates a follower without views. It makes no call until it has one.</summary>
     public ViewFollower(IViewServers servers, long maxBytes, TimeProvider time, Meter meter)
     {
         (_servers, _time) = (servers, time);
         _follower = new Follower(maxBytes, TokenRights.Decode, static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        _meters = new ViewMeters(meter, _follower, time);
+        _meters = new ViewMeters(meter, () => Figures, () => _follower.Streams);
         Watches = new WatchHub(time);
         _ticks = time.CreateTimer(_ => Run(() => _follower.Tick(NowMs)), null, s_tick, s_tick);
         _retry = time.CreateTimer(_ => Run(static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -53,6 +54,10 @@ public sealed class ViewFollower : IDisposable
 
     /// <summary>Wakes the readers of a view when it changes, ends, or is no longer current.</summary>
     public WatchHub Watches { get; }
+
+    /// <summary>The present figures.</summary>
+    public ViewFigures Figures => new(_follower.Count, _follower.Bytes, Volatile.Read(ref _hits), _follower.Resets,
+        _follower.Count == 0 ? 0 : NowMs - _follower.Progress.ReceivedMs);
 
     private long NowMs => ViewMeters.NowMs(_time);
 
@@ -90,7 +95,11 @@ public sealed class ViewFollower : IDisposable
     public TimeSpan AgeOf(ViewContent content) => TimeSpan.FromMilliseconds(NowMs - content.Progress.ReceivedMs);
 
     /// <summary>Counts a question that a view has answered.</summary>
-    public void CountHit() => _meters.Hits.Add(1);
+    public void CountHit()
+    {
+        Interlocked.Increment(ref _hits);
+        _meters.Hits.Add(1);
+    }
 
     /// <summary>Notes that a write has passed this agent. Call it before the write is acknowledged.</summary>
     public void NoteWrite()

@@ -1,21 +1,23 @@
 using System.Diagnostics.Metrics;
 using Praetor.Core.Views;
-using Praetor.Core.Views.Following;
 
 namespace Praetor.Runtime.Views;
+
+/// <summary>The views of an agent in numbers (views 5).</summary>
+public readonly record struct ViewFigures(long Count, long Bytes, long Hits, long Resets, long LagMs);
 
 /// <summary>The metrics of an agent's views. Thread-safe.</summary>
 internal sealed class ViewMeters
 {
-    public ViewMeters(Meter meter, Follower follower, TimeProvider time)
+    public ViewMeters(Meter meter, Func<ViewFigures> figures, Func<long> streams)
     {
         Hits = meter.CreateCounter<long>("views.hits");
         Ended = meter.CreateCounter<long>("views.ended");
-        meter.CreateObservableGauge("views.count", () => (long)follower.Count);
-        meter.CreateObservableGauge("views.bytes", () => follower.Bytes);
-        meter.CreateObservableGauge("views.resets", () => follower.Resets);
-        meter.CreateObservableGauge("views.streams", () => follower.Streams);
-        meter.CreateObservableGauge("views.lag", () => follower.Count == 0 ? 0 : NowMs(time) - follower.Progress.ReceivedMs);
+        meter.CreateObservableGauge("views.count", () => figures().Count);
+        meter.CreateObservableGauge("views.bytes", () => figures().Bytes);
+        meter.CreateObservableGauge("views.resets", () => figures().Resets);
+        meter.CreateObservableGauge("views.streams", streams);
+        meter.CreateObservableGauge("views.lag", () => figures().LagMs);
     }
 
     /// <summary>Counts questions that a view has answered.</summary>

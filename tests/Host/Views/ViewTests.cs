@@ -193,6 +193,17 @@ public sealed class ViewTests
         Assert.Equal(0, await cluster.MetricAsync("views_hits"));
     }
 
+    [Fact]
+    public async Task Top_shows_the_views_of_a_client_agent_and_says_that_a_server_has_none()
+    {
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await RegisterAsync(cluster, "passing");
+        await cluster.FollowAsync(Web);
+
+        Assert.Matches(@"^Views +Bytes +Hits +Resets +Lag\(ms\)\n1 +\d+ +[1-9]", (await cluster.Client.RunAsync("top", "-views")).Output);
+        Assert.StartsWith("This agent has no views", (await cluster.Server.RunAsync("top", "-views")).Error, StringComparison.Ordinal);
+    }
+
     private static string Shown(Reply reply) => string.Join(' ', reply.Status, reply.Header("X-Consul-Index"), reply.ContentType,
         reply.Header("X-Consul-Results-Filtered-By-ACLs"), reply.Header("X-Consul-Default-ACL-Policy"), reply.Body);
 

@@ -11,13 +11,17 @@ internal sealed class TopCommand : ClientCommand
     private static readonly string[] s_titles = ["Address", "Agent", "Accessor", "Route", "Lane", "Req/s", "CPU%", "Requests", "CPU(ms)", "Refused", "State"];
     private static readonly string[] s_fields = ["Address", "Agent", "AccessorID", "Route", "Lane", "RequestsPerSecond", "CPUPercent", "Requests", "CPUMilliseconds", "Refused"];
 
+    private static readonly string[] s_viewFields = ["Count", "Bytes", "Hits", "Resets", "LagMilliseconds"];
+
     private readonly BoolFlag _local;
+    private readonly BoolFlag _views;
     private readonly UintFlag _limit;
 
     /// <summary>Declares the flags.</summary>
     public TopCommand() : base(ClientFlagGroups.Server)
     {
         _local = Declare(new BoolFlag("local", "Shows the clients of a client agent, and not those of its server."));
+        _views = Declare(new BoolFlag("views", "Shows the views of a client agent in place of clients."));
         _limit = Declare(new UintFlag("limit", "Number of rows, at most 1000. The default is 20."));
     }
 
@@ -40,7 +44,7 @@ internal sealed class TopCommand : ClientCommand
         using var client = Connect(call);
         if (client is null)
             return ExitCode.Failure;
-        var query = new ApiQuery(_local.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
+        var query = new ApiQuery(_local.Get(call.Flags) || _views.Get(call.Flags) ? "/v1/agent/top" : "/v1/operator/top");
         if (_limit.IsSet(call.Flags))
             query = query.With("limit", _limit.Get(call.Flags).ToString(CultureInfo.InvariantCulture));
         var answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
@@ -48,11 +52,22 @@ internal sealed class TopCommand : ClientCommand
         if (json is null)
             return call.Io.Fail($"Error fetching the clients: {answer.Error ?? "the agent's answer is not JSON"}");
         JsonElement top = json.RootElement;
+        if (_views.Get(call.Flags))
+            return ShowViews(call, top.Field("Views"));
         List<string[]> rows = [s_titles];
         foreach (JsonElement row in top.Field("Rows").Elements())
             rows.Add([.. s_fields.Select(name => row.Field(name).AsText() is { Length: > 0 } text ? text : "-"), IsSet(row, "Slowed") ? "slowed" : "ok"]);
         call.Io.Out.WriteLine($"Clients of {top.Text("Node")} in {top.Text("Datacenter")}, fairness is {(IsSet(top, "Fairness") ? "on" : "off")}");
         call.Io.Out.Write(ColumnTable.Format(rows));
+        return ExitCode.Success;
+    }
+
+    private static int ShowViews(CliCall call, JsonElement views)
+    {
+        if (views.ValueKind != JsonValueKind.Object)
+            return call.Io.Fail("This agent has no views: it is a server, or views.max_bytes is 0");
+        string[] figures = [.. s_viewFields.Select(name => views.Field(name).AsText())];
+        call.Io.Out.Write(ColumnTable.Format([["Views", "Bytes", "Hits", "Resets", "Lag(ms)"], figures]));
         return ExitCode.Success;
     }
 
