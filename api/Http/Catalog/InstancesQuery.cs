@@ -110,7 +110,8 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;
 
-    private MeshView InMesh(StateRoot root) => Source == InstanceSource.Ingress ? MeshView.Ingress(root, service) : MeshView.Endpoints(root, service);
+    private MeshView InMesh(StateRoot root) => root.Computed is MeshView computed ? computed
+        : Source == InstanceSource.Ingress ? MeshView.Ingress(root, service) : MeshView.Endpoints(root, service);
 
     /// <summary>The endpoints of a service that the caller may not read are not reported as hidden (acl 7).</summary>
     private ServiceView ViewOf(StateRoot root) =>

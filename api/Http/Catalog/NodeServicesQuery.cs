@@ -26,7 +26,7 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
     private IReadOnlyList<WatchTopic> TopicsOfNode(StateRoot root)
     {
         if (root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix) is not { } node)
-            return IsIdPrefix ? [WatchTopic.Table(WatchTable.Nodes)] : [];
+            return MayBeIdPrefix(nodeOrIdPrefix) ? [WatchTopic.Table(WatchTable.Nodes)] : [];
         return string.Equals(node.Name, nodeOrIdPrefix, StringComparison.OrdinalIgnoreCase) ? [] : [TopicOf(node.Name)];
     }
 
@@ -35,7 +35,8 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
 
     private static WatchTopic TopicOf(string node) => WatchTopic.Named(WatchKind.NodeWithoutChecks, node);
 
-    private bool IsIdPrefix => nodeOrIdPrefix.Length >= 2 && nodeOrIdPrefix.All(static c => char.IsAsciiHexDigit(c) || c == '-');
+    /// <summary>True if a name may stand for the id of a node.</summary>
+    public static bool MayBeIdPrefix(string name) => name.Length >= 2 && name.All(static c => char.IsAsciiHexDigit(c) || c == '-');
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

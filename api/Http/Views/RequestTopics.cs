@@ -1,4 +1,7 @@
+using System.Text;
+using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Views;
 
 namespace Praetor.Api.Http.Views;
@@ -34,12 +37,37 @@ internal static class RequestTopics
         "/v1/health/service/" => new(Service, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
         "/v1/catalog/service/" => new(Service, ["tag", "node-meta", "filter"], IsCacheable: true),
         "/v1/health/checks/" => new(Service, ["node-meta", "filter"]),
+        "/v1/health/connect/" => new(Endpoints, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
+        "/v1/health/ingress/" => new(Ingress, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
+        "/v1/catalog/services" => new(static _ => new ViewTopic(ViewKind.ServiceTags, ""), [], IsCacheable: true),
+        "/v1/health/node/" => new(static request => Named(ViewKind.NodeChecks, request), ["filter"]),
+        "/v1/catalog/node/" or "/v1/catalog/node-services/" => new(NodeServices, ["filter"]),
+        "/v1/config/" => new(Entries, ["filter"]),
+        "/v1/connect/ca/roots" => new(static _ => new ViewTopic(ViewKind.Roots, ""), ["pem"]),
         "/v1/kv/" => new(Keys, ["raw", "recurse", "keys", "separator", "limit", "after"]),
         _ => null,
     };
 
-    private static ViewTopic? Service(ApiRequest request) =>
-        request.TailBytes.IsEmpty ? null : ViewTopic.Named(ViewKind.Service, request.Tail);
+    private static ViewTopic? Named(ViewKind kind, ApiRequest request) =>
+        request.TailBytes.IsEmpty ? null : ViewTopic.Named(kind, request.Tail);
+
+    private static ViewTopic? Service(ApiRequest request) => Named(ViewKind.Service, request);
+
+    private static ViewTopic? Endpoints(ApiRequest request) => InMesh(ViewKind.Endpoints, request);
+
+    /// <summary>With a tag this is health/service (http-agent 6).</summary>
+    private static ViewTopic? Ingress(ApiRequest request) =>
+        request.Query.Has("tag") ? Service(request) : InMesh(ViewKind.Ingress, request);
+
+    /// <summary>Outside ASCII, gateways and the catalog do not agree on which names are equal.</summary>
+    private static ViewTopic? InMesh(ViewKind kind, ApiRequest request) => Ascii.IsValid(request.Tail) ? Named(kind, request) : null;
+
+    private static ViewTopic? NodeServices(ApiRequest request) =>
+        NodeServicesQuery.MayBeIdPrefix(request.Tail) ? null : Named(ViewKind.NodeServices, request);
+
+    private static ViewTopic? Entries(ApiRequest request) => request.Tail.Split('/', 2) is var parts && EntryKinds.Find(parts[0]) is null
+        ? null
+        : Named(parts.Length == 1 ? ViewKind.ConfigEntries : ViewKind.ConfigEntry, request);
 
     private static ViewTopic? Keys(ApiRequest request) =>
         request.Query.Has("recurse") || request.Query.Has("keys") ? ViewTopic.Keyed(ViewKind.Prefix, request.TailBytes)

@@ -102,6 +102,9 @@ public sealed record StateRoot
     /// <summary>True for the state of a view from which the server has left out rows that its token may not read.</summary>
     public bool LacksHiddenRows { get; init; }
 
+    /// <summary>For a view that lacks the tables of its query: the result as a server has computed it. Otherwise null.</summary>
+    public object? Computed { get; init; }
+
     /// <summary>What a caller with limited rights sees; null for the whole state.</summary>
     public Visibility? Viewer { get; private init; }
 

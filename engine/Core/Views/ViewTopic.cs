@@ -14,8 +14,32 @@ public enum ViewKind : byte
     /// <summary>All keys with a prefix.</summary>
     Prefix = 3,
 
+    /// <summary>The endpoints of a service in the mesh, with the terminating gateways that lead to it.</summary>
+    Endpoints = 4,
+
+    /// <summary>The ingress gateways that lead to a service.</summary>
+    Ingress = 5,
+
+    /// <summary>The names of all services, with their tags.</summary>
+    ServiceTags = 6,
+
+    /// <summary>A node with its services.</summary>
+    NodeServices = 7,
+
+    /// <summary>A node with its checks.</summary>
+    NodeChecks = 8,
+
+    /// <summary>One config entry, by <c>kind/name</c>.</summary>
+    ConfigEntry = 9,
+
+    /// <summary>The config entries of a kind.</summary>
+    ConfigEntries = 10,
+
+    /// <summary>The root certificates of the mesh.</summary>
+    Roots = 11,
+
     /// <summary>The names of all services.</summary>
-    ServiceNames = 20,
+    ServiceNames = 12,
 }
 
 /// <summary>The subject of a view.</summary>

@@ -1,0 +1,106 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+using Praetor.Core.Mvcc;
+using Praetor.Core.Ports;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Views.Topics;
+
+/// <summary>The names of all services with the tags of their instances. Its name is empty. A part is a name in lower case.</summary>
+internal sealed class ServiceTagsTopic : CatalogTopic
+{
+    public static readonly ServiceTagsTopic Instance = new();
+
+    public override Authorizer? RightsFor(string name, ViewRights rights) => name.Length == 0 ? base.RightsFor(name, rights) : null;
+
+    public override void FindChanges(StateRoot before, StateRoot after, IChangedTopics changed)
+    {
+        (CatalogTables was, CatalogTables now) = (before.Catalog, after.Catalog);
+        if (was.ServicesIndex != now.ServicesIndex)
+            changed.AddHead("");
+        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
+        {
+            if ((old?.Name, old?.Node) == (service?.Name, service?.Node) && (old?.Tags ?? []).SequenceEqual(service?.Tags ?? []))
+                continue;
+            AddPart(old);
+            AddPart(service);
+        }
+
+        if (was.NodesIndex == now.NodesIndex)
+            return;
+        // Rights depend on the case of a node's name.
+        foreach ((_, NodeEntry? old, NodeEntry? entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
+        {
+            if (old is null || entry is null || old.Node.Name == entry.Node.Name)
+                continue;
+            foreach (ServiceRecord service in now.ServicesOfNode(entry.Node.Name))
+                AddPart(service);
+        }
+
+        void AddPart(ServiceRecord? service)
+        {
+            if (service is not null)
+                changed.AddRows("", CatalogKey.Lower(service.Name));
+        }
+    }
+
+    public override ViewHead HeadOf(StateRoot root, string name) => new(root.Catalog.ServicesIndex);
+
+    public override void AddRows(StateRoot root, string name, string? part, RowList rows)
+    {
+        IEnumerable<string> services = part is null ? root.Catalog.ServiceNames() : [part];
+        foreach (string service in services)
+            AddRowsOf(root.Catalog, service, rows);
+    }
+
+    public override bool IsSame(object before, object after) => ((List<string>)before).SequenceEqual((List<string>)after);
+
+    public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
+    {
+        writer.TextList((List<string>)row);
+        return ViewEnd.None;
+    }
+
+    public override object Read(string key, ref FieldReader reader) => new List<string>(reader.TextList() ?? []);
+
+    public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
+    {
+        var tagsByName = new SortedList<string, List<string>>(StringComparer.Ordinal);
+        foreach ((string service, object tags) in rows)
+            tagsByName.Add(service, (List<string>)tags);
+        // Rendered answers are kept with the catalog, so it cannot be the empty one that all share.
+        var catalog = new CatalogTables { Indexes = default(CatalogIndexes) with { Services = head.Index } };
+        return StateRoot.Empty with { Catalog = catalog, Computed = tagsByName };
+    }
+
+    public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables) => built;
+
+    public override WatchTopic[] WatchTopicsOf(string name) => [WatchTopic.Table(WatchTable.Services)];
+
+    /// <summary>Adds a row for each spelling of a name. Tags are in the order in which the instances have them first.</summary>
+    private static void AddRowsOf(CatalogTables catalog, string name, RowList rows)
+    {
+        var seen = new HashSet<(string Name, string Tag)>();
+        Visibility viewer = rows.Viewer;
+        bool seesAll = true;
+        foreach ((_, ServiceRecord service) in catalog.ByName.Members.Scan(CatalogKey.Below(name)))
+        {
+            if (!viewer.SeesCatalog && !(viewer.Sees(service) && catalog.FindNode(service.Node) is { } node && viewer.Sees(node)))
+            {
+                seesAll = false;
+                continue;
+            }
+
+            if (!rows.Rows.TryGetValue(service.Name, out object? tags))
+                rows.Add(service.Name, tags = new List<string>());
+            foreach (string tag in service.Tags ?? [])
+            {
+                if (seen.Add((service.Name, tag)))
+                    ((List<string>)tags).Add(tag);
+            }
+        }
+
+        rows.Shows(seesAll);
+    }
+}
