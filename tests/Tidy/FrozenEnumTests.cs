@@ -2,6 +2,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Core.Views;
 
 namespace Praetor.Tests.Tidy;
 
@@ -33,6 +34,17 @@ public class FrozenEnumTests
         + " ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18"
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
         + " WanExchange=32 ProposeTraced=46 Views=47", Values<ServerMethod>());
+
+    [Fact]
+    public void Views_keep_their_values_on_the_wire()
+    {
+        Assert.Equal("Service=1 Key=2 Prefix=3 Endpoints=4 Ingress=5 ServiceTags=6 NodeServices=7 NodeChecks=8 ConfigEntry=9"
+            + " ConfigEntries=10 Roots=11 ServiceNames=12", Values<ViewKind>());
+        Assert.Equal("None=0 Lagged=1 Rights=2 TooLarge=3 TooMany=4 Unsupported=5 Replaced=6 Idle=7 Evicted=8 Unknown=9",
+            Values<ViewEnd>());
+        Assert.Equal("None=0 Default=1 Consistent=2", Values<BarrierKind>());
+        Assert.Equal("Changes=1 Snapshot=2 End=3", Values<DeliveryItem>());
+    }
 
     [Fact]
     public void Gossip_messages_keep_their_values() => Assert.Equal(
