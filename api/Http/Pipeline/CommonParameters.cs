@@ -75,7 +75,7 @@ internal static class CommonParameters
     private static bool IsDiscovery(string path) =>
         path.StartsWith("/v1/catalog", StringComparison.Ordinal) || path.StartsWith("/v1/health", StringComparison.Ordinal);
 
-    /// <summary>The directives are only validated, because all answers are fresh.</summary>
+    /// <summary>Only validates the directives. They matter to views alone.</summary>
     private static bool TryReadCacheControl(ApiRequest request, out Refusal refusal)
     {
         refusal = default;

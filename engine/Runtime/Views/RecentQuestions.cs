@@ -17,15 +17,15 @@ internal sealed class RecentQuestions
     private Slot[]? _slots;
 
     /// <summary>Notes a question. True if it should have a view: it is not refused, and came before or will come again.</summary>
-    public bool Admits(string token, ViewTopic topic, bool willRepeat, long nowMs)
+    public bool Admits(string token, ViewTopic topic, bool willRepeat, bool waits, long nowMs)
     {
         ref Slot slot = ref SlotOf(token, topic, out int hash);
         Slot known = slot.Hash == hash ? slot : default;
         // What does not exist may still be waited for.
-        if (nowMs < known.UntilMs && known.End != ViewEnd.None && !(willRepeat && known.End == ViewEnd.Unknown))
+        if (nowMs < known.UntilMs && known.End != ViewEnd.None && !(waits && known.End == ViewEnd.Unknown))
             return false;
         slot = new Slot(hash, ViewEnd.None, nowMs + RepeatMs);
-        return willRepeat || nowMs < known.UntilMs;
+        return willRepeat || waits || nowMs < known.UntilMs;
     }
 
     /// <summary>Notes the end of a view. For a time, questions about it are forwarded without another attempt.</summary>

@@ -55,6 +55,9 @@ public sealed class ViewFollower : IDisposable
     /// <summary>Wakes the readers of a view when it changes, ends, or is no longer current.</summary>
     public WatchHub Watches { get; }
 
+    /// <summary>True while no server accepts a stream.</summary>
+    public bool IsDown => _follower.IsDown;
+
     /// <summary>The present figures.</summary>
     public ViewFigures Figures => new(_follower.Count, _follower.Bytes, Volatile.Read(ref _hits), _follower.Resets,
         _follower.Count == 0 ? 0 : NowMs - _follower.Progress.ReceivedMs);
@@ -76,7 +79,7 @@ public sealed class ViewFollower : IDisposable
         {
             if (!_views.TryGetValue((token, topic), out view))
             {
-                if (!_recent.Admits(token, topic, willRepeat || waits, NowMs) || _follower.IsDown || !_servers.HasViews)
+                if (!_recent.Admits(token, topic, willRepeat, waits, NowMs) || _follower.IsDown || !_servers.HasViews)
                     return null;
                 _views[(token, topic)] = view = _follower.Follow(token, topic, NowMs);
             }
@@ -106,6 +109,15 @@ public sealed class ViewFollower : IDisposable
     {
         lock (_gate)
             Volatile.Write(ref _writeBarrier, _follower.NextBarrier);
+        // The write shows that a server answers again. The next read must not be answered as if none did.
+        if (IsDown)
+        {
+            Run(() =>
+            {
+                _follower.RetryNow();
+                Volatile.Write(ref _writeBarrier, _follower.NextBarrier);
+            });
+        }
     }
 
     /// <summary>Waits for the first snapshot of a view. Returns null if it does not come in time.</summary>

@@ -27,6 +27,7 @@ public sealed class ViewPublisher
     private volatile int _views;
     private volatile int _feeds;
     private volatile bool _isTickDue;
+    private CancellationToken _stopping;
 
     /// <summary>Creates a publisher. Calls wait until <see cref="RunAsync"/> runs.</summary>
     public ViewPublisher(ServerRuntime server, TokenRights rights, TimeProvider time, Meter meter)
@@ -51,12 +52,15 @@ public sealed class ViewPublisher
         var arrival = new Arrival(agent, call, isConfirmed);
         (call.Follows.Count > 0 ? _snapshots : _quick).Enqueue(arrival);
         _work.Raise();
+        if (_stopping.IsCancellationRequested)
+            RefuseQueued();
         return await arrival.Task.ConfigureAwait(false);
     }
 
     /// <summary>Publishes until the server stops. After a failure all streams have ended, and it may run again.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
+        _stopping = stopping;
         Publisher publisher = _create();
         using ITimer ticks = _time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
@@ -81,7 +85,14 @@ public sealed class ViewPublisher
         finally
         {
             publisher.CloseAll();
+            RefuseQueued();
         }
+    }
+
+    private void RefuseQueued()
+    {
+        while (_quick.TryDequeue(out Arrival? arrival) || _snapshots.TryDequeue(out arrival))
+            arrival.SetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
     }
 
     private void OnTick()

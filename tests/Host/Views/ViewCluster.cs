@@ -55,6 +55,11 @@ internal sealed class ViewCluster(AgentCluster cluster) : IAsyncDisposable
         return reply!;
     }
 
+    /// <summary>Waits until a blocking query has brought about the client agent's first view.</summary>
+    public Task UntilViewAsync() => Client.UntilAsync(async () => await MetricAsync("views_bytes") > 0, "view");
+
+    public Task RestartServerAsync() => cluster.RestartAsync(Server);
+
     /// <summary>Returns a metric of the client agent; 0 if it has none of the name.</summary>
     public async Task<double> MetricAsync(string name)
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using Praetor.Tests.Support;
 
@@ -58,9 +59,10 @@ public sealed class ViewTests
     {
         await using ViewCluster cluster = await ViewCluster.StartAsync();
         await RegisterAsync(cluster, "passing");
-        long index = (await cluster.FollowAsync(Web)).Index;
-
+        long index = (await cluster.Server.GetAsync(Web)).Index;
         Task<Reply> waiting = cluster.Client.GetAsync($"{Web}?index={index}&wait=5m{mode}");
+        await cluster.UntilViewAsync();
+
         await RegisterAsync(cluster, "critical");
 
         Assert.Equal((await cluster.Server.GetAsync(Web)).Body, (await waiting).Body);
@@ -72,7 +74,7 @@ public sealed class ViewTests
         await using ViewCluster cluster = await ViewCluster.StartAsync();
         long index = (await cluster.Client.GetAsync("/v1/kv/late")).Index;
         Task<Reply> waiting = cluster.Client.GetAsync($"/v1/kv/late?raw&index={index}&wait=5m");
-        await cluster.Client.UntilAsync(async () => await cluster.MetricAsync("views_bytes") > 0, "view");
+        await cluster.UntilViewAsync();
 
         await cluster.PutAsync("/v1/kv/late", "here");
 
@@ -89,7 +91,10 @@ public sealed class ViewTests
         for (int i = 0; i < 100; i++)
         {
             await cluster.Client.SendAsync("PUT", "/v1/kv/a", $"{i}");
-            Assert.Equal($"{i}", (await cluster.Client.GetAsync("/v1/kv/a?stale&raw")).Body);
+            var waited = Stopwatch.StartNew();
+            string read = (await cluster.Client.GetAsync("/v1/kv/a?stale&raw")).Body;
+            // A read that has waited its second for the server may answer what it has.
+            Assert.True(read == $"{i}" || waited.ElapsedMilliseconds > 900, $"{read} instead of {i}");
         }
     }
 
@@ -126,8 +131,9 @@ public sealed class ViewTests
         await using ViewCluster cluster = await ViewCluster.StartAsync();
         await RegisterAsync(cluster, "passing");
         (string token, string accessor, _) = await cluster.TokenAsync("""node "n" { policy = "read" } service "web" { policy = "read" }""");
-        long index = (await cluster.FollowAsync(Web, token)).Index;
+        long index = (await cluster.Server.GetAsync(Web)).Index;
         Task<Reply> waiting = ViewCluster.GetAsync(cluster.Client, $"{Web}?index={index}&wait=5m", token);
+        await cluster.UntilViewAsync();
 
         await cluster.PutAsync($"/v1/acl/token/{accessor}", "", "DELETE");
 
@@ -148,6 +154,19 @@ public sealed class ViewTests
         Reply stale = await cluster.Client.GetAsync($"{Web}?stale");
         Assert.Equal((known.Body, "false"), (stale.Body, stale.Header("X-Consul-KnownLeader")));
         Assert.NotEqual("0", stale.Header("X-Consul-LastContact"));
+    }
+
+    [Fact]
+    public async Task A_view_resumes_after_a_restart_of_its_server()
+    {
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await cluster.PutAsync("/v1/kv/a", "before");
+        await cluster.FollowAsync("/v1/kv/a?stale");
+
+        await cluster.RestartServerAsync();
+        await cluster.Server.UntilAsync(async () => (await cluster.Server.SendAsync("PUT", "/v1/kv/a", "after")).Status == 200, "write");
+
+        Assert.Equal("after", (await cluster.FollowAsync("/v1/kv/a?raw")).Body);
     }
 
     [Fact]

@@ -73,11 +73,11 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
         if (_views.Count == 0)
             Forget();
         else if (_stream is null && nowMs >= RetryAtMs)
-            return Ask(_stream = new OpenStream(newStream()), resumeIndex: Progress.Index);
+            return Ask(_stream = new OpenStream(newStream()), resumeIndex: Progress.Index, nowMs);
         if (_stream is not { Applied: > 0 } stream)
             return null;
         if (stream.Asking is null && (_wanted != BarrierKind.None || _views.ToFollow.Count > 0 || _views.ToDrop.Count > 0))
-            return Ask(stream, resumeIndex: null);
+            return Ask(stream, resumeIndex: null, nowMs);
         return stream.Waiting is null ? stream.Waiting = new ViewCall(stream.Id) { Waits = true } : null;
     }
 
@@ -123,6 +123,9 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
             return;
         _stream = null;
         Want(stream.Asking?.Barrier ?? BarrierKind.None);
+        // A snapshot that cannot arrive in time would make every further stream fail, too.
+        if (stream.Asking is { } asking && nowMs - stream.AskedMs > Publisher.PulseMs)
+            _views.EndNew(asking.Follows, ViewEnd.TooLarge);
         _views.LeaveAll();
         _views.Publish();
         // The second delivery shows that the server keeps the stream. Otherwise agent and server could start anew without a pause.
@@ -132,6 +135,9 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
         _failures++;
         FailBarriers();
     }
+
+    /// <summary>A server has answered something else, so the next attempt need not wait.</summary>
+    public void RetryNow() => (_failures, RetryAtMs) = (0, 0);
 
     /// <summary>Ends idle views. Without a server they are kept, since they could not be fetched again.</summary>
     public void Tick(long nowMs)
@@ -170,12 +176,14 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     /// <summary>Without views there is no stream. The server forgets it when the calls stop.</summary>
     private void Forget()
     {
-        (_stream, _wanted, _failures, RetryAtMs) = (null, BarrierKind.None, 0, 0);
+        (_stream, _wanted) = (null, BarrierKind.None);
+        RetryNow();
         _views.LeaveAll();
     }
 
-    private ViewCall Ask(OpenStream stream, long? resumeIndex)
+    private ViewCall Ask(OpenStream stream, long? resumeIndex, long nowMs)
     {
+        stream.AskedMs = nowMs;
         var follows = new List<FollowRequest>();
         while (follows.Count < ViewCall.MaxFollows && _views.ToFollow.TryDequeue(out View? view))
         {
@@ -249,6 +257,8 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
 
         /// <summary>The other call.</summary>
         public ViewCall? Asking { get; set; }
+
+        public long AskedMs { get; set; }
 
         /// <summary>Number of the last barrier that was sent.</summary>
         public long AskedBarrier { get; set; }

@@ -12,6 +12,7 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
     private const int MaxTokens = 256;
 
     private const int IdleMs = 600_000;
+    private const int ShortIdleMs = 20_000;
 
     private readonly Dictionary<int, View> _byId = [];
     private readonly Dictionary<string, TokenUse> _tokens = new(StringComparer.Ordinal);
@@ -129,14 +130,27 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
             End(order[i].Item2, ViewEnd.Evicted);
     }
 
+    /// <summary>Views of names that do not exist end sooner, and so do all while new ones find no room.</summary>
     public void EndIdle(long nowMs)
     {
+        bool isFull = Count >= Publisher.MaxViewsOfAgent || _tokens.Count >= MaxTokens;
         foreach (View view in _byId.Values)
         {
+            bool endsSooner = isFull || _next.ByView.GetValueOrDefault(view) is { Rows.Head.Index: 0 };
             if (view.HasWaiters)
                 view.LastUseMs = nowMs;
-            else if (nowMs - view.LastUseMs > IdleMs)
+            else if (nowMs - view.LastUseMs > (endsSooner ? ShortIdleMs : IdleMs))
                 End(view, ViewEnd.Idle);
+        }
+    }
+
+    /// <summary>Ends the views of these requests that have no content yet.</summary>
+    public void EndNew(IReadOnlyList<FollowRequest> follows, ViewEnd reason)
+    {
+        foreach (FollowRequest follow in follows)
+        {
+            if (_byId.TryGetValue(follow.Id, out View? view) && !_next.ByView.ContainsKey(view))
+                End(view, reason);
         }
     }
 
