@@ -6,8 +6,11 @@ namespace Praetor.Tests.Transport;
 public sealed class CallerRightsTests : IDisposable
 {
     private const string Nothing = "";
-    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority CopyKeys ReportGateways WanPacket WanExchange, HttpStream CopyKeys";
-    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket WanExchange ProposeTraced, Snapshot HttpStream CopyKeys, Raft";
+    private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority CopyKeys"
+        + " ReportGateways WanPacket WanExchange Views, HttpStream CopyKeys";
+    private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns"
+        + " RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket"
+        + " WanExchange ProposeTraced Views, Snapshot HttpStream CopyKeys, Raft";
 
     private readonly TlsFiles _files = new();
 
