@@ -37,11 +37,12 @@ public sealed partial class ConformanceTests
     private static IEnumerable<Row> Rows => $"{LeaseTable}\n{CoreTable}\n{AgentTable}\n{MeshTable}".Split('\n').Where(static line => line.Trim().Length > 0 && !line.TrimStart().StartsWith('#')).Select(Row.Parse);
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Every_endpoint_answers_as_the_reference_says(int which)
+    [InlineData(0, "{}")]
+    [InlineData(1, "{}")]
+    [InlineData(1, """{"views": {"max_bytes": "0"}}""")]
+    public async Task Every_endpoint_answers_as_the_reference_says(int which, string settings)
     {
-        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1);
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 1, settings);
         HostedAgent agent = cluster.Agents[which];
         await agent.UntilAsync(async () => (await agent.GetAsync($"/v1/health/node/{agent.Name}")).Body.Contains("serfHealth", StringComparison.Ordinal), "its own node");
         await agent.UntilAsync(async () => (await agent.GetAsync("/v1/connect/ca/roots")).Status == 200, "certificate authority");
@@ -54,6 +55,9 @@ public sealed partial class ConformanceTests
         {
             string Filled(string text) => text.Replace("{session}", session, StringComparison.Ordinal).Replace("{other}", other, StringComparison.Ordinal).Replace("{query}", query, StringComparison.Ordinal)
                 .Replace("{node}", agent.Name, StringComparison.Ordinal).Replace("{agent}", agent.Name, StringComparison.Ordinal);
+            // A client agent answers from a view only what it is asked again.
+            if (row.Method == "GET" && which == 1)
+                await agent.SendAsync(row.Method, Filled(row.Target), header: row.Header);
             Reply reply = await agent.SendAsync(row.Method, Filled(row.Target), row.Method is "GET" or "HEAD" or "OPTIONS" ? null : Filled(row.WholeBody), row.Header);
             if (row is { Method: "POST", Target: "/v1/query", Status: 200 })
                 query = Json(reply).GetProperty("ID").GetString()!;
