@@ -87,8 +87,7 @@ internal sealed class ViewRows
         lock (_gate)
         {
             _built ??= _kind.Build(_name, Head, Values()) with { LacksHiddenRows = Head.HasHidden };
-            // A name whose rows are all hidden is answered as one that does not exist.
-            StateRoot root = _kind.WithTables(_built, Head.HasHidden ? Head with { Index = 0 } : Head, tables);
+            StateRoot root = _kind.WithTables(_built, Head, tables);
             _last = Tuple.Create(tables, root);
             return root;
         }

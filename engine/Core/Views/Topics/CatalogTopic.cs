@@ -40,9 +40,9 @@ internal abstract class CatalogTopic : TopicKind
         _ => CatalogCodec.ReadCheck(ref reader, withIndexes: true),
     };
 
-    /// <summary>Answers about a name that does not exist show the indexes of whole tables.</summary>
+    /// <summary>Answers about a name that does not exist, or whose rows are all hidden, show the indexes of whole tables.</summary>
     public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables) =>
-        head.Index > 0 ? built : built with { Catalog = built.Catalog.With(tables.Catalog) };
+        head is { Index: > 0, HasHidden: false } ? built : built with { Catalog = built.Catalog.With(tables.Catalog) };
 
     protected static void Add(RowList rows, NodeRecord node) => rows.Add("n" + CatalogKey.Lower(node.Name), node);
 
