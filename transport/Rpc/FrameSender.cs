@@ -41,6 +41,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <summary>Returned in place of a frame's position if the frame was not appended.</summary>
     public const long NotAppended = -1;
 
+    /// <summary>True to hold no buffer while nothing is sent: a server has thousands of connections that once had a long answer.</summary>
+    public bool ReleasesWhenIdle { get; init; }
+
     /// <summary>
     /// Number of appended bytes that the network has received. A frame that begins at or beyond this position has certainly not left.
     /// </summary>
@@ -205,8 +208,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             if (_closed is not null || _pending.Length == 0)
             {
                 _isRunning = false;
-                if (_closed is not null)
+                if (_closed is not null || ReleasesWhenIdle)
+                {
                     _writing.Release();
+                    _pending.Release();
+                }
+
                 return null;
             }
 

@@ -91,7 +91,7 @@ internal sealed class RpcServerConnection(ConnectionContext transport, IPAddress
     private async Task ServeFramesAsync(AcceptedConnection accepted)
     {
         HeldShare share = held.Of(accepted.Role, source);
-        var sender = new FrameSender(_ => Close(null, "broken"), share.Answers);
+        var sender = new FrameSender(_ => Close(null, "broken"), share.Answers) { ReleasesWhenIdle = true };
         sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression));
         var arriving = new ArrivingFrame(share.Arriving);
         var calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
