@@ -152,7 +152,7 @@ public sealed class ReferenceTests
         { "tls ca create", "", "additional-name-constraint cluster-id common-name days domain name-constraint" },
         { "tls cert", "group", "" },
         { "tls cert create", "", "additional-dnsname additional-ipaddress ca cli client days dc domain key node server" },
-        { "top", "C S", "limit local" },
+        { "top", "C S", "limit local views" },
         { "troubleshoot", "group", "" },
         { "troubleshoot ports", "", "host ports" },
         { "validate", "", "config-format quiet" },

@@ -75,8 +75,8 @@ internal static partial class AgentSchema
             Block("state", Uints(["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)]))),
         .. Block("config_entries", OpaqueLists("bootstrap")),
         .. Block("xds", Floats("update_max_per_second")),
-        .. Block("history", Strings("max_bytes")),
-        .. Block("views", Strings("max_bytes")),
+        .. Block("history", Size("max_bytes")),
+        .. Block("views", Size("max_bytes")),
         .. Blocks("kv_replication", new ConfigBlock(Strings("prefix", "source_datacenter", "destination_prefix"))),
     ];
 

@@ -120,6 +120,8 @@ internal sealed class ConfigDecoder
 
     private ConfigValue? DecodeScalar(ConfigValue value, ConfigField field, string path)
     {
+        if (field.IsSize && value.Kind == ConfigKind.Number)
+            return ConfigValue.Of(value.AsNumber.ToString("0.###", CultureInfo.InvariantCulture));
         var fits = field.Type switch
         {
             ConfigType.String => value.Kind == ConfigKind.String,

@@ -46,6 +46,9 @@ internal enum ConfigType
 /// <summary>One key: its canonical name and what it holds.</summary>
 internal sealed record ConfigField(string Name, ConfigType Type, ConfigBlock? Block = null)
 {
+    /// <summary>True for a text such as 64MB, which may also be given as a number of bytes.</summary>
+    public bool IsSize { get; init; }
+
     /// <summary>Name of the Go type that type errors mention.</summary>
     public string GoType => Type switch
     {
@@ -100,6 +103,8 @@ internal sealed class ConfigBlock
 internal static class ConfigKeys
 {
     public static IEnumerable<ConfigField> Strings(params string[] names) => Of(ConfigType.String, names);
+
+    public static IEnumerable<ConfigField> Size(string name) => [new ConfigField(name, ConfigType.String) { IsSize = true }];
 
     public static IEnumerable<ConfigField> Bools(params string[] names) => Of(ConfigType.Bool, names);
 

@@ -203,7 +203,7 @@ public sealed class ViewTests
     [Fact]
     public async Task A_budget_of_0_forwards_everything()
     {
-        await using ViewCluster cluster = await ViewCluster.StartAsync("""{"views": {"max_bytes": "0"}}""");
+        await using ViewCluster cluster = await ViewCluster.StartAsync("""{"views": {"max_bytes": 0}}""");
         await RegisterAsync(cluster, "passing");
 
         for (int i = 0; i < 3; i++)
