@@ -55,6 +55,8 @@ internal sealed class DiskServer(FailingDisk disk) : IDisposable
         [
             "-server", "-bootstrap-expect=1", "-node=n1", $"-data-dir={disk.Path}", $"-bind={Address}", $"-client={Address}",
             $"-hcl={Settings}\n{(takesSnapshots ? FrequentSnapshots : "")}",
+            // The small heap is there to push values to the disk. It must not make the server refuse them.
+            "-hcl=limits { state { memory_percent = 0 } }",
         ];
         // Hexadecimal. The native runtime ignores a value that begins with "0x".
         (string, string)[] limit = HasLittleMemory ? [("DOTNET_GCHeapHardLimit", "7F00000")] : [];
