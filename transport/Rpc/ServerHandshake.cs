@@ -62,7 +62,11 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
             }
 
             SslStream? secured = await SecureAsync(transport, timeout.Token).ConfigureAwait(false);
-            return secured is null ? null : await GreetAsync(transport, PipeReader.Create(secured), secured, timeout.Token).ConfigureAwait(false);
+            if (secured is null)
+                return null;
+            // An idle connection then holds no buffer.
+            var input = PipeReader.Create(secured, new StreamPipeReaderOptions(useZeroByteReads: true));
+            return await GreetAsync(transport, input, secured, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.ExceptionServices;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Publishing;
@@ -7,9 +8,12 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Views;
 
-/// <summary>Runs a server's <see cref="Publisher"/>: one loop takes new states, calls and time. Thread-safe.</summary>
+/// <summary>Runs a server's <see cref="Publisher"/>: one loop takes new states, costly calls and time. Thread-safe.</summary>
 public sealed class ViewPublisher
 {
+    /// <summary>A turn sends to so many agents, which takes about a millisecond.</summary>
+    private const int AgentsInTurn = 64;
+
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(200);
 
     /// <summary>After that, the agent forwards its reads, which then wait for a leader as any other.</summary>
@@ -20,9 +24,14 @@ public sealed class ViewPublisher
     private readonly Func<Publisher> _create;
     private readonly ChangeSignal _work = new();
 
-    // The transport bounds the calls under way, and so both queues.
+    // The transport bounds the calls under way, and so these queues.
     private readonly ConcurrentQueue<Arrival> _quick = new();
     private readonly ConcurrentQueue<Arrival> _snapshots = new();
+    private readonly ConcurrentQueue<(Answer To, byte[] Delivery)> _answers = new();
+
+    private readonly Lock _gate = new();
+    private Publisher? _publisher;
+    private ExceptionDispatchInfo? _failure;
     private volatile int _agents;
     private volatile int _views;
     private volatile int _feeds;
@@ -43,25 +52,21 @@ public sealed class ViewPublisher
     /// <summary>Answers a <see cref="ViewCall"/>. One that waits is not cancelled: it ends with the next pulse.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
     /// <exception cref="ServerErrorException">Another server should be asked.</exception>
-    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(string agent, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(string agent, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         ViewCall call = ViewCall.Decode(request.Span);
-        bool isConfirmed = call.Barrier != BarrierKind.None && await ConfirmAsync(call.Barrier, cancellation).ConfigureAwait(false);
-        if (_server.Stopped.IsCompleted || (!isConfirmed && (!_server.HasHadLeader || call.ResumeIndex > _server.Root.ClientIndex)))
-            throw new ServerErrorException((byte)ServerError.NotLeader, "the server's state is behind");
-        var arrival = new Arrival(agent, call, isConfirmed);
-        (call.Follows.Count > 0 ? _snapshots : _quick).Enqueue(arrival);
-        _work.Raise();
-        if (_stopping.IsCancellationRequested)
-            RefuseQueued();
-        return await arrival.Task.ConfigureAwait(false);
+        bool isConfirmed = call.Barrier == BarrierKind.Default && _server.IsFresh;
+        return new(isConfirmed || call.Barrier == BarrierKind.None
+            ? Admit(agent, call, isConfirmed)
+            : AdmitAfterBarrierAsync(agent, call, cancellation));
     }
 
     /// <summary>Publishes until the server stops. After a failure all streams have ended, and it may run again.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         _stopping = stopping;
-        Publisher publisher = _create();
+        lock (_gate)
+            (_publisher, _failure) = (_create(), null);
         using ITimer ticks = _time.CreateTimer(_ => OnTick(), null, s_tick, s_tick);
         using CancellationTokenRegistration stop = stopping.Register(_work.Raise);
         Task applied = Task.CompletedTask;
@@ -73,26 +78,86 @@ public sealed class ViewPublisher
                 if (stopping.IsCancellationRequested)
                     return;
                 // Without views, writes need not wake this loop. A call that begins one does.
-                if (applied.IsCompleted && publisher.Views > 0)
+                if (applied.IsCompleted && _views > 0)
                 {
                     applied = _server.NextApplied;
                     applied.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(_work.Raise);
                 }
 
-                await (Turn(publisher) ? Task.CompletedTask : work).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                // The next turn comes after all that waits in the pool, so writes never queue behind a whole fleet.
+                if (Turn() || work.IsCompleted)
+                    await Task.Yield();
+                else
+                    await work.ConfigureAwait(false);
             }
         }
         finally
         {
-            publisher.CloseAll();
+            lock (_gate)
+            {
+                _publisher.CloseAll();
+                _publisher = null;
+            }
+
+            SendAnswers();
             RefuseQueued();
         }
     }
 
+    private async Task<ReadOnlyMemory<byte>> AdmitAfterBarrierAsync(string agent, ViewCall call, CancellationToken cancellation) =>
+        await Admit(agent, call, await ConfirmAsync(call.Barrier, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private Task<ReadOnlyMemory<byte>> Admit(string agent, ViewCall call, bool isConfirmed)
+    {
+        if (_server.Stopped.IsCompleted || (!isConfirmed && (!_server.HasHadLeader || call.ResumeIndex > _server.Root.ClientIndex)))
+            throw new ServerErrorException((byte)ServerError.NotLeader, "the server's state is behind");
+        var arrival = new Arrival(agent, call, isConfirmed, new Answer(_answers));
+        if (call.Follows.Count > 0 || !TryTakeAtOnce(arrival))
+        {
+            (call.Follows.Count > 0 ? _snapshots : _quick).Enqueue(arrival);
+            _work.Raise();
+            if (_stopping.IsCancellationRequested)
+                RefuseQueued();
+        }
+
+        return arrival.Answer.Task;
+    }
+
+    /// <summary>A cheap call needs no second thread while the loop is not at work.</summary>
+    private bool TryTakeAtOnce(Arrival arrival)
+    {
+        if (!_gate.TryEnter())
+            return false;
+        bool needsLoop = true;
+        try
+        {
+            if (_publisher is not { } publisher || _failure is not null)
+                return false;
+            publisher.Advance(Now(), maxAgents: 0);
+            Take(publisher, arrival);
+            needsLoop = publisher.HasBacklog || publisher.Views != _views || publisher.Agents != _agents;
+        }
+        catch (Exception failure)
+        {
+            _failure = ExceptionDispatchInfo.Capture(failure);
+            throw;
+        }
+        finally
+        {
+            _gate.Exit();
+            if (needsLoop)
+                _work.Raise();
+        }
+
+        if (!needsLoop)
+            SendAnswers();
+        return true;
+    }
+
     private void RefuseQueued()
     {
-        while (_quick.TryDequeue(out Arrival? arrival) || _snapshots.TryDequeue(out arrival))
-            arrival.SetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
+        while (_quick.TryDequeue(out Arrival arrival) || _snapshots.TryDequeue(out arrival))
+            arrival.Answer.SetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
     }
 
     private void OnTick()
@@ -102,46 +167,63 @@ public sealed class ViewPublisher
             _work.Raise();
     }
 
-    /// <summary>Takes all calls that are cheap, and one with snapshots. True if it took one with snapshots.</summary>
-    private bool Turn(Publisher publisher)
+    /// <summary>Answers some agents, and takes all cheap calls and one with snapshots. True if there may be more to do.</summary>
+    private bool Turn()
     {
         // These calls have had their barriers before the state is read.
         (int quick, bool hasSnapshots) = (_quick.Count, !_snapshots.IsEmpty);
-        var leader = new LeaderContact(_server.LeaderId is not null, (long)_server.SinceLeaderContact.TotalMilliseconds);
-        publisher.Advance(new ServerNow(_server.Root, _server.ClusterId, leader, ViewMeters.NowMs(_time), _time.GetUtcNow()));
-        while (quick-- > 0)
-            Take(publisher, _quick);
-        if (hasSnapshots)
-            Take(publisher, _snapshots);
-        if (_isTickDue)
+        bool hasMore;
+        lock (_gate)
         {
-            _isTickDue = false;
-            publisher.Tick();
+            _failure?.Throw();
+            Publisher publisher = _publisher!;
+            publisher.Advance(Now(), AgentsInTurn);
+            while (quick-- > 0 && _quick.TryDequeue(out Arrival cheap))
+                Take(publisher, cheap);
+            if (hasSnapshots && _snapshots.TryDequeue(out Arrival costly))
+                Take(publisher, costly);
+            if (_isTickDue)
+            {
+                _isTickDue = false;
+                publisher.Tick();
+            }
+
+            (_agents, _views, _feeds) = (publisher.Agents, publisher.Views, publisher.Feeds);
+            hasMore = hasSnapshots || publisher.HasBacklog;
         }
 
-        (_agents, _views, _feeds) = (publisher.Agents, publisher.Views, publisher.Feeds);
-        return hasSnapshots;
+        SendAnswers();
+        return hasMore;
     }
 
-    private static void Take(Publisher publisher, ConcurrentQueue<Arrival> queue)
+    private ServerNow Now()
     {
-        if (!queue.TryDequeue(out Arrival? arrival))
-            return;
+        var leader = new LeaderContact(_server.LeaderId is not null, (long)_server.SinceLeaderContact.TotalMilliseconds);
+        return new ServerNow(_server.Root, _server.ClusterId, leader, ViewMeters.NowMs(_time), _time.GetUtcNow());
+    }
+
+    /// <summary>The transport writes each answer on this thread, so the loop publishes no faster than the network takes it.</summary>
+    private void SendAnswers()
+    {
+        while (_answers.TryDequeue(out (Answer To, byte[] Delivery) next))
+            next.To.TrySetResult(next.Delivery);
+    }
+
+    private static void Take(Publisher publisher, Arrival arrival)
+    {
         try
         {
-            publisher.Take(arrival.Agent, arrival.Call, arrival.IsConfirmed, arrival.SetResult);
+            publisher.Take(arrival.Agent, arrival.Call, arrival.IsConfirmed, arrival.Answer.Queue);
         }
         catch (Exception failure)
         {
-            arrival.TrySetException(failure);
+            arrival.Answer.TrySetException(failure);
             throw;
         }
     }
 
     private async ValueTask<bool> ConfirmAsync(BarrierKind barrier, CancellationToken cancellation)
     {
-        if (barrier == BarrierKind.Default && _server.IsFresh)
-            return true;
         if (_server.LeaderId is null)
             return false;
         using var limit = new CancellationTokenSource(s_barrierLimit, _time);
@@ -158,13 +240,11 @@ public sealed class ViewPublisher
         }
     }
 
-    private sealed class Arrival(string agent, ViewCall call, bool isConfirmed)
-        : TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously)
+    private readonly record struct Arrival(string Agent, ViewCall Call, bool IsConfirmed, Answer Answer);
+
+    /// <summary>All that a waiting call keeps. It completes outside the lock.</summary>
+    private sealed class Answer(ConcurrentQueue<(Answer To, byte[] Delivery)> answers) : TaskCompletionSource<ReadOnlyMemory<byte>>
     {
-        public string Agent => agent;
-
-        public ViewCall Call => call;
-
-        public bool IsConfirmed => isConfirmed;
+        public void Queue(byte[] delivery) => answers.Enqueue((this, delivery));
     }
 }

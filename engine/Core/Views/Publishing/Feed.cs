@@ -19,10 +19,11 @@ internal sealed class Feed(TopicKind kind, ViewTopic topic, Authorizer rights, I
     /// <summary>What a row counts besides its bytes.</summary>
     private const int RowBytes = 16;
 
+    private static readonly Snapshot s_nothing = new(0, 0, []);
+
     private LinkedList<(long Version, EncodedRow Row)>? _changed;
     private Dictionary<string, LinkedListNode<(long Version, EncodedRow Row)>>? _changedByKey;
     private long _changedBytes;
-    private WeakReference<List<EncodedRow>>? _snapshot;
     private ulong[]? _digest;
     private ViewHead _head = new(0);
     private int _hidden;
@@ -94,36 +95,46 @@ internal sealed class Feed(TopicKind kind, ViewTopic topic, Authorizer rights, I
     /// <summary>Writes the rows in which an agent's digest differs. Returns the reason if there can be no snapshot.</summary>
     /// <param name="writer">Receives the snapshot.</param>
     /// <param name="root">The state of the last step.</param>
+    /// <param name="cache">Has recent snapshots.</param>
     /// <param name="theirs">The agent's digest; empty if it has nothing.</param>
     /// <param name="maxBytes">Size of the largest view that the agent takes.</param>
     /// <param name="work">Grows by the bytes that were read, also in vain.</param>
-    public ViewEnd WriteSnapshot(FieldWriter writer, StateRoot root, IReadOnlyList<ulong> theirs, int maxBytes, ref long work)
+    public ViewEnd WriteSnapshot(
+        FieldWriter writer, StateRoot root, SnapshotCache cache, IReadOnlyList<ulong> theirs, int maxBytes, ref long work)
     {
-        List<EncodedRow>? rows = [];
-        var differing = new List<int>();
+        Snapshot? snapshot = s_nothing;
+        List<int> differing = [];
         if (_digest is null || !_digest.SequenceEqual(theirs))
         {
-            if (Snapshot(root, maxBytes, ref work, out rows) is not ViewEnd.None and var refusal)
-                return refusal;
+            if ((snapshot = cache.Find(this)) is null)
+            {
+                if (ReadAll(root, maxBytes, ref work, out snapshot) is not ViewEnd.None and var refusal)
+                    return refusal;
+                cache.Keep(this, snapshot);
+            }
+
+            long bytes = snapshot.Rows.Length + ((long)RowBytes * snapshot.Count);
+            work += bytes;
+            if (bytes > maxBytes)
+                return ViewEnd.TooLarge;
             if (theirs.Count > 0)
-                rows = Differing(rows, theirs, differing);
+                snapshot = Differing(snapshot, theirs, differing);
         }
 
         writer.List(differing, static (to, bucket) => to.Int(bucket));
         _head.Write(writer);
-        writer.Int(rows.Count);
-        foreach (EncodedRow row in rows)
-            row.Write(writer);
+        writer.Int(snapshot.Count);
+        writer.Raw(snapshot.Rows);
         return ViewEnd.None;
     }
 
-    private List<EncodedRow> Differing(List<EncodedRow> rows, IReadOnlyList<ulong> theirs, List<int> buckets)
+    private Snapshot Differing(Snapshot all, IReadOnlyList<ulong> theirs, List<int> buckets)
     {
         ulong[] ours = _digest = new ulong[theirs.Count];
-        foreach (EncodedRow row in rows)
+        for (var reader = new FieldReader(all.Rows); !reader.AtEnd;)
         {
-            ulong key = Digest.HashOf(row.Key);
-            ours[Digest.BucketOf(key, ours.Length)] += Digest.HashOf(key, row.Value);
+            ulong key = Digest.HashOf(reader.Text());
+            ours[Digest.BucketOf(key, ours.Length)] += Digest.HashOf(key, reader.Bytes());
         }
 
         for (int bucket = 0; bucket < ours.Length; bucket++)
@@ -132,40 +143,45 @@ internal sealed class Feed(TopicKind kind, ViewTopic topic, Authorizer rights, I
                 buckets.Add(bucket);
         }
 
-        return rows.FindAll(row => Digest.BucketOf(Digest.HashOf(row.Key), ours.Length) is var at && ours[at] != theirs[at]);
-    }
-
-    /// <summary>Agents that arrive together share the encoded rows. After that, the garbage collector may have them.</summary>
-    private ViewEnd Snapshot(StateRoot root, int maxBytes, ref long work, out List<EncodedRow> rows)
-    {
-        long bytes = 0;
-        if (_snapshot?.TryGetTarget(out List<EncodedRow>? kept) == true)
+        (var rows, int count) = (new ArrayBufferWriter<byte>(), 0);
+        for (var reader = new FieldReader(all.Rows); buckets.Count > 0 && !reader.AtEnd;)
         {
-            rows = kept;
-            foreach (EncodedRow row in rows)
-                bytes += row.Bytes;
-            work += bytes;
-            return bytes > maxBytes ? ViewEnd.TooLarge : ViewEnd.None;
+            ReadOnlySpan<byte> row = reader.Rest;
+            int bucket = Digest.BucketOf(Digest.HashOf(reader.Text()), ours.Length);
+            reader.Bytes();
+            if (ours[bucket] == theirs[bucket])
+                continue;
+            rows.Write(row[..^reader.Rest.Length]);
+            count++;
         }
 
+        return new Snapshot(Version, count, rows.WrittenSpan.ToArray());
+    }
+
+    private ViewEnd ReadAll(StateRoot root, int maxBytes, ref long work, out Snapshot snapshot)
+    {
         var all = new RowList(rights);
         kind.AddRows(root, topic.Name, part: null, all);
-        rows = new List<EncodedRow>(all.Rows.Count);
         ViewEnd refusal = all.Refusal;
-        var buffer = new ArrayBufferWriter<byte>();
+        ArrayBufferWriter<byte> buffer = new(), rows = new();
         foreach ((string key, object row) in all.Rows)
         {
             if (refusal != ViewEnd.None || (refusal = Encode(key, row, buffer, out EncodedRow encoded)) != ViewEnd.None)
                 break;
-            rows.Add(encoded);
-            if ((bytes += encoded.Bytes) > maxBytes)
+            encoded.Write(new FieldWriter(rows));
+            if (rows.WrittenCount > maxBytes)
                 refusal = ViewEnd.TooLarge;
         }
 
-        work += bytes + ((long)RowBytes * (all.Rows.Count - rows.Count + all.Hidden));
+        work += (long)RowBytes * all.Hidden;
         if (refusal != ViewEnd.None)
+        {
+            work += rows.WrittenCount + ((long)RowBytes * all.Rows.Count);
+            snapshot = s_nothing;
             return refusal;
-        (_hidden, _snapshot) = (all.Hidden, new(rows));
+        }
+
+        (_hidden, snapshot) = (all.Hidden, new Snapshot(Version, all.Rows.Count, rows.WrittenSpan.ToArray()));
         _head = kind.HeadOf(root, topic.Name) with { HasHidden = _hidden > 0 };
         return ViewEnd.None;
     }
@@ -180,7 +196,7 @@ internal sealed class Feed(TopicKind kind, ViewTopic topic, Authorizer rights, I
 
     private void Keep(long version, EncodedRow row)
     {
-        (Version, _snapshot, _digest) = (version, null, null);
+        (Version, _digest) = (version, null);
         _changed ??= [];
         _changedByKey ??= new(StringComparer.Ordinal);
         if (_changedByKey.TryGetValue(row.Key, out var older))

@@ -39,9 +39,13 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
     /// <summary>Views beyond so many bytes of one delivery must ask again. With one more view, it still fits into a frame.</summary>
     private const int DeliveryBytes = 4 * 1024 * 1024;
 
+    private const int KeptBufferBytes = 64 * 1024;
+
     private readonly Dictionary<string, Subscriber> _subscribers = new(StringComparer.Ordinal);
     private readonly Subscriptions _subscriptions = new(values, rightsOf);
+    private readonly SnapshotCache _snapshots = new();
     private ArrayBufferWriter<byte> _output = new();
+    private ArrayBufferWriter<byte> _rows = new();
     private ServerNow _now = new(StateRoot.Empty, "", default, 0, default);
     private TableIndexes _tables = TableIndexes.None;
 
@@ -54,11 +58,16 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
     /// <summary>Number of topics that are followed, counted once for each set of rights.</summary>
     public int Feeds => _subscriptions.FeedCount;
 
+    /// <summary>True if <see cref="Advance"/> has left agents for its next call.</summary>
+    public bool HasBacklog => _subscriptions.Woken.Count > 0;
+
     /// <summary>Called for each view that this server refuses or ends.</summary>
     public Action<ViewEnd>? OnEnded { get; init; }
 
     /// <summary>Moves to the present, and answers the waiting calls of the agents that it concerns. Call it before the others.</summary>
-    public void Advance(ServerNow now)
+    /// <param name="now">The present.</param>
+    /// <param name="maxAgents">Further agents keep their places in the queue, and then get all changes until that time at once.</param>
+    public void Advance(ServerNow now, int maxAgents = int.MaxValue)
     {
         ServerNow before = _now;
         _now = now;
@@ -70,13 +79,11 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
             _subscriptions.Advance(before.Root, now.Root);
         }
 
-        for (int i = 0; i < _subscriptions.Woken.Count; i++)
+        while (maxAgents-- > 0 && _subscriptions.Woken.TryDequeue(out Subscriber? next))
         {
-            if (_subscriptions.Woken[i].Due.Count > 0)
-                AnswerWaiting(_subscriptions.Woken[i]);
+            if (next.Due.Count > 0)
+                AnswerWaiting(next);
         }
-
-        _subscriptions.Woken.Clear();
     }
 
     /// <summary>Takes a call, and answers it now or later, exactly once.</summary>
@@ -95,7 +102,7 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
         }
 
         subscriber.LastCallMs = _now.NowMs;
-        if (!call.Waits || subscriber.Due.Count > 0 || subscriber.Waiting is not null)
+        if (!call.Waits || subscriber.Waiting is not null || (subscriber.Due.Count > 0 && !HasBacklog))
         {
             answer(Deliver(subscriber, call, isConfirmed));
             return;
@@ -104,11 +111,16 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
         // Each stream has its own period. Otherwise a change that all agents follow would align their pulses.
         subscriber.PulseAtMs = _now.NowMs + (PulseMs / 2) + (long)(call.Stream % (PulseMs / 2));
         subscriber.Waiting = answer;
+        if (subscriber.Due.Count > 0)
+            _subscriptions.Woken.Enqueue(subscriber);
     }
 
     /// <summary>Sends the pulses that are due, and forgets silent streams.</summary>
     public void Tick()
     {
+        _snapshots.Tick(_now.NowMs);
+        if (Math.Max(_output.Capacity, _rows.Capacity) > KeptBufferBytes)
+            (_output, _rows) = (new(), new());
         foreach (Subscriber subscriber in _subscribers.Values)
         {
             if (subscriber.Waiting is not null && _now.NowMs >= subscriber.PulseAtMs)
@@ -174,10 +186,7 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
             WriteSnapshot(writer, subscriber, follow, Math.Min(call!.MaxViewBytes, MaxViewBytes), ref work);
         // Only refused snapshots have added something since.
         subscriber.Due.Clear();
-        byte[] delivery = _output.WrittenSpan.ToArray();
-        if (_output.Capacity > 64 * 1024)
-            _output = new ArrayBufferWriter<byte>();
-        return delivery;
+        return _output.WrittenSpan.ToArray();
     }
 
     /// <summary>Ends a view without telling its agent.</summary>
@@ -220,8 +229,8 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
             : ViewEnd.None;
         if (refusal == ViewEnd.None && _subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
         {
-            var rows = new ArrayBufferWriter<byte>();
-            refusal = added.Feed.WriteSnapshot(new FieldWriter(rows), _now.Root, follow.Digest, maxBytes, ref work);
+            _rows.ResetWrittenCount();
+            refusal = added.Feed.WriteSnapshot(new FieldWriter(_rows), _now.Root, _snapshots, follow.Digest, maxBytes, ref work);
             if (refusal == ViewEnd.None)
             {
                 ReadOnlySpan<byte> unknownRights = follow.RightsHash == 0 ? rights!.Encoded.Span : [];
@@ -229,7 +238,7 @@ public sealed class Publisher(IRecordHeap values, Func<string, ViewRights?> righ
                 writer.Int(follow.Id);
                 writer.Byte((byte)DeliveryItem.Snapshot);
                 writer.Bytes(unknownRights);
-                writer.Raw(rows.WrittenSpan);
+                writer.Raw(_rows.WrittenSpan);
                 return;
             }
 

@@ -17,8 +17,8 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
     /// <summary>Tokens that were resolved since the last step. One may be missing in both states of the next step.</summary>
     private readonly HashSet<string> _newAccessors = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Agents that have something due since the list was cleared.</summary>
-    public List<Subscriber> Woken { get; } = [];
+    /// <summary>Agents in the order in which something became due for them. It may have been delivered since.</summary>
+    public Queue<Subscriber> Woken { get; } = [];
 
     /// <summary>Number of views.</summary>
     public int Count { get; private set; }
@@ -104,7 +104,7 @@ internal sealed class Subscriptions(IRecordHeap values, Func<string, ViewRights?
         subscription.Feed.Behind++;
         Subscriber owner = subscription.Token.Owner;
         if (owner.Due.Count == 0)
-            Woken.Add(owner);
+            Woken.Enqueue(owner);
         owner.Due.Add(subscription);
     }
 
