@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Load.Relaying;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -11,7 +12,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
     private readonly TemporaryDirectory _data = new();
     private readonly List<AgentProcess> _ended = [];
-    private readonly string _relayed = FreshPrefix();
+    private readonly string _relayed = Loopback.FreshNetwork();
 
     private ClusterOfProcesses(string prefix) => Prefix = prefix;
 
@@ -34,7 +35,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
     public static async Task<ClusterOfProcesses> StartAsync(bool splittable = false, string? program = null, string? token = null)
     {
-        string prefix = FreshPrefix();
+        string prefix = Loopback.FreshNetwork();
         var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program, Token = token };
         for (int i = 0; i < cluster.Agents.Length; i++)
         {
@@ -71,7 +72,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     }
 
     /// <summary>From now on agents start at other addresses.</summary>
-    public void MoveAway() => Prefix = FreshPrefix();
+    public void MoveAway() => Prefix = Loopback.FreshNetwork();
 
     public string DataOf(int number) => Path.Combine(_data.Path, NameOf(number));
 
@@ -133,11 +134,5 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     {
         using var configuration = JsonDocument.Parse(await agent.Http.GetStringAsync("/v1/operator/raft/configuration"));
         return configuration.RootElement.GetProperty("Servers").EnumerateArray().Count(static server => server.GetProperty("Voter").GetBoolean() && server.GetProperty("Node").GetString() != "(unknown)");
-    }
-
-    private static string FreshPrefix()
-    {
-        string fresh = AgentProcess.FreshAddress();
-        return fresh[..fresh.LastIndexOf('.')];
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -13,8 +14,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Three_servers_start_from_HCL_files_and_reload_service_definitions()
     {
-        string prefix = AgentProcess.FreshAddress();
-        prefix = prefix[..prefix.LastIndexOf('.')];
+        string prefix = Loopback.FreshNetwork();
         AgentProcess[] agents = [.. Enumerable.Range(1, 3).Select(number => Start(prefix, number))];
         try
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -57,8 +58,7 @@ public sealed class OperatorTests : IDisposable
         string path = Path.Combine(_data.Path, "notify");
         using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         systemd.Bind(new UnixDomainSocketEndPoint(path));
-        string address = AgentProcess.FreshAddress();
-        string prefix = address[..address.LastIndexOf('.')];
+        string prefix = Loopback.FreshNetwork();
         using AgentProcess server = await AgentProcess.StartAsync(Data, $"{prefix}.1");
         using AgentProcess client = AgentProcess.LaunchAgent($"{prefix}.2",
             [$"-data-dir={Data}-client", $"-bind={prefix}.2", $"-client={prefix}.2", "-node=c1", $"-retry-join={prefix}.1"], ("NOTIFY_SOCKET", path));

@@ -6,7 +6,6 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Tests.Cli;
-using Praetor.Tests.Executable;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -21,7 +20,7 @@ internal sealed class AgentCluster : IAsyncDisposable
         """;
 
     private readonly TemporaryDirectory _data = new();
-    private readonly string _prefix;
+    private readonly string _prefix = Loopback.FreshNetwork();
     private readonly string _settings;
     private readonly TimeProvider _time;
     private readonly ILoggerFactory _log;
@@ -30,8 +29,6 @@ internal sealed class AgentCluster : IAsyncDisposable
     {
         _log = log ?? NullLoggerFactory.Instance;
         _time = time ?? TimeProvider.System;
-        string fresh = AgentProcess.FreshAddress();
-        _prefix = fresh[..fresh.LastIndexOf('.')];
         _settings = settings;
     }
 
@@ -133,6 +130,9 @@ internal sealed class AgentCluster : IAsyncDisposable
 /// <summary>One agent of an <see cref="AgentCluster"/>.</summary>
 internal sealed class HostedAgent : IAsyncDisposable
 {
+    /// <summary>The heap of this process holds the objects of all tests, so it must not decide whether a write is accepted.</summary>
+    private const string AnyHeap = """{"limits": {"state": {"memory_percent": 0}}}""";
+
     private readonly HttpClient _http;
     private bool _isStopped;
 
@@ -161,7 +161,7 @@ internal sealed class HostedAgent : IAsyncDisposable
     /// <summary>The same with a log.</summary>
     public static async Task<HostedAgent> StartAsync(TimeProvider time, ILoggerFactory log, string name, string address, bool isServer, IReadOnlyList<string> settings, params IReadOnlyList<string> files)
     {
-        var input = new ConfigInput { Paths = files, Fragments = settings };
+        var input = new ConfigInput { Paths = files, Fragments = [AnyHeap, .. settings] };
         ConfigLoad load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
         Assert.Null(load.Error);
         Assert.Null(NodeIdFile.Resolve(load.Config!.NodeId, load.Config.DataDirectory, Guid.NewGuid, out string id));

@@ -7,6 +7,7 @@ using Praetor.Load.Scenarios;
 using Praetor.Load.Simulations;
 using Praetor.Tests.Executable;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Load;
 
@@ -76,10 +77,8 @@ public class ComparisonTests
     [Fact]
     public void A_target_that_refuses_every_datagram_at_once_does_not_stop_time()
     {
-        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var closed = Loopback.RefusingUdpPort();
         var nobody = (IPEndPoint)closed.LocalEndPoint!;
-        closed.Close();
         using var runner = new ScenarioRunner(new DnsScenario(), new LoadTarget(nobody, nobody), 4);
         var result = runner.Run([new KeepConstant(4, TimeSpan.FromSeconds(0.2))], TimeSpan.Zero);
         Assert.True(result.Steps.Sum(static step => step.Fail) > 0);

@@ -31,6 +31,7 @@ public sealed class ProcessHeap : IManagedHeap
     {
         long before = LastFullCollection();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        // The collector runs in real time, whatever clock the agent has.
         for (int poll = 0; poll < MaxPolls && LastFullCollection() == before; poll++)
             await Task.Delay(s_poll, TimeProvider.System).ConfigureAwait(false);
         // Requests have left new garbage meanwhile.

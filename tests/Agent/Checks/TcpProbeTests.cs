@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Checks.Dialing;
+using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Agent.Checks;
@@ -129,10 +130,8 @@ public class TcpProbeTests
     [Fact]
     public async Task UDP_a_refusal_is_critical()
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var socket = Loopback.RefusingUdpPort();
         var target = socket.LocalEndPoint!.ToString()!;
-        socket.Dispose();
         var result = await Probe.RunAsync(new CheckSpec { Udp = target });
         Assert.Equal("critical", result.Status);
         Assert.Matches($"^read udp 127.0.0.1:[0-9]+->{target}: read: connection refused$", result.Output);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 using Praetor.Tests.Tidy;
 
 namespace Praetor.Tests.Executable.Guides;
@@ -14,7 +15,7 @@ internal sealed class GuideShell : IDisposable
     private const string End = "-- exit code ";
 
     private readonly TemporaryDirectory _directory = new();
-    private readonly string _network = AgentProcess.FreshAddress() is var address ? address[..(address.LastIndexOf('.') + 1)] : "";
+    private readonly string _network = Loopback.FreshNetwork() + ".";
     private readonly Process _bash;
 
     public GuideShell()
