@@ -14,7 +14,7 @@ public class ExecCommandTests
             .Answer("GET /v1/kv/_rexec/s/", """["_rexec/s/n1/ack", "_rexec/s/n1/exit", "_rexec/s/n1/out/00000"]""")
             .Answer("GET /v1/kv/_rexec/s/n1/exit", "0")
             .Answer("GET /v1/kv/_rexec/s/n1/out/00000", "up 3 days");
-        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address));
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", agent.Address)) { AwaitedResults = 1 };
 
         Assert.Equal(0, await console.RunAsync("exec", "-wait=1ms", "-wait-repl=0", "uptime"));
 

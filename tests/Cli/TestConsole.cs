@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Cli;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Cli;
 
@@ -21,6 +22,9 @@ internal sealed class TestConsole(params (string Name, string Value)[] environme
     /// <summary>The clock that commands see.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Results that exec must print before its wait counts, so that a slow node is not given up.</summary>
+    public int AwaitedResults { get; init; }
+
     /// <summary>Ends what goes on until it is told to stop.</summary>
     public CancellationToken Cancellation { get; init; } = TestContext.Current.CancellationToken;
 
@@ -32,7 +36,9 @@ internal sealed class TestConsole(params (string Name, string Value)[] environme
     {
         var io = new CliIo(_output, _error, () => new MemoryStream(Encoding.UTF8.GetBytes(Input)),
             name => environment.FirstOrDefault(variable => variable.Name == name).Value, Directory)
-        { Program = Program, Time = Time };
+        { Program = Program, Time = AwaitedResults > 0 ? new HeldTime(HasResults) : Time };
         return await CliApp.RunAsync(words, ConsulCommands.Tree(), io, Cancellation);
     }
+
+    private bool HasResults() => Output.Split("finished with exit code").Length > AwaitedResults;
 }

@@ -3,6 +3,8 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Recursion;
+using Praetor.Tests.Support;
+using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Dns;
 
@@ -20,7 +22,7 @@ public class RecursionTests
 
     private DnsServer Start(params string[] recursors) => Start(new DnsOptions { RecursorTimeout = s_recursorTimeout }, recursors);
 
-    private DnsServer Start(DnsOptions options, string[] recursors) => DnsServer.Start(
+    private DnsServer Start(DnsOptions options, string[] recursors, TimeProvider? time = null) => DnsServer.Start(
         new DnsServerOptions
         {
             Addresses = [new IPEndPoint(IPAddress.Loopback, 0)],
@@ -28,7 +30,7 @@ public class RecursionTests
             Seed = 1,
             Options = options with { Recursors = recursors, Recurses = recursors.Length > 0 },
         },
-        _world.State(), TimeProvider.System, NullLogger.Instance);
+        _world.State(), time ?? TimeProvider.System, NullLogger.Instance);
 
     private static Task<DnsMessage> AskAsync(DnsServer server, DnsQuery query, string transport = "udp") => DnsClient.AskAsync(server.EndPoints[0], query, transport);
 
@@ -110,13 +112,18 @@ public class RecursionTests
     public async Task Silent_and_closed_recursors_are_skipped()
     {
         await using var silent = Upstream.Silent();
-        string closed;
-        await using (var gone = Upstream.Silent())
-            closed = gone.Address;
+        // The port is taken at 127.0.0.1, so that no socket can listen on it at all addresses.
+        string closed = $"{Loopback.FreshNetwork()}.1:{IPEndPoint.Parse(silent.Address).Port}";
         await using var good = Upstream.Knowing(192, 0, 2, 7);
-        await using DnsServer server = Start(new DnsOptions { RecursorTimeout = TimeSpan.FromMilliseconds(200) }, [silent.Address, closed, "no address at all", good.Address]);
+        var (time, options) = (new ManualTime(), new DnsOptions());
+        await using DnsServer server = Start(options, [silent.Address, closed, "no address at all", good.Address], time);
 
-        Assert.Equal(["192.0.2.7"], (await AskAsync(server, new DnsQuery("example.com"))).AnswerData);
+        Task<DnsMessage> asking = AskAsync(server, new DnsQuery("example.com"));
+        await Wire.UntilAsync(() => !silent.Requests.IsEmpty);
+        time.Advance(options.RecursorTimeout);
+
+        Assert.Equal(["192.0.2.7"], (await asking).AnswerData);
+        // Over TCP the silent one closes the connection.
         Assert.Equal(["192.0.2.7"], (await AskAsync(server, new DnsQuery("example.com"), "tcp")).AnswerData);
     }
 
@@ -130,6 +137,7 @@ public class RecursionTests
 
         Assert.Equal("SERVFAIL", (await AskAsync(server, new DnsQuery("example.com"))).Code);
         Assert.Equal("SERVFAIL", (await AskAsync(server, new DnsQuery("example.com"), "tcp")).Code);
+        server.Reload(new DnsOptions { Recursors = [upstream.Address], Recurses = true, RecursorTimeout = s_recursorTimeout });
         Assert.Equal("NOERROR", (await AskAsync(server, new DnsQuery("example.com") { Id = 7 })).Code);
     }
 
@@ -296,7 +304,7 @@ public class RecursionTests
         DnsMessage refused = await AskAsync(server, new DnsQuery("example.com") { EdnsSize = 1232 });
         Assert.Equal(("REFUSED", false, false, null), (refused.Code, refused.AA, refused.RA, refused.EdnsSize));
 
-        server.Reload(new DnsOptions { Recursors = [upstream.Address], Recurses = true });
+        server.Reload(new DnsOptions { Recursors = [upstream.Address], Recurses = true, RecursorTimeout = s_recursorTimeout });
         Assert.Equal("NOERROR", (await AskAsync(server, new DnsQuery("example.com"))).Code);
 
         server.Reload(new DnsOptions());
@@ -310,8 +318,9 @@ public class RecursionTests
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6 || !bound.Contains(':'), "no IPv6 here");
         await using var upstream = Upstream.Knowing(192, 0, 2, 7);
+        var options = new DnsOptions { Recursors = [upstream.Address], Recurses = true, RecursorTimeout = s_recursorTimeout };
         await using DnsServer server = DnsServer.Start(
-            new DnsServerOptions { Addresses = [new IPEndPoint(IPAddress.Parse(bound), 0)], Datacenter = "dc1", Options = new DnsOptions { Recursors = [upstream.Address], Recurses = true } },
+            new DnsServerOptions { Addresses = [new IPEndPoint(IPAddress.Parse(bound), 0)], Datacenter = "dc1", Options = options },
             _world.State(), TimeProvider.System, NullLogger.Instance);
         var target = new IPEndPoint(IPAddress.Parse(asked), server.EndPoints[0].Port);
         Assert.Equal(["192.0.2.7"], (await DnsClient.AskAsync(target, new DnsQuery("example.com"))).AnswerData);

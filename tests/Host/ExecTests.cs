@@ -17,7 +17,7 @@ public sealed class ExecTests
         HostedAgent agent = cluster.Agents[1];
         await agent.UntilAsync(async () => await agent.CountAsync("alive") == 2, "both members");
 
-        (int code, string output, string error) = await agent.RunAsync("exec", "-verbose", "echo one; echo two >&2");
+        (int code, string output, string error) = await ExecAsync(agent, results: 2, "-verbose", "echo one; echo two >&2");
 
         Assert.True(code == 0, error + output);
         foreach (string node in new[] { "s1", "c1" })
@@ -40,16 +40,21 @@ public sealed class ExecTests
         HostedAgent agent = cluster.Agents[0];
         await agent.UntilAsync(async () => await agent.CountAsync("alive") == 2, "both members");
 
-        Assert.Equal((2, "==> c1: finished with exit code 3\n1 / 1 node(s) completed / acknowledged\n", ""), await agent.RunAsync("exec", "-node=^c", "exit 3"));
+        Assert.Equal((2, "==> c1: finished with exit code 3\n1 / 1 node(s) completed / acknowledged\n", ""),
+            await ExecAsync(agent, results: 1, "-node=^c", "exit 3"));
         Assert.Equal((2, "    c1: exec: \"nothing-of-that-name\": executable file not found in $PATH\n==> c1: finished with exit code 255\n1 / 1 node(s) completed / acknowledged\n", ""),
-            await agent.RunAsync("exec", "-node=^c", "-shell=false", "nothing-of-that-name"));
+            await ExecAsync(agent, results: 1, "-node=^c", "-shell=false", "nothing-of-that-name"));
     }
 
     [Fact]
     public async Task A_script_is_read_from_standard_input()
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1, clients: 0, Allowed);
-        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{cluster.Agents[0].Address}:8500")) { Input = "#!/bin/sh\nfor i in 1 2 3; do echo $i; done\n" };
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{cluster.Agents[0].Address}:8500"))
+        {
+            Input = "#!/bin/sh\nfor i in 1 2 3; do echo $i; done\n",
+            AwaitedResults = 1,
+        };
 
         Assert.Equal(0, await console.RunAsync("exec", "-"));
         Assert.Equal("    s1: 1\n    s1: 2\n    s1: 3\n    s1:\n==> s1: finished with exit code 0\n1 / 1 node(s) completed / acknowledged\n", console.Output);
@@ -66,7 +71,10 @@ public sealed class ExecTests
         await using GuardedAgent agent = await GuardedAgent.StartAsync($$$$"""{"disable_remote_exec": false, "acl": {"tokens": {"agent": "{{{{agentToken}}}}"}}}""");
         string token = await agent.TokenAsync(rules + """session_prefix "" { policy = "write" } agent_prefix "" { policy = "read" }""");
         string file = Path.Combine(Path.GetTempPath(), $"ran-{Guid.NewGuid():N}");
-        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{agent.Server.Address}:8500"), ("CONSUL_HTTP_TOKEN", token));
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{agent.Server.Address}:8500"), ("CONSUL_HTTP_TOKEN", token))
+        {
+            AwaitedResults = runs ? 1 : 0,
+        };
 
         await console.RunAsync("exec", "-wait=1s", $"touch {file}");
 
@@ -90,5 +98,11 @@ public sealed class ExecTests
         var console = new TestConsole(("CONSUL_HTTP_ADDR", "127.0.0.1:1"));
         Assert.Equal(1, await console.RunAsync(["exec", .. words]));
         Assert.Equal(error, console.Error);
+    }
+
+    private static async Task<(int Code, string Output, string Error)> ExecAsync(HostedAgent agent, int results, params string[] words)
+    {
+        var console = new TestConsole(("CONSUL_HTTP_ADDR", $"{agent.Address}:8500")) { AwaitedResults = results };
+        return (await console.RunAsync(["exec", .. words]), console.Output, console.Error);
     }
 }
