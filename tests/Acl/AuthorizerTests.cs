@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Acl;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Acl;
 
@@ -113,11 +114,16 @@ public class AuthorizerTests
     public void A_decision_allocates_nothing()
     {
         Authorizer authorizer = Of("key_prefix \"app/\" { policy = \"write\" } service_prefix \"w\" { policy = \"read\" }", allowsByDefault: false);
-        bool all = authorizer.MissingKey(AclLevel.Write, "app/x"u8) is null & authorizer.ServiceRead("web");
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 1_000; i++)
-            all &= authorizer.MissingKey(AclLevel.Write, "app/x"u8) is null & authorizer.MissingKey(AclLevel.Write, "app/x"u8, isPrefix: true) is null & authorizer.ServiceRead("web") & authorizer.Allows(new AclRight(AclResource.Service, AclLevel.Read, "web"));
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        bool all = true;
+        Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
+        {
+            for (int i = 0; i < 1_000; i++)
+            {
+                all &= authorizer.MissingKey(AclLevel.Write, "app/x"u8) is null;
+                all &= authorizer.MissingKey(AclLevel.Write, "app/x"u8, isPrefix: true) is null;
+                all &= authorizer.ServiceRead("web") & authorizer.Allows(new AclRight(AclResource.Service, AclLevel.Read, "web"));
+            }
+        }));
         Assert.True(all);
     }
 

@@ -62,11 +62,8 @@ public sealed class ManyRegistrationsTests : IDisposable
     [Fact]
     public void A_sync_that_begins_copies_nothing_of_what_is_pending()
     {
-        _state.TakePending();
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        PendingSync pending = _state.TakePending();
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 500);
-        Assert.Equal(200, pending.Local.UnsyncedChecks.Count());
+        Assert.InRange(AllocatedBytes.InSteadyState(() => _state.TakePending()), 0, 500);
+        Assert.Equal(200, _state.TakePending().Local.UnsyncedChecks.Count());
     }
 
     [Fact]

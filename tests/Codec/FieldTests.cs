@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 
@@ -53,24 +52,22 @@ public class FieldTests
     }
 
     [Fact]
-    public void The_order_of_a_large_map_does_not_affect_its_decoding_time()
+    public void A_large_map_in_descending_order_is_sorted_once_at_its_end()
     {
-        const int pairs = 400_000;
+        const int keys = 4000;
         using var buffer = new CommandBuffer();
         var writer = new FieldWriter(buffer);
-        writer.UInt(pairs + 1);
-        for (int i = pairs; i > 0; i--)
+        writer.UInt((2 * keys) + 1);
+        for (int i = 2 * keys; i > 0; i--)
         {
-            writer.Text($"{i:x8}");
+            writer.Text($"{i % keys:x8}");
             writer.Text("");
         }
 
-        long begun = Stopwatch.GetTimestamp();
         SortedList<string, string> map = new FieldReader(buffer.Span).TextMap()!;
 
-        // One by one, these took minutes.
-        Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(10));
-        Assert.Equal((pairs, "00000001"), (map.Count, map.Keys[0]));
+        // Each key comes twice. A list that is filled pair by pair, which takes quadratic time, would have room to spare.
+        Assert.Equal((keys, keys, "00000000"), (map.Count, map.Capacity, map.Keys[0]));
     }
 
     [Fact]

@@ -146,11 +146,9 @@ public sealed class TokenTests
         _world.Token = "n1";
         _world.Ask("web.service.consul");
         byte[] query = new DnsQuery("web.service.consul", "A").ToBytes();
-        _world.AskRaw(query);
-        long before = GC.GetAllocatedBytesForCurrentThread();
         byte[] reply = _world.AskRaw(query);
 
         // The reply's own buffer is all that is allocated.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, DnsLimits.MessageBytes + reply.Length + 200);
+        Assert.InRange(AllocatedBytes.InSteadyState(() => _world.AskRaw(query)), 0, DnsLimits.MessageBytes + reply.Length + 200);
     }
 }

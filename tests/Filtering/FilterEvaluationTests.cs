@@ -1,4 +1,5 @@
 using Praetor.Core.Filtering;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Filtering;
 
@@ -170,9 +171,10 @@ public class FilterEvaluationTests
         var item = new FilterSample { Parts = [new FilterSample()] };
         for (var i = 0; i < 100; i++)
             Assert.True(filter.Matches(item));
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < 100; i++)
-            filter.Matches(item);
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
+        {
+            for (var i = 0; i < 100; i++)
+                filter.Matches(item);
+        }));
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.Json;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Json;
 
@@ -292,10 +293,7 @@ public class GoJsonReaderTests
     public void Known_field_names_and_numbers_allocate_nothing()
     {
         var body = """{"Port":80,"Weights":{"Passing":1,"Warning":2},"EnableTagOverride":true}"""u8.ToArray();
-        Walk(body);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        Walk(body);
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, AllocatedBytes.InSteadyState(() => Walk(body)));
 
         static void Walk(byte[] body)
         {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Core.Json;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Json;
 
@@ -199,10 +200,7 @@ public class GoJsonWriterTests
         var output = new ArrayBufferWriter<byte>(1 << 16);
         var map = new SortedList<string, string>(StringComparer.Ordinal) { ["a"] = "1", ["b"] = "\u00e9<" };
         string[] list = ["x", "y"];
-        Round();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        Round();
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(0, AllocatedBytes.InSteadyState(Round));
 
         void Round()
         {

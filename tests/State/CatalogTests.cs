@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State;
 
@@ -74,19 +74,22 @@ public class CatalogTests
     }
 
     [Fact]
-    public void Many_checks_on_a_node_with_many_services_are_added_and_removed_quickly()
+    public void Many_checks_of_a_node_come_and_go_without_a_look_at_its_services_for_each()
     {
         const int services = 2000;
         for (int i = 0; i < services; i++)
             _state.Register(StateHarness.Node("n1") with { Service = StateHarness.Service($"s{i}") });
-        long begun = Stopwatch.GetTimestamp();
+        CheckRecord[] checks = [.. Enumerable.Range(0, 20_000).Select(static i => StateHarness.Check($"c{i}", "passing"))];
 
-        long come = _state.Register(StateHarness.Node("n1") with { Checks = [.. Enumerable.Range(0, 20_000).Select(static i => StateHarness.Check($"c{i}", "passing"))] }).Index;
-        Assert.Equal(come, _state.Catalog.Service("s7").Index);
-        _state.Deregister("n1");
+        long bytes = AllocatedBytes.Once(() =>
+        {
+            long come = _state.Register(StateHarness.Node("n1") with { Checks = checks }).Index;
+            Assert.Equal(come, _state.Catalog.Service("s7").Index);
+            _state.Deregister("n1");
+        });
 
-        // With a look at every service for each check, these took a minute, and all servers stood still.
-        Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        // Collecting the services for each check would allocate at least a reference for each pair.
+        Assert.InRange(bytes, 0, (long)services * checks.Length * IntPtr.Size);
     }
 
     [Fact]

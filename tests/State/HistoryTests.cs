@@ -4,6 +4,7 @@ using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
 using Praetor.Storage.Heap;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State;
 
@@ -182,11 +183,8 @@ public class HistoryTests
         string[] Newest() => [.. PastChanges.Before(_state.Root, long.MaxValue, DateTime.MaxValue, 2).Select(static change => change.Name)];
         Assert.Equal(["k4998", "k4999"], Newest());
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        Newest();
-
         // The smallest object has 24 bytes.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Keys * 20);
+        Assert.InRange(AllocatedBytes.InSteadyState(() => Newest()), 0, Keys * 20);
     }
 
     private void Write(string key, string value, string accessorId) => Sign(new SetKey(StateHarness.Bytes(key), 0, casIndex: null, StateHarness.Bytes(value)).EncodeFor(accessorId));

@@ -2,6 +2,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Sessions;
 using Praetor.Storage.Heap;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State;
 
@@ -98,13 +99,12 @@ public sealed class InstanceChecksTests
         const int Instances = 5000;
         for (int i = 0; i < Instances; i++)
             Register($"s{i}", $"s{i}", $"c{i}");
-        _state.Deregister("n1", service: "s0");
+        int removed = 0;
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        _state.Deregister("n1", service: "s1");
+        long bytes = AllocatedBytes.InSteadyState(() => _state.Deregister("n1", service: $"s{removed++}"));
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Instances * 16);
-        Assert.Equal(Instances - 2, _state.Catalog.Checks().Count());
+        Assert.InRange(bytes, 0, Instances * 16);
+        Assert.Equal(Instances - removed, _state.Catalog.Checks().Count());
     }
 
     private static string Ids(IEnumerable<CheckRecord> checks) => string.Join(' ', checks.Select(static check => check.CheckId));

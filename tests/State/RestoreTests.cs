@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
 using Praetor.Core.State.Uploads;
 using Praetor.Storage.Heap;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State;
 
@@ -244,19 +244,18 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public void An_archive_with_very_many_records_of_one_kind_is_applied_quickly()
+    public void Many_records_of_indexes_are_applied_without_a_look_at_the_services_for_each()
     {
         for (int i = 0; i < 2000; i++)
             _other.Register(StateHarness.Node("restored") with { Service = StateHarness.Service($"s{i}") with { ConnectNative = true } });
         byte[] indexes = Pieces(_other).Select(IndexesIn).First(static record => record.Length > 0);
-        long begun = Stopwatch.GetTimestamp();
-
+        byte[][] pieces = [.. Pieces(_other), [.. Enumerable.Repeat(indexes, 100_000).SelectMany(static record => record)]];
         _state.Apply(new BeginRestore("r", HighestIndex(_other)).Encode());
-        foreach ((int i, byte[] piece) in Pieces(_other).Append([.. Enumerable.Repeat(indexes, 100_000).SelectMany(static record => record)]).Index())
-            Assert.True(_state.Apply(Piece("r", i, piece)).IsApplied);
 
-        // With a look at every service for each record, this took a minute, and all servers stood still.
-        Assert.InRange(Stopwatch.GetElapsedTime(begun), TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        long bytes = AllocatedBytes.Once(() => Assert.All(pieces, (piece, i) => Assert.True(_state.Apply(Piece("r", i, piece)).IsApplied)));
+
+        // Collecting the services for each record would allocate at least a reference for each pair.
+        Assert.InRange(bytes, 0, 2000L * 100_000 * IntPtr.Size);
     }
 
     [Fact]

@@ -26,12 +26,8 @@ internal static class ReachableBytes
     }
 
     /// <summary>The runtime tells the size of an object only as the cost of a copy.</summary>
-    private static long SizeOf(object value)
-    {
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value));
-        return GC.GetAllocatedBytesForCurrentThread() - before;
-    }
+    private static long SizeOf(object value) =>
+        AllocatedBytes.InSteadyState(() => GC.KeepAlive(value is string text ? new string(text.AsSpan()) : s_clone(value)));
 
     /// <summary>The objects that a value refers to directly, or through structs in it.</summary>
     private static IEnumerable<object> TargetsOf(object value) => SlotsOf(value).SelectMany(static slot => slot switch

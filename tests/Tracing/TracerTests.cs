@@ -45,13 +45,14 @@ public sealed class TracerTests
     public void A_request_that_is_not_sampled_allocates_nothing()
     {
         Tracer tracer = NewTracer(0);
-        CountTraced(tracer, Sampled);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        CountTraced(tracer, Sampled);
-        CountTraced(tracer, "");
+        long bytes = AllocatedBytes.InSteadyState(() =>
+        {
+            CountTraced(tracer, Sampled);
+            CountTraced(tracer, "");
+        });
 
-        // Less than the smallest object for each request. The runtime may allocate once while it compiles.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 12_000);
+        // Less than the smallest object for each request.
+        Assert.InRange(bytes, 0, 12_000);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Tests.Support;
 using Praetor.Transport.Framing;
 
 namespace Praetor.Tests.Transport;
@@ -190,9 +191,8 @@ public class FramingTests
     public void A_short_input_cannot_claim_a_large_body()
     {
         byte[] lie = [0, 0, 0, 2, 1, 0, 0, 0, 0];
-        long before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Null(CompressedBody.TryDecompress(lie, int.MaxValue));
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4096);
+        Assert.InRange(AllocatedBytes.InSteadyState(() => CompressedBody.TryDecompress(lie, int.MaxValue)), 0, 4096);
     }
 
     [Fact]

@@ -97,11 +97,11 @@ public class GossipPortTests
         {
             receiver.Keep = false;
             byte[] packet = new byte[1000];
-            one.TrySend(two.EndPoint, packet);
-            long before = GC.GetAllocatedBytesForCurrentThread();
-            for (int i = 0; i < 100; i++)
-                one.TrySend(two.EndPoint, packet);
-            Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+            Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
+            {
+                for (int i = 0; i < 100; i++)
+                    one.TrySend(two.EndPoint, packet);
+            }));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Tests.Support;
 using Praetor.Transport.Gossip;
 
 namespace Praetor.Tests.Transport;
@@ -140,9 +141,10 @@ public class PacketCipherTests
         byte[] form = new byte[packet.Length + PacketCipher.MaxOverheadBytes];
         byte[] scratch = new byte[form.Length];
         Assert.Null(receiver.TryOpen(SealKind.Packet, form.AsSpan(0, seal.Seal(SealKind.Packet, packet, form)), scratch, out _));
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 100; i++)
-            receiver.TryOpen(SealKind.Packet, form.AsSpan(0, seal.Seal(SealKind.Packet, packet, form)), scratch, out _);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, AllocatedBytes.InSteadyState(() =>
+        {
+            for (int i = 0; i < 100; i++)
+                receiver.TryOpen(SealKind.Packet, form.AsSpan(0, seal.Seal(SealKind.Packet, packet, form)), scratch, out _);
+        }));
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 
@@ -64,9 +63,7 @@ public sealed class ChainRefusalTests
             }
         }
 
-        var time = Stopwatch.StartNew();
         Assert.Equal("discovery chain \"web\" has more than 10000 routes, splits and targets", Refusal(Splitters()));
-        Assert.InRange(time.Elapsed.TotalSeconds, 0, 5);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
-using System.Diagnostics;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Entries;
 
@@ -16,13 +17,13 @@ public class EntryBoundTests
         Assert.Contains(reason, EntryTexts.Refusal("service-router", $"'Name':'web','Routes':[{{'Match':{{'HTTP':{{'PathRegex':'{expression}'}}}}}}]"), StringComparison.Ordinal);
 
     [Fact]
-    public void Many_regular_expressions_are_refused_in_bounded_time()
+    public void Regular_expressions_beyond_the_limit_are_refused_without_being_compiled()
     {
-        string header = $"{{'Name':'h','Regex':'(?:[a-z]{{990}}){{1}}(?:[b-z]{{990}}a[c-y]{{990}}b[d-z]{{990}}c[e-z]{{990}}d[f-z]{{990}}e[g-z]{{990}})'}}";
-        string routes = string.Join(',', Enumerable.Repeat($"{{'Match':{{'HTTP':{{'Header':[{string.Join(',', Enumerable.Repeat(header, 100))}]}}}}}}", 50));
-        var clock = Stopwatch.StartNew();
-        Assert.EndsWith("more than 200 regular expressions, or 16384 characters in them, are not supported in one entry", EntryTexts.Refusal("service-router", $"'Name':'web','Routes':[{routes}]"));
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        string headers = string.Join(',', Enumerable.Repeat("{'Name':'h','Regex':'[a-z]{99}b'}", 100));
+        string route = $"{{'Match':{{'HTTP':{{'Header':[{headers}]}}}}}}";
+
+        AssertExcessIsNotCompiled("more than 200 regular expressions, or 16384 characters in them, are not supported in one entry", 3,
+            "service-router", count => $"'Routes':[{string.Join(',', Enumerable.Repeat(route, count))}]");
     }
 
     [Fact]
@@ -45,11 +46,24 @@ public class EntryBoundTests
 
     /// <summary>Each filter can contain a regular expression, and each one takes milliseconds.</summary>
     [Fact]
-    public void Many_filters_of_subsets_are_refused_in_bounded_time()
+    public void Filters_of_subsets_beyond_the_limit_are_refused_without_being_compiled()
     {
-        string subsets = string.Join(',', Enumerable.Range(0, 20_000).Select(static number => $"'s{number}':{{'Filter':'Node.Node matches `(?:[a-z]{{990}}b[c-y]{{990}}b[d-z]{{990}}c)`'}}"));
-        var clock = Stopwatch.StartNew();
-        Assert.EndsWith(": more than 8192 characters in filters are not supported in one entry", EntryTexts.Refusal("service-resolver", $"'Name':'web','Subsets':{{{subsets}}}"));
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        static string Subset(int number) => $"'s{number}':{{'Filter':'Node.Node matches `[a-z]{{99}}b`'}}";
+
+        AssertExcessIsNotCompiled(": more than 8192 characters in filters are not supported in one entry", 300,
+            "service-resolver", static count => $"'Subsets':{{{string.Join(',', Enumerable.Range(0, count).Select(Subset))}}}");
+    }
+
+    /// <summary>Compiling allocates far more than the other checks, so ten times the elements must cost about the same bytes.</summary>
+    private static void AssertExcessIsNotCompiled(string refusal, int tooMany, string kind, Func<int, string> members)
+    {
+        long BytesFor(int count)
+        {
+            ConfigEntry entry = EntryTexts.Read(EntryTexts.Document(kind, $"'Name':'web',{members(count)}"));
+            return AllocatedBytes.Once(() => Assert.EndsWith(refusal, EntryKinds.Refusal(entry), StringComparison.Ordinal));
+        }
+
+        long few = BytesFor(tooMany);
+        Assert.InRange(BytesFor(10 * tooMany), 0, 2 * few);
     }
 }
