@@ -12,79 +12,93 @@ public readonly record struct IndexDifference<T>(ReadOnlyMemory<byte> Key, T? Be
 public static class OrderedIndexDifference
 {
     /// <summary>Returns all keys whose values are different objects or numbers, in byte order.</summary>
-    public static IEnumerable<IndexDifference<T>> Between<T>(OrderedIndex<T> before, OrderedIndex<T> after)
+    public static IEnumerable<IndexDifference<T>> Between<T>(OrderedIndex<T> before, OrderedIndex<T> after) =>
+        ReferenceEquals(before, after) || ReferenceEquals(before.Root, after.Root) ? [] : Walk<T>(new(before.Root), new(after.Root));
+
+    /// <summary>Of two places with different first keys, the lower cannot be a shared node; with equal keys, the taller cannot.</summary>
+    private static IEnumerable<IndexDifference<T>> Walk<T>(Place old, Place next)
     {
-        if (ReferenceEquals(before, after))
-            return [];
-        List<TreeNode> olds = [before.Root], news = [after.Root];
-        while (true)
+        while (!old.IsAtEnd || !next.IsAtEnd)
         {
-            int depth = DepthOf(olds), newDepth = DepthOf(news);
-            if (depth == newDepth)
+            if (old.Child is { } child && ReferenceEquals(child, next.Child))
             {
-                var shared = new HashSet<TreeNode>(olds, ReferenceEqualityComparer.Instance);
-                shared.IntersectWith(news);
-                olds.RemoveAll(shared.Contains);
-                news.RemoveAll(shared.Contains);
-                if (depth == 0 || (olds.Count == 0 && news.Count == 0))
-                    return Merge<T>(olds, news);
+                old.Skip();
+                next.Skip();
+                continue;
             }
 
-            if (depth >= newDepth)
-                olds = ChildrenOf(olds);
-            if (newDepth >= depth)
-                news = ChildrenOf(news);
-        }
-    }
+            int order = old.IsAtEnd ? 1 : next.IsAtEnd ? -1 : old.CompareTo(next);
+            int height = Math.Max(order <= 0 ? old.Height : 0, order >= 0 ? next.Height : 0);
+            if (height > 0)
+            {
+                if (order <= 0 && old.Height == height)
+                    old.Descend();
+                if (order >= 0 && next.Height == height)
+                    next.Descend();
+                continue;
+            }
 
-    /// <summary>Levels below these nodes; all of them are on one level.</summary>
-    private static int DepthOf(List<TreeNode> nodes)
-    {
-        int depth = 0;
-        for (TreeNode? node = nodes.Count > 0 ? nodes[0] : null; node is Branch branch; node = branch.Items[0])
-            depth++;
-        return depth;
-    }
-
-    private static List<TreeNode> ChildrenOf(List<TreeNode> nodes)
-    {
-        var children = new List<TreeNode>();
-        foreach (TreeNode node in nodes)
-            children.AddRange(((Branch)node).Items.AsSpan(0, node.Count));
-        return children;
-    }
-
-    private static IEnumerable<IndexDifference<T>> Merge<T>(List<TreeNode> olds, List<TreeNode> news)
-    {
-        using IEnumerator<(ReadOnlyMemory<byte> Key, T Value)> old = Entries<T>(olds).GetEnumerator();
-        using IEnumerator<(ReadOnlyMemory<byte> Key, T Value)> next = Entries<T>(news).GetEnumerator();
-        bool hasOld = old.MoveNext(), hasNext = next.MoveNext();
-        while (hasOld || hasNext)
-        {
-            int order = !hasOld ? 1 : !hasNext ? -1 : old.Current.Key.Span.SequenceCompareTo(next.Current.Key.Span);
-            if (order < 0)
-                yield return new IndexDifference<T>(old.Current.Key, old.Current.Value, default);
-            else if (order > 0)
-                yield return new IndexDifference<T>(next.Current.Key, default, next.Current.Value);
-            else if (!IsSame(old.Current.Value, next.Current.Value))
-                yield return new IndexDifference<T>(next.Current.Key, old.Current.Value, next.Current.Value);
+            (T? was, T? now) = (order <= 0 ? old.Value<T>() : default, order >= 0 ? next.Value<T>() : default);
+            if (order != 0 || !IsSame(was, now))
+                yield return new IndexDifference<T>((order < 0 ? old : next).FirstKey, was, now);
             if (order <= 0)
-                hasOld = old.MoveNext();
+                old.Skip();
             if (order >= 0)
-                hasNext = next.MoveNext();
+                next.Skip();
         }
     }
 
     private static bool IsSame<T>(T one, T other) =>
         typeof(T).IsValueType ? EqualityComparer<T>.Default.Equals(one, other) : ReferenceEquals(one, other);
 
-    private static IEnumerable<(ReadOnlyMemory<byte> Key, T Value)> Entries<T>(List<TreeNode> leaves)
+    /// <summary>A position in a tree: at an entry of a leaf, or at a child of a branch.</summary>
+    private sealed class Place
     {
-        foreach (TreeNode node in leaves)
+        /// <summary>The node and the position in it at each height.</summary>
+        private readonly (TreeNode Node, int At)[] _path;
+
+        public Place(TreeNode root)
         {
-            var leaf = (TreeNode<T>)node;
-            for (int i = 0; i < leaf.Count; i++)
-                yield return (leaf.Keys.Memory(i), leaf.Items[i]);
+            for (TreeNode node = root; node is Branch branch; node = branch.Items[0])
+                Height++;
+            _path = new (TreeNode, int)[Height + 1];
+            _path[Height] = (root, -1);
+            Skip();
+        }
+
+        /// <summary>0 in a leaf.</summary>
+        public int Height { get; private set; }
+
+        public bool IsAtEnd => Height == _path.Length;
+
+        public TreeNode? Child => Height == 0 || IsAtEnd ? null : ((Branch)_path[Height].Node).Items[_path[Height].At];
+
+        public ReadOnlyMemory<byte> FirstKey
+        {
+            get
+            {
+                (TreeNode node, int at) = _path[Height];
+                for (int height = Height; height > 0; height--)
+                    (node, at) = (((Branch)node).Items[at], 0);
+                return node.Keys.Memory(at);
+            }
+        }
+
+        public T Value<T>() => ((TreeNode<T>)_path[0].Node).Items[_path[0].At];
+
+        public int CompareTo(Place other) => FirstKey.Span.SequenceCompareTo(other.FirstKey.Span);
+
+        public void Descend()
+        {
+            _path[Height - 1] = (Child!, 0);
+            Height--;
+        }
+
+        /// <summary>Passes the entry, or all of the child.</summary>
+        public void Skip()
+        {
+            while (!IsAtEnd && ++_path[Height].At == _path[Height].Node.Count)
+                Height++;
         }
     }
 }
