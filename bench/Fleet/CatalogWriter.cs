@@ -21,9 +21,9 @@ internal sealed class CatalogWriter(AgentProcess server, FleetOptions options)
 
     public static string NameOf(int service) => $"service-{service}";
 
-    public Task FillAsync()
+    public Task FillAsync(int instances)
     {
-        IEnumerable<int[]> batches = Enumerable.Range(0, options.Instances).Chunk(InstancesOfTransaction);
+        IEnumerable<int[]> batches = Enumerable.Range(0, instances).Chunk(InstancesOfTransaction);
         return Task.Run(() => Parallel.ForEach(batches, batch => Commit(batch.SelectMany(Registration))));
     }
 

@@ -92,6 +92,7 @@ internal sealed class Cluster : IDisposable
     private Process Run(string[] arguments)
     {
         var start = new ProcessStartInfo(_binary, arguments) { WorkingDirectory = _folder, RedirectStandardOutput = true };
+        start.Environment.Remove(FleetBench.InlineCompletions);
         Process process = Process.Start(start)!;
         process.OutputDataReceived += static (_, line) =>
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Runtime;
 
 namespace Praetor.Bench.Fleet;
 
@@ -9,7 +10,13 @@ internal sealed class FleetBench(FleetOptions options)
     /// <summary>The pause before each change for all agents, in which they all come to wait again.</summary>
     public static readonly TimeSpan RoundPause = TimeSpan.FromMilliseconds(700);
 
+    /// <summary>Makes the benchmark read its sockets on the threads that wait for them. Agents must not inherit it.</summary>
+    public const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+
     private const int WarmUpRounds = 3;
+
+    /// <summary>The benchmark's own pauses would count as the server's, so it collects nothing until it has allocated so much.</summary>
+    private const long NoCollectionBytes = 1L << 30;
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -24,6 +31,7 @@ internal sealed class FleetBench(FleetOptions options)
             return 2;
         }
 
+        Environment.SetEnvironmentVariable(InlineCompletions, "1");
         int code = 0;
         foreach (string scenario in options.Scenarios)
         {
@@ -61,19 +69,21 @@ internal sealed class FleetBench(FleetOptions options)
 
     private async Task RunScenarioAsync(string scenario)
     {
-        Console.WriteLine($"{scenario}: {options.Instances} instances in {options.Services} services, " +
+        // A view costs a server the same whatever its size, and the garbage of a large catalog would hide that cost.
+        int instances = scenario is "memory" or "tls" ? options.Services : options.Instances;
+        Console.WriteLine($"{scenario}: {instances} instances in {options.Services} services, " +
             $"{options.Agents} light agents with {options.Views} views each");
         using var cluster = new Cluster(options.Binary);
         await cluster.StartServersAsync(scenario == "failover" ? 3 : 1, hasTls: scenario == "tls");
         var writer = new CatalogWriter(cluster.Servers[0], options);
         long start = Stopwatch.GetTimestamp();
-        await writer.FillAsync();
+        await writer.FillAsync(instances);
         Print("filling the catalog", $"{Stopwatch.GetElapsedTime(start).TotalSeconds:F1} s");
         await using var followers = new Followers(cluster, options);
         await (scenario switch
         {
             "changes" => ChangesAsync(cluster, writer, followers),
-            "tls" => MemoryAsync(cluster.Servers[0], followers),
+            "memory" or "tls" => MemoryAsync(cluster.Servers[0], followers),
             _ => FailoverAsync(cluster, followers),
         });
     }
@@ -86,13 +96,21 @@ internal sealed class FleetBench(FleetOptions options)
         Print($"{options.Rate} writes a second, without agents", Spread(alone));
         List<double> bare = (await BareLoop.MeasureAsync(cluster, options.Agents, WarmUpRounds + options.Rounds))[WarmUpRounds..];
         Print("bare loop, to the last socket", Rounds(bare));
-        await MemoryAsync(server, followers);
+        await ConnectAsync(followers);
         await followers.StartRealAgentsAsync();
+        await RestAsync(server);
         await CommonChangesAsync(writer, followers, Quantile(bare, 0.5));
         await RandomChangesAsync(server, writer, followers, Quantile(alone, 0.99));
         double[] views = await Task.WhenAll(followers.RealAgents.Select(static agent => agent.GaugeAsync("views.count")));
         Print("views of real agents", $"{views.Sum()} for {options.RealAgents * options.Watchers} watchers");
         Print("failed calls and resets of light agents", $"{followers.Agents.Sum(static agent => agent.Setbacks)}");
+    }
+
+    private async Task RestAsync(AgentProcess server)
+    {
+        TimeSpan before = server.ProcessorTime;
+        await Task.Delay(options.Settle);
+        Print("server at rest", $"{(server.ProcessorTime - before) / options.Settle:F2} cores, {server.ResidentBytes() / 1e6:F0} MB");
     }
 
     private async Task MemoryAsync(AgentProcess server, Followers followers)
@@ -138,6 +156,7 @@ internal sealed class FleetBench(FleetOptions options)
 
     private async Task RandomChangesAsync(AgentProcess server, CatalogWriter writer, Followers followers, double aloneMs)
     {
+        GC.TryStartNoGCRegion(NoCollectionBytes);
         (TimeSpan theirs, TimeSpan ours) = (server.ProcessorTime, Environment.CpuUsage.TotalTime);
         TimeSpan paused = GC.GetTotalPauseDuration();
         long start = Stopwatch.GetTimestamp();
@@ -145,12 +164,15 @@ internal sealed class FleetBench(FleetOptions options)
         TimeSpan took = Stopwatch.GetElapsedTime(start);
         (theirs, ours) = (server.ProcessorTime - theirs, Environment.CpuUsage.TotalTime - ours);
         paused = GC.GetTotalPauseDuration() - paused;
+        if (GCSettings.LatencyMode == GCLatencyMode.NoGCRegion)
+            GC.EndNoGCRegion();
         List<double> writes = WriteTimes(changes);
         Print($"{options.Rate} writes a second, with agents", $"{Spread(writes)}, p99 {Quantile(writes, 0.99) / aloneMs:F2} times");
         Print("from write to light agent", Spread(await followers.Light.DelaysAsync(changes)));
         if (options.RealAgents > 0)
             Print("from write to watcher", Spread(await followers.Watchers.DelaysAsync(changes)));
         Print("cores in use meanwhile", $"server {theirs / took:F2}, benchmark {ours / took:F2}");
+        Print("server's resident memory afterwards", $"{server.ResidentBytes() / 1e6:F0} MB");
         Print("pauses of the benchmark's own collector meanwhile", $"{paused.TotalMilliseconds:F0} ms in {took.TotalSeconds:F1} s");
     }
 

@@ -6,11 +6,11 @@ namespace Praetor.Bench.Fleet;
 internal sealed class FleetOptions
 {
     public const string Usage = """
-        usage: fleet BINARY [--only changes,tls,failover] [--instances 172000] [--services 5000] [--agents 10000] [--views 20]
+        usage: fleet BINARY [--only changes,memory,tls,failover] [--instances 172000] [--services 5000] [--agents 10000] [--views 20]
                             [--real 20] [--watchers 10] [--rounds 10] [--rate 1000] [--seconds 20] [--settle 25]
         """;
 
-    private static readonly string[] s_scenarios = ["changes", "tls", "failover"];
+    private static readonly string[] s_scenarios = ["changes", "memory", "tls", "failover"];
 
     private readonly Dictionary<string, string> _given = new(StringComparer.Ordinal);
 
@@ -34,7 +34,7 @@ internal sealed class FleetOptions
         Rounds = Number("--rounds", 10, 1, 1000);
         Rate = Number("--rate", 1000, 1, 100_000);
         Seconds = Number("--seconds", 20, 1, 600);
-        Settle = TimeSpan.FromSeconds(Number("--settle", 25, 0, 600));
+        Settle = TimeSpan.FromSeconds(Number("--settle", 25, 1, 600));
         if (_given.Count > 0)
             throw new FormatException($"unknown option {_given.Keys.First()}");
     }
@@ -66,7 +66,7 @@ internal sealed class FleetOptions
 
     public int Seconds { get; }
 
-    /// <summary>The pause before each reading of the server's memory.</summary>
+    /// <summary>The pause before each reading of the server's memory, and the length of its rest.</summary>
     public TimeSpan Settle { get; }
 
     private int Number(string name, int byDefault, int least, int most)

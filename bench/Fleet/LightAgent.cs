@@ -1,10 +1,12 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
+using System.Text;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Publishing;
+using Praetor.Transport.Framing;
 using Praetor.Transport.Rpc;
 using Praetor.Transport.Tls;
 
@@ -17,8 +19,9 @@ internal sealed record Resumption(long At, long Bytes);
 internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int firstServer, Arrivals[] views, TlsContext? tls)
 {
     private const int PauseMs = 50;
+    private const int UsualFrameBytes = 1024;
 
-    private static readonly TimeSpan s_callLimit = TimeSpan.FromMilliseconds(2 * Publisher.PulseMs);
+    private static readonly TimeSpan s_dialLimit = TimeSpan.FromSeconds(10);
 
     private readonly TaskCompletionSource _following = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<int> _toFollow = [];
@@ -45,17 +48,19 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
     public async Task RunAsync(CancellationToken stopping)
     {
         var identity = new NodeIdentity(Guid.NewGuid().ToString(), $"light-{address}", "dc1", IsServer: false);
-        var options = new RpcOptions { SourceAddress = address };
-        await using var client = new RpcClient(identity, options, tls, TimeProvider.System, NullLogger.Instance);
+        var dialer = new Dialer(identity, new RpcOptions { SourceAddress = address }, tls, TimeProvider.System);
         while (true)
         {
             long before = Stopwatch.GetTimestamp();
             try
             {
-                await StreamAsync(client, stopping);
+                using DialedConnection connection = await dialer.DialAsync(servers[Server], Lane.Calls, s_dialLimit, stopping);
+                await using CancellationTokenRegistration stop = stopping.Register(connection.Dispose);
+                await StreamAsync(connection.Output);
             }
-            catch (Exception lost) when (lost is ServerCallException or ServerErrorException)
+            catch (Exception lost) when (lost is ServerCallException or IOException or ObjectDisposedException)
             {
+                stopping.ThrowIfCancellationRequested();
                 if (!Following.IsCompleted && Setbacks >= 10)
                     throw new IOException($"a light agent gets no views: {lost.Message}", lost);
             }
@@ -67,18 +72,53 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
         }
     }
 
-    /// <summary>Returns when the server no longer knows the stream.</summary>
-    private async Task StreamAsync(RpcClient client, CancellationToken stopping)
+    private static byte[] FrameOf(ViewCall call)
+    {
+        byte[] body = call.Encode();
+        byte[] header = new byte[FrameHeader.SizeBytes];
+        new FrameHeader(body.Length, FrameType.Call, FrameFlags.None, (byte)ServerMethod.Views, StreamId: 1).Write(header);
+        return [.. header, .. body];
+    }
+
+    /// <summary>Returns the length of the frame that the bytes begin with, as far as it is known.</summary>
+    private static int FrameBytes(ReadOnlySpan<byte> bytes) =>
+        FrameHeader.SizeBytes + (bytes.Length < FrameHeader.SizeBytes ? 0 : HeaderOf(bytes).Length);
+
+    private static FrameHeader HeaderOf(ReadOnlySpan<byte> frame) =>
+        FrameHeader.TryRead(frame, out FrameHeader header) ? header : throw new InvalidDataException("a malformed frame");
+
+    private static ReadOnlyMemory<byte> AnswerIn(ReadOnlyMemory<byte> frame) => HeaderOf(frame.Span) switch
+    {
+        { Type: not FrameType.Answer } => throw new IOException(Encoding.UTF8.GetString(frame.Span[FrameHeader.SizeBytes..])),
+        { Flags: FrameFlags.Compressed } =>
+            CompressedBody.TryDecompress(new ReadOnlySequence<byte>(frame[FrameHeader.SizeBytes..]), int.MaxValue),
+        _ => frame[FrameHeader.SizeBytes..],
+    };
+
+    /// <summary>
+    /// Returns when the server no longer knows the stream. It does without the client of a real agent, whose timers and tasks would take
+    /// the processors from the server.
+    /// </summary>
+    private async Task StreamAsync(Stream connection)
     {
         ulong stream = (ulong)Random.Shared.NextInt64();
-        byte[] waits = new ViewCall(stream) { Waits = true }.Encode();
+        byte[] waits = FrameOf(new ViewCall(stream) { Waits = true });
+        byte[] usual = new byte[UsualFrameBytes];
         _toFollow.UnionWith(Enumerable.Range(0, views.Length));
         long bytes = 0;
         bool hasBegun = false;
         while (true)
         {
-            byte[] call = _toFollow.Count == 0 ? waits : Follow(stream, bytes == 0 ? _index : null).Encode();
-            ReadOnlyMemory<byte> answer = await client.CallAsync(servers[Server], ServerMethod.Views, call, s_callLimit, stopping);
+            await connection.WriteAsync(_toFollow.Count == 0 ? waits : FrameOf(Follow(stream, bytes == 0 ? _index : null)));
+            (byte[] frame, int filled) = (usual, 0);
+            for (int length; filled < (length = FrameBytes(frame.AsSpan(0, filled)));)
+            {
+                if (length > frame.Length)
+                    Array.Resize(ref frame, length);
+                filled += await connection.ReadAsync(frame.AsMemory(filled)) is > 0 and var read ? read : throw new EndOfStreamException();
+            }
+
+            ReadOnlyMemory<byte> answer = AnswerIn(frame.AsMemory(0, filled));
             if (answer.IsEmpty)
                 return;
             long now = Stopwatch.GetTimestamp();
