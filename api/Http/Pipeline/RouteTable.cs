@@ -1,5 +1,7 @@
 using System.Text;
 using Praetor.Core.Acl;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Pipeline;
 
@@ -33,7 +35,20 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
             return Enter(request, Caller.Unrestricted);
         // No cancellation: that of the client costs an allocation, and a call to a server has a time limit.
         ValueTask<Caller> resolving = callers.ResolveAsync(request.Token, CancellationToken.None);
+        if ((Rules.IsLimited || resolving.IsFaulted) && request.Services.IsRecovering)
+            return EnterRecoveredAsync(request, callers, resolving.AsTask());
         return resolving.IsCompletedSuccessfully ? Enter(request, resolving.Result) : EnterLater(request, resolving.AsTask());
+    }
+
+    /// <summary>
+    /// A server that has not applied its log may lack a token, or have its old rights. It waits for a leader and decides then. Routes of
+    /// the agent and the cluster take a token that it has at once, because operators need them to bring a leader about.
+    /// </summary>
+    private async ValueTask EnterRecoveredAsync(ApiRequest request, ICallerResolver callers, Task early)
+    {
+        await early.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await request.Services.Runtime.ReadAsync(ReadConsistency.Stale, request.Aborted).ConfigureAwait(false);
+        await EnterLater(request, callers.ResolveAsync(request.Token, CancellationToken.None).AsTask()).ConfigureAwait(false);
     }
 
     /// <summary>Servers know at once that a token is unknown. Throwing the exception would cost more than the whole request.</summary>

@@ -91,6 +91,11 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             ? (method == ServerMethod.CopyKeys ? KeyStream : HttpStream) is { } answer ? answer(header, body, reply, cancellation) : throw new ServerErrorException((byte)ServerError.NotLeader, "the server is starting")
             : server.TakeStreamAsync(from, method, header, body, reply, cancellation);
 
+    /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>
+    private bool HasNoState => !server.HasHadLeader && server.LeaderId is null;
+
+    private static ServerErrorException NoLeader() => new((byte)ServerError.NotLeader, new NoLeaderException().Message);
+
     private ValueTask<ReadOnlyMemory<byte>> DispatchAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) => method switch
     {
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
@@ -99,6 +104,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
+        ServerMethod.Dns when HasNoState => throw NoLeader(),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.Views => Views?.AnswerAsync(from.Id, request, cancellation) ?? ForwardAsync(null, request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
@@ -123,6 +129,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     {
         try
         {
+            if (callers is not null)
+                await server.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);
             return call.Method switch
             {
                 ServerMethod.ReadNode => await ReadNodeAsync(call, cancellation).ConfigureAwait(false),
@@ -179,6 +187,9 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         // Questions from other datacenters are not passed on.
         if (AskPrimary is not null && elsewhere is null && !tokens.Has(secret))
             return (await AskPrimary(secret).ConfigureAwait(false)).Encode();
+        if (HasNoState)
+            throw NoLeader();
+        await server.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);
         TokenAnswer answer = tokens.Find(secret, elsewhere);
         if (answer.Token is null)
         {

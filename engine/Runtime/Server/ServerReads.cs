@@ -19,10 +19,16 @@ internal sealed class ServerReads
     private readonly ReadGate _gate;
     private readonly RequestCoalescer<ReadConsistency, long> _askDefault;
     private readonly RequestCoalescer<ReadConsistency, long> _askConsistent;
+    private readonly long _recoveredIndex;
     private volatile bool _hasHeardOfLeader;
 
-    public ServerReads(ConsensusView consensus, LeaderClient leader, RaftLoop raftLoop)
+    /// <summary>The state was once as new as a leader's. That may be below the recovered index, since a leader can cut the log.</summary>
+    private volatile bool _wasConfirmed;
+
+    /// <summary>Creates the reads of a server whose log ended at <paramref name="recoveredIndex"/> when it started.</summary>
+    public ServerReads(ConsensusView consensus, LeaderClient leader, RaftLoop raftLoop, long recoveredIndex)
     {
+        _recoveredIndex = recoveredIndex;
         _consensus = consensus;
         _leader = leader;
         _raftLoop = raftLoop;
@@ -35,7 +41,7 @@ internal sealed class ServerReads
     public bool IsFresh => MayReadAtOnce(ReadConsistency.Default);
 
     /// <inheritdoc cref="ServerRuntime.HasHadLeader"/>
-    public bool HasHadLeader => _hasHeardOfLeader;
+    public bool HasHadLeader => _wasConfirmed || (_hasHeardOfLeader && _consensus.Root.Index >= _recoveredIndex);
 
     /// <summary>Updates the facts about consensus after each Raft turn. Called by the Raft loop.</summary>
     public void Publish(in ReadFacts known)
@@ -49,8 +55,8 @@ internal sealed class ServerReads
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation)
     {
         _consensus.ThrowIfStopped();
-        // A server that has never had a leader may be new and empty. It must not answer even stale reads (gossip-raft 8).
-        if (consistency == ReadConsistency.Stale && _hasHeardOfLeader)
+        // Before its first leader, a server's state is empty, or that of an old snapshot. It must not answer (gossip-raft 8).
+        if (consistency == ReadConsistency.Stale && HasHadLeader)
             return ValueTask.FromResult(_consensus.Root);
         return MayReadAtOnce(consistency) ? ValueTask.FromResult(_consensus.Root) : ReadConfirmedAsync(consistency, cancellation);
     }
@@ -74,6 +80,7 @@ internal sealed class ServerReads
                 if (_gate.IndexAsync(consistency, _raftLoop.NowMs) is { } index
                     && await _consensus.WaitUntilAppliedAsync(await index.WaitAsync(cancellation).ConfigureAwait(false), hold, cancellation).ConfigureAwait(false))
                 {
+                    _wasConfirmed = true;
                     _consensus.Meters?.ConsistentRead.Record(ServerMeters.Since(begun));
                     return _consensus.Root;
                 }

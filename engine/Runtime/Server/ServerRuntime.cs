@@ -89,7 +89,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
         _leader = new LeaderClient(_consensus, calls, options, time);
         _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
-        _reads = new ServerReads(_consensus, _leader, _raftLoop);
+        _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
         _archives = new ArchiveJobs(_consensus, _writes, _apply, stores.Heap, options.Datacenter, time, _logger);
         _ = _stopping.Token.UnsafeRegister(static signal => ((ChangeSignal)signal!).Raise(), _consensus.Applied);
@@ -257,7 +257,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// </summary>
     public bool IsFresh => _reads.IsFresh;
 
-    /// <summary>True if this server has known a leader since its start.</summary>
+    /// <summary>True if this server has known a leader since its start, and has applied the log that it started with.</summary>
     public bool HasHadLeader => _reads.HasHadLeader;
 
     /// <summary>Keeps the values of a root that was just read in the heap, until disposed.</summary>
