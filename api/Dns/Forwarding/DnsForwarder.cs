@@ -10,6 +10,7 @@ using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Ports;
+using Praetor.Core.Views;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Views;
 
@@ -34,7 +35,7 @@ public sealed class DnsForwarder : IDnsListener
     private readonly DeferredAnswers _answers;
     private readonly LastReplies _last;
     private readonly ServerQuestions _questions;
-    private readonly ServiceViews? _views;
+    private readonly DnsViews? _views;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _room = new(MaxUnderWay);
@@ -55,7 +56,7 @@ public sealed class DnsForwarder : IDnsListener
         _last = new LastReplies(_backend, callerOf);
         _questions = new ServerQuestions(CallAsync, _last, time);
         _responders = new ResponderPool(_backend, options.Seed);
-        _views = views is null ? null : new ServiceViews(views, _backend, _responders, _last);
+        _views = views is null ? null : new DnsViews(views, _backend, _responders, _last);
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
         _servers = servers;
@@ -169,20 +170,20 @@ public sealed class DnsForwarder : IDnsListener
     {
         long begun = _backend.Meters?.Begin() ?? 0;
         (ZoneKind Zone, RecordType Type) asked;
-        string service;
+        ViewTopic? topic;
         using (LentResponder lent = _responders.Take())
         {
             if (lent.Responder.TryAnswerWithoutState(packet.Span, asker.Transport, lent.Buffer, out int length))
                 return lent.Keep(length, IDnsAnswers.LengthBytes);
-            (asked, service) = (lent.Responder.Asked, asker.Reader is null ? lent.Responder.AskedService : "");
+            (asked, topic) = (lent.Responder.Asked, asker.Reader is null ? lent.Responder.AskedTopic : null);
         }
 
         asker = asker with { Token = _options.Token() };
-        ViewQuestion? viewed = service.Length > 0 ? _views?.Find(service, packet.Span, asker, resolved) : null;
+        ViewQuestion? viewed = topic is null ? null : _views?.Find(topic.Value, packet.Span, asker, resolved);
         PooledReply reply = await _questions.AskAsync(packet, asker, resolved, cancellation, viewed).ConfigureAwait(false)
             ?? Fail(packet.Span, asker.Transport);
-        if (service.Length > 0 && ServiceViews.HasCode(reply, ResponseCode.NameError))
-            _views?.NoteAbsence(asker.Token ?? "");
+        if (topic is not null && DnsViews.HasCode(reply, ResponseCode.NameError))
+            _views?.NoteAbsence(topic.Value, asker.Token ?? "");
         if (reply.Array is not null)
             _backend.Meters?.Answered(begun, asked.Zone, asked.Type);
         return reply;

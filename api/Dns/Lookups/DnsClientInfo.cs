@@ -42,12 +42,12 @@ internal readonly record struct LateAsker(DnsTransport Transport, byte[] Address
 /// <param name="Fresh">A state at least as new as the leader's; null if the leader was not asked.</param>
 /// <param name="Elsewhere">Result of a prepared query in other datacenters; null if they were not asked.</param>
 /// <param name="IsLeaderSilent">True if the leader was asked, and did not answer in time.</param>
-/// <param name="Service">All that a client agent has for the answer; null on a server.</param>
+/// <param name="View">All that a client agent has for the answer; null on a server.</param>
 public readonly record struct ResolvedInputs(
-    ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ServiceState? Service = null);
+    ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null);
 
-/// <summary>A client agent's view of the service in a question.</summary>
-/// <param name="Root">A state with only the rows of that service.</param>
+/// <summary>A client agent's view of the service or node in a question.</summary>
+/// <param name="Root">A state with only the rows of that view.</param>
 /// <param name="Rights">Rights of the DNS token, as a server has decided them.</param>
 /// <param name="LastKnownAge">Its age while no server answers (dns 10.1); otherwise null.</param>
-public sealed record ServiceState(StateRoot Root, Authorizer Rights, TimeSpan? LastKnownAge);
+public sealed record ViewedState(StateRoot Root, Authorizer Rights, TimeSpan? LastKnownAge);

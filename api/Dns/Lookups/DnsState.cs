@@ -21,7 +21,7 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
     /// <summary>Time since the last contact with a leader.</summary>
     public Func<TimeSpan> SinceLeader { get; init; } = static () => TimeSpan.Zero;
 
-    /// <summary>False until the first contact with a leader after the start. The age of the state is unknown until then.</summary>
+    /// <summary>False after the start until a leader is known and the log is applied. The age of the state is unknown until then.</summary>
     public Func<bool> HasHadLeader { get; init; } = static () => true;
 
     /// <summary>Answers questions about other datacenters; null if there are none.</summary>

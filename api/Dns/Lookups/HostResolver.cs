@@ -43,7 +43,7 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
         // A peer means its own catalog. It could also make one question cost a large lookup for each of its instances.
         if (isImported)
             return;
-        if (scope.HasOneService)
+        if (scope.IsOfView)
         {
             scope.LacksRows = true;
             return;

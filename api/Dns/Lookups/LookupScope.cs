@@ -65,8 +65,8 @@ public sealed class LookupScope
     /// <summary>Hosts that must be resolved before answering: names in wire format and lower case.</summary>
     public List<byte[]> Wanted { get; } = [];
 
-    /// <summary>True if the root has only the rows of the service in the question.</summary>
-    public bool HasOneService { get; set; }
+    /// <summary>True if the root has only the rows of the service or node in the question.</summary>
+    public bool IsOfView { get; set; }
 
     /// <summary>Set by a lookup that needs more than these rows.</summary>
     public bool LacksRows { get; set; }

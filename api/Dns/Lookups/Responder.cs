@@ -5,7 +5,9 @@ using Praetor.Api.Dns.Wire;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
+using Praetor.Core.Views;
 
 namespace Praetor.Api.Dns.Lookups;
 
@@ -30,7 +32,7 @@ public sealed class Responder
     /// <summary>Result of <see cref="Answer"/>: run <see cref="WantedQuery"/> in other datacenters first.</summary>
     public const int NeedsFailover = -5;
 
-    /// <summary>Result of <see cref="Answer"/>: the answer needs more than <see cref="ResolvedInputs.Service"/>.</summary>
+    /// <summary>Result of <see cref="Answer"/>: the answer needs more than <see cref="ResolvedInputs.View"/>.</summary>
     public const int NeedsServer = -6;
 
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
@@ -83,12 +85,15 @@ public sealed class Responder
     /// <summary>Zone and type of the last question.</summary>
     internal (ZoneKind Zone, RecordType Type) Asked => (_question.Parts.Zone, _question.Type);
 
-    /// <summary>The local service whose instances the last question asks for; empty if it asks for anything else.</summary>
-    internal string AskedService =>
-        _question is { Parts: { Zone: ZoneKind.Catalog, Kind: NameKind.Service, Peer.IsEmpty: true }, Type: not RecordType.Axfr }
-        && !IsAboutDomain && _question.IsLocal(_backend.Zone) && ParentName.Parse(_question.LowerName, _question.Parts) is null
-            ? _question.Text(_question.Parts.Subject, stackalloc char[DnsLimits.NameChars]).ToString()
-            : "";
+    /// <summary>The local service or node that the last question asks for; null if it asks for anything else.</summary>
+    internal ViewTopic? AskedTopic =>
+        _question is { Parts: { Zone: ZoneKind.Catalog, Kind: NameKind.Service or NameKind.Node, Peer.IsEmpty: true } }
+        && _question.Type != RecordType.Axfr && !IsAboutDomain && _question.IsLocal(_backend.Zone)
+        && ParentName.Parse(_question.LowerName, _question.Parts) is null && AskedName is { Length: > 0 } name
+            ? ViewTopic.Named(_question.Parts.Kind == NameKind.Node ? ViewKind.Node : ViewKind.Service, name)
+            : null;
+
+    private string AskedName => _question.Text(_question.Parts.Subject, stackalloc char[DnsLimits.NameChars]).ToString();
 
     /// <summary>Answers a packet. An exception is logged and becomes SERVFAIL.</summary>
     /// <param name="packet">The request; any bytes.</param>
@@ -104,7 +109,7 @@ public sealed class Responder
             return early;
 
         // A client agent counts its queries itself, since one may take several attempts.
-        long begun = gathered.Service is null ? _backend.Meters?.Begin() ?? 0 : 0;
+        long begun = gathered.View is null ? _backend.Meters?.Begin() ?? 0 : 0;
         _missing = 0;
         _isLastKnown = false;
         _scope?.FailedQuery = null;
@@ -128,7 +133,7 @@ public sealed class Responder
         int length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, asker.Transport, reply);
         if (_isLastKnown && _reply.Code == ResponseCode.NoError)
             _backend.MarkLastKnown(reply[..length], request.Question.Length, "leader", _backend.State.SinceLeader());
-        if (gathered.Service?.LastKnownAge is { } age && _reply.Code == ResponseCode.NoError)
+        if (gathered.View?.LastKnownAge is { } age && _reply.Code == ResponseCode.NoError)
             _backend.MarkLastKnown(reply[..length], request.Question.Length, "server", age);
         if (_encoder.Kept < _reply.Answers.Count && _backend.Logger.IsEnabled(LogLevel.Debug))
             DnsLog.Truncated(_backend.Logger, asker.Transport.ToString(), NameText.ToText(request.Name), _encoder.Kept, _reply.Answers.Count, length);
@@ -236,9 +241,9 @@ public sealed class Responder
         }
 
         LookupScope scope = PrepareScope(settings, request.Edns, asker, gathered);
-        if (gathered.Service is { } service)
+        if (gathered.View is { } view)
         {
-            FillService(scope, service);
+            FillFromView(scope, view);
             return;
         }
 
@@ -316,20 +321,24 @@ public sealed class Responder
         Conclude(scope, isAbsent && IsParentName(asker) ? LookupOutcome.NoData : outcome);
     }
 
-    /// <summary>Answers a question that has an <see cref="AskedService"/> from the rows of that service.</summary>
-    private void FillService(LookupScope scope, ServiceState service)
+    /// <summary>Answers a question that has an <see cref="AskedTopic"/> from the rows of that topic.</summary>
+    private void FillFromView(LookupScope scope, ViewedState view)
     {
-        scope.See(service.Root, service.Rights);
+        scope.See(view.Root, view.Rights);
         LookupOutcome outcome = _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0);
         bool isAbsent = outcome == LookupOutcome.NotFound;
-        if (scope.LacksRows || (isAbsent && QueryLookup.FailsOver(scope, _question)))
+        if (scope.LacksRows || (isAbsent && MayBeFoundElsewhere(scope)))
             _missing = NeedsServer;
         else
-            Conclude(scope, isAbsent && service.LastKnownAge is not null ? LookupOutcome.Uncertain : outcome);
+            Conclude(scope, isAbsent && view.LastKnownAge is not null ? LookupOutcome.Uncertain : outcome);
     }
 
+    /// <summary>A server also looks for a node by its id, and for a service in other datacenters.</summary>
+    private bool MayBeFoundElsewhere(LookupScope scope) =>
+        _question.Parts.Kind == NameKind.Node ? NodeIds.MayBePrefix(AskedName) : QueryLookup.FailsOver(scope, _question);
+
     /// <summary>Only a server in contact with a leader knows that a name does not exist, and a view that it feeds.</summary>
-    private bool IsAbsenceCertain => !_isLastKnown && (_scope!.HasOneService || _backend.State.KnowsLeader);
+    private bool IsAbsenceCertain => !_isLastKnown && (_scope!.IsOfView || _backend.State.KnowsLeader);
 
     private bool IsParentName(in DnsClientInfo asker)
     {
@@ -404,7 +413,9 @@ public sealed class Responder
         DnsState state = _backend.State;
         TimeSpan age = state.SinceLeader();
         bool isTooOld = age > settings.Options.MaxStale;
-        if (settings.Options.AllowStale && !isTooOld && _question.Parts.Kind != NameKind.Virtual)
+        // A server that has just started may know the leader before it has applied its log.
+        bool isCatchingUp = !state.HasHadLeader() && state.KnowsLeader;
+        if (settings.Options.AllowStale && !isTooOld && !isCatchingUp && _question.Parts.Kind != NameKind.Virtual)
         {
             if (age > s_staleAge)
                 _backend.Meters?.AnsweredStale();
@@ -426,7 +437,7 @@ public sealed class Responder
         _scope.Resolved = gathered.Hosts;
         _scope.FoundElsewhere = gathered.Elsewhere;
         _scope.Wanted.Clear();
-        (_scope.HasOneService, _scope.LacksRows) = (gathered.Service is not null, false);
+        (_scope.IsOfView, _scope.LacksRows) = (gathered.View is not null, false);
         _scope.HasEdns = edns.Present;
         _scope.Agent = asker.Agent ?? _backend.Agent;
         _scope.Reader = ReaderOf(asker);

@@ -26,7 +26,7 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
     private IReadOnlyList<WatchTopic> TopicsOfNode(StateRoot root)
     {
         if (root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix) is not { } node)
-            return MayBeIdPrefix(nodeOrIdPrefix) ? [WatchTopic.Table(WatchTable.Nodes)] : [];
+            return NodeIds.MayBePrefix(nodeOrIdPrefix) ? [WatchTopic.Table(WatchTable.Nodes)] : [];
         return string.Equals(node.Name, nodeOrIdPrefix, StringComparison.OrdinalIgnoreCase) ? [] : [TopicOf(node.Name)];
     }
 
@@ -34,9 +34,6 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
         root.Catalog.NodeIndexWithoutChecks(root.Catalog.FindNodeByNameOrId(nodeOrIdPrefix)?.Name ?? nodeOrIdPrefix), IsMerged ? CentralConfigRead.IndexOf(root) : 0);
 
     private static WatchTopic TopicOf(string node) => WatchTopic.Named(WatchKind.NodeWithoutChecks, node);
-
-    /// <summary>True if a name may stand for the id of a node.</summary>
-    public static bool MayBeIdPrefix(string name) => name.Length >= 2 && name.All(static c => char.IsAsciiHexDigit(c) || c == '-');
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {

@@ -1,7 +1,7 @@
 using System.Text;
-using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.Views;
 
 namespace Praetor.Api.Http.Views;
@@ -39,6 +39,8 @@ internal static class RequestTopics
         "/v1/health/checks/" => new(Service, ["node-meta", "filter"]),
         "/v1/health/connect/" => new(Endpoints, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
         "/v1/health/ingress/" => new(Ingress, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
+        "/v1/catalog/connect/" => new(Endpoints, ["tag", "node-meta", "filter"], IsCacheable: true),
+        "/v1/catalog/nodes" => new(static _ => new ViewTopic(ViewKind.Nodes, ""), ["node-meta"]),
         "/v1/catalog/services" => new(static _ => new ViewTopic(ViewKind.ServiceTags, ""), [], IsCacheable: true),
         "/v1/health/node/" => new(static request => Named(ViewKind.NodeChecks, request), ["filter"]),
         "/v1/catalog/node/" or "/v1/catalog/node-services/" => new(NodeServices, ["filter"]),
@@ -63,7 +65,7 @@ internal static class RequestTopics
     private static ViewTopic? InMesh(ViewKind kind, ApiRequest request) => Ascii.IsValid(request.Tail) ? Named(kind, request) : null;
 
     private static ViewTopic? NodeServices(ApiRequest request) =>
-        NodeServicesQuery.MayBeIdPrefix(request.Tail) ? null : Named(ViewKind.NodeServices, request);
+        NodeIds.MayBePrefix(request.Tail) ? null : Named(ViewKind.NodeServices, request);
 
     private static ViewTopic? Entries(ApiRequest request) => request.Tail.Split('/', 2) is var parts && EntryKinds.Find(parts[0]) is null
         ? null

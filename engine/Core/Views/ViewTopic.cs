@@ -40,6 +40,15 @@ public enum ViewKind : byte
 
     /// <summary>The names of all services.</summary>
     ServiceNames = 12,
+
+    /// <summary>One node, without services and checks.</summary>
+    Node = 13,
+
+    /// <summary>All nodes, without services and checks.</summary>
+    Nodes = 14,
+
+    /// <summary>The names of all nodes.</summary>
+    NodeNames = 15,
 }
 
 /// <summary>The subject of a view.</summary>

@@ -36,6 +36,8 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
         "/v1/health/node/n0", "/v1/health/node/N2?filter=Status==passing", "/v1/catalog/node/n1", "/v1/catalog/node-services/n0?pretty",
         "/v1/config/service-defaults", "/v1/config/terminating-gateway", "/v1/config/service-defaults/WEB",
         "/v1/config/service-defaults?filter=Name==api", "/v1/config/ingress-gateway?filter=Name==a", "/v1/connect/ca/roots?pem=true",
+        "/v1/catalog/nodes", "/v1/catalog/nodes?node-meta=rack:1", "/v1/catalog/connect/web", "/v1/catalog/connect/API?node-meta=rack:0",
+        "/v1/catalog/connect/web?tag=a&filter=ServicePort==81",
     ];
 
     private static readonly string[] s_services = ["web", "api", "Web", "web-proxy", "api-proxy", "exit0", "exit1", "door0", "door1"];
@@ -68,6 +70,9 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
     [Theory]
     [InlineData("/v1/health/connect/k1", Register,
         "{'Node':'k1','Address':'h','Service':{'Service':'p','Kind':'connect-proxy','Port':8#,'Proxy':{'DestinationServiceName':'k1'}}}")]
+    [InlineData("/v1/catalog/connect/k0", Register,
+        "{'Node':'k0','Address':'h','Service':{'Service':'p','Kind':'connect-proxy','Port':8#,'Proxy':{'DestinationServiceName':'k0'}}}")]
+    [InlineData("/v1/catalog/nodes", Register, "{'Node':'k11','Address':'h#'}")]
     [InlineData("/v1/catalog/services", Register, "{'Node':'k2','Address':'h','Service':{'Service':'k2','Tags':['#']}}")]
     [InlineData("/v1/health/node/k3", Register, "{'Node':'k3','Address':'h','Check':{'Name':'c','Output':'#'}}")]
     [InlineData("/v1/catalog/node/k4", Register, "{'Node':'k4','Address':'h#'}")]
@@ -121,6 +126,7 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
     [InlineData(ViewKind.Endpoints, "web", "web-proxy")]
     [InlineData(ViewKind.Ingress, "web", "door0")]
     [InlineData(ViewKind.ServiceTags, "", "web-proxy")]
+    [InlineData(ViewKind.Nodes, "", "n0")]
     [InlineData(ViewKind.NodeServices, "n0", "web-proxy")]
     [InlineData(ViewKind.NodeChecks, "n0", "web-proxy")]
     [InlineData(ViewKind.ConfigEntries, "ingress-gateway", "door0")]

@@ -5,6 +5,9 @@ public static class NodeIds
 {
     private const int UuidChars = 36;
 
+    /// <summary>True if a name may stand for the id of a node.</summary>
+    public static bool MayBePrefix(string name) => name.Length >= 2 && name.All(static c => char.IsAsciiHexDigit(c) || c == '-');
+
     /// <summary>Returns the error in an id, which clients see after <c>Bad node ID: </c>; null if it is a UUID.</summary>
     public static string? Error(string id)
     {

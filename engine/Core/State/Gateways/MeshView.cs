@@ -17,10 +17,12 @@ public readonly record struct MeshView(ServiceView View, IReadOnlyList<string> G
     public static bool HasTerminatingGateways(StateRoot root) => !root.ConfigEntries.TerminatingGateways.IsEmpty;
 
     /// <summary>Finds the proxies and native instances of a service, and the terminating gateways that lead to it.</summary>
-    public static MeshView Endpoints(StateRoot root, string service)
+    public static MeshView Endpoints(StateRoot root, string service) => Endpoints(root, service, root.Catalog.EndpointsOf(service));
+
+    /// <summary>Adds the terminating gateways that lead to a service to the given endpoints of its own.</summary>
+    internal static MeshView Endpoints(StateRoot root, string service, ServiceView own)
     {
         GatewayLinks links = root.ConfigEntries.TerminatingGateways;
-        ServiceView own = root.Catalog.EndpointsOf(service);
         if (links.IsEmpty)
             return new MeshView(own, [], links.Index);
         long changed = links.Index;

@@ -44,11 +44,38 @@ internal abstract class CatalogTopic : TopicKind
     public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables) =>
         head is { Index: > 0, HasHidden: false } ? built : built with { Catalog = built.Catalog.With(tables.Catalog) };
 
+    /// <summary>The rights that select rows which depend on nodes only.</summary>
+    protected static Authorizer RightsToNodes(ViewRights rights) =>
+        rights.Caller.Authorizer.NodeReadAll ? Authorizer.Everything : rights.Caller.Authorizer;
+
+    /// <summary>Returns the node with a name, or all if that is null.</summary>
+    protected static IEnumerable<NodeRecord> NodesOf(StateRoot root, string? name) =>
+        name is null ? root.Catalog.Nodes() : root.Catalog.FindNode(name) is { } node ? [node] : [];
+
+    /// <summary>Adds the node that a view is about. A hidden one refuses the view, whose head would have its index.</summary>
+    protected static bool TryAddNode(StateRoot root, string name, RowList rows)
+    {
+        if (root.Catalog.FindNode(name) is not { } node)
+            return false;
+        if (!rows.Viewer.Sees(node))
+        {
+            rows.Refusal = ViewEnd.Rights;
+            return false;
+        }
+
+        Add(rows, node);
+        return true;
+    }
+
     protected static void Add(RowList rows, NodeRecord node) => rows.Add("n" + CatalogKey.Lower(node.Name), node);
 
     protected static void Add(RowList rows, ServiceRecord service) => rows.Add(KeyOf('s', service.Node, service.Id), service);
 
     protected static void Add(RowList rows, CheckRecord check) => rows.Add(KeyOf('c', check.Node, check.CheckId), check);
+
+    /// <summary>Returns the checks of an instance's node, then its own.</summary>
+    protected static IEnumerable<CheckRecord> ChecksOf(CatalogTables catalog, ServiceRecord service) =>
+        catalog.ChecksOfInstance(service.Node, "").Concat(service.Id.Length > 0 ? catalog.ChecksOfInstance(service.Node, service.Id) : []);
 
     /// <summary>Returns an open batch with these rows.</summary>
     protected static CatalogBatch BatchOf(IEnumerable<KeyValuePair<string, object>> rows)

@@ -15,7 +15,8 @@ namespace Praetor.Core.Views.Topics;
 
 /// <summary>
 /// The instances that accept calls to a service. They depend on entries that the token may not read, so the server computes the
-/// <see cref="MeshView"/>. A row is an instance with its node and checks, and one more has the indexes. It has no parts.
+/// <see cref="MeshView"/>. A row is an instance with its node and checks, and one more has the indexes. A part is that row, or the
+/// service's own endpoints on one node. A change that concerns gateways compares all rows.
 /// </summary>
 internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 {
@@ -51,17 +52,13 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         }
 
         (CatalogTables was, CatalogTables now) = (before.Catalog, after.Catalog);
-        if (!isIngress || leadsToAll)
-        {
-            foreach (IndexDifference<ServiceGroup> group in OrderedIndexDifference.Between(was.Endpoints.Groups, now.Endpoints.Groups))
-                Add((group.After ?? group.Before)!.Name);
-        }
-
+        FindChangedEndpoints(was, now, leadsToAll, changed);
         if (links.IsEmpty)
             return;
-        foreach (string service in now.ServicesChangedSince(was))
+        foreach (IndexDifference<ServiceGroup> group in OrderedIndexDifference.Between(was.ByName.Groups, now.ByName.Groups))
         {
-            if (!isIngress && leadsToAll)
+            string service = (group.After ?? group.Before)!.Name;
+            if (!isIngress && leadsToAll && DiffersWithoutChecks(group))
                 Add(service);
             if (after.ConfigEntries.Find(GatewayKind, service) is null)
                 continue;
@@ -71,7 +68,11 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         }
 
         foreach ((_, VirtualIp? old, VirtualIp? ip) in OrderedIndexDifference.Between(was.VirtualIps.ByService, now.VirtualIps.ByService))
-            Add((ip ?? old)!.Service);
+        {
+            // The count of its uses changes with each proxy.
+            if ((old?.Service, old?.Number) != (ip?.Service, ip?.Number))
+                Add((ip ?? old)!.Service);
+        }
 
         bool Differs(string kind) => before.ConfigEntries.IndexOf(kind) != after.ConfigEntries.IndexOf(kind);
 
@@ -80,25 +81,22 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     public override ViewHead HeadOf(StateRoot root, string name)
     {
-        MeshView found = Find(root, name, default);
-        return new ViewHead(Math.Max(found.View.Index, found.LinksIndex));
+        MeshView found = FindGateways(root, name, default);
+        return new ViewHead(Math.Max(found.View.Index, found.LinksIndex), Math.Max(found.View.IndexWithoutChecks, found.LinksIndex));
     }
 
     public override void AddRows(StateRoot root, string name, string? part, RowList rows)
     {
-        rows.Add(SummaryKey, SummaryOf(root, name));
+        if (part is null or SummaryKey)
+            rows.Add(SummaryKey, SummaryOf(root, name));
+        if (!isIngress && part != SummaryKey)
+            AddEndpoints(root.Catalog, part is null ? CatalogKey.Below(name) : CatalogKey.Below(name, part), rows);
+        if (part is not null)
+            return;
         StateRoot visible = root.VisibleTo(rows.Viewer.Rights);
-        MeshView found = Find(visible, name);
-        int ownCount = isIngress ? 0 : visible.Catalog.EndpointsOf(name).Instances.Length;
+        foreach (ServiceInstance gateway in FindGateways(visible, name).View.Instances)
+            rows.Add(KeyOf($"g{gateway.Service.Name.ToUpperInvariant()}\0", gateway.Service), gateway);
         rows.Shows(visible.Viewer?.HasHidden != true);
-        ServiceInstance[] instances = found.View.Instances;
-        for (int i = 0; i < instances.Length; i++)
-        {
-            // Keys sort as the instances do: the service's own endpoints, then gateway by gateway.
-            ServiceRecord service = instances[i].Service;
-            string group = i < ownCount ? "e" : $"g{service.Name.ToUpperInvariant()}\0";
-            rows.Add(group + Encoding.Latin1.GetString(CatalogKey.Of(service.Node, service.Id)), instances[i]);
-        }
     }
 
     /// <summary>A gateway's record with the virtual address of the service is a new object each time.</summary>
@@ -112,6 +110,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         if (row is Summary summary)
         {
             writer.Int(summary.Index);
+            writer.Int(summary.IndexWithoutChecks);
             writer.Byte((byte)summary.OfInstances);
             writer.Byte((byte)summary.OfLinks);
             writer.Text(summary.Gateways);
@@ -126,7 +125,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
     }
 
     public override object Read(string key, ref FieldReader reader) => key == SummaryKey
-        ? new Summary(reader.Index(), (Missing)reader.Byte(), (Missing)reader.Byte(), reader.Text())
+        ? new Summary(reader.Index(), reader.Index(), (Missing)reader.Byte(), (Missing)reader.Byte(), reader.Text())
         : new ServiceInstance(
             (NodeRecord)base.Read("n", ref reader),
             (ServiceRecord)base.Read("s", ref reader),
@@ -134,7 +133,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
     {
-        var summary = new Summary(0, Missing.None, Missing.None, "");
+        var summary = new Summary(0, 0, Missing.None, Missing.None, "");
         var instances = new List<ServiceInstance>();
         foreach ((_, object row) in rows)
         {
@@ -144,23 +143,44 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
                 summary = (Summary)row;
         }
 
-        return StateRoot.Empty with { Computed = Tuple.Create(summary, new ServiceView(summary.Index, summary.Index, [.. instances])) };
+        // The head keeps the highest indexes of all servers. If the two are equal, the index of the links brings them into an answer.
+        long index = head.Index > head.IndexWithoutChecks ? head.Index : summary.Index;
+        var view = new ServiceView(index, summary.IndexWithoutChecks, [.. instances]);
+        return StateRoot.Empty with { Computed = Tuple.Create(summary, view) };
     }
 
     public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables)
     {
         (Summary summary, ServiceView view) = (Tuple<Summary, ServiceView>)built.Computed!;
         CatalogTables nothing = CatalogTables.Empty.With(tables.Catalog);
-        if (IndexOf(summary.OfInstances) is var index && index > view.Index)
-            view = new ServiceView(index, index, view.Instances);
-        return built with { Computed = new MeshView(view, [summary.Gateways], Math.Max(head.Index, IndexOf(summary.OfLinks))) };
+        if (IndexOf(summary.OfInstances) is var index && index > view.IndexWithoutChecks)
+            view = new ServiceView(Math.Max(index, view.Index), index, view.Instances);
+        long linksIndex = Math.Max(head.IndexWithoutChecks, IndexOf(summary.OfLinks));
+        return built with { Computed = new MeshView(view, [summary.Gateways], linksIndex) };
 
         long IndexOf(Missing missing) => Math.Max(
             (missing & Missing.Service) == 0 ? 0 : nothing.Service("").Index,
             (missing & Missing.Endpoints) == 0 ? 0 : nothing.EndpointsOf("").Index);
     }
 
-    public override WatchTopic[] WatchTopicsOf(string name) => [WatchTopic.Named(WatchKind.Endpoints, name)];
+    public override WatchTopic[] WatchTopicsOf(string name) =>
+        [WatchTopic.Named(WatchKind.Endpoints, name), WatchTopic.Named(WatchKind.EndpointsWithoutChecks, name)];
+
+    private static bool DiffersWithoutChecks(IndexDifference<ServiceGroup> group) =>
+        group.Before?.IndexWithoutChecks != group.After?.IndexWithoutChecks;
+
+    /// <summary>Keys sort as the instances do: the service's own endpoints, then gateway by gateway.</summary>
+    private static string KeyOf(string group, ServiceRecord service) =>
+        group + Encoding.Latin1.GetString(CatalogKey.Of(service.Node, service.Id));
+
+    private static void AddEndpoints(CatalogTables catalog, byte[] below, RowList rows)
+    {
+        foreach ((_, ServiceRecord service) in catalog.Endpoints.Members.Scan(below))
+        {
+            if (rows.Shows(rows.Viewer.Sees(service)) && catalog.FindNode(service.Node) is { } node)
+                rows.Add(KeyOf("e", service), new ServiceInstance(node, service, [.. ChecksOf(catalog, service)]));
+        }
+    }
 
     private static bool Includes(IReadOnlyList<GatewayLink> links, string gateway)
     {
@@ -173,15 +193,37 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         return false;
     }
 
+    /// <summary>Ingress gateways depend on the endpoints of a service only through a wildcard, and never on their checks.</summary>
+    private void FindChangedEndpoints(CatalogTables was, CatalogTables now, bool leadsToAll, IChangedTopics changed)
+    {
+        if (ReferenceEquals(was.Endpoints, now.Endpoints) || (isIngress && !leadsToAll))
+            return;
+        foreach (IndexDifference<ServiceGroup> group in OrderedIndexDifference.Between(was.Endpoints.Groups, now.Endpoints.Groups))
+        {
+            if (!isIngress || DiffersWithoutChecks(group))
+                changed.AddRows(CatalogKey.Lower((group.After ?? group.Before)!.Name), isIngress ? null : SummaryKey);
+        }
+
+        if (!isIngress)
+            CatalogChanges.FindInstances(was, now, AddPart, onCheck: null);
+
+        void AddPart(ServiceRecord service)
+        {
+            if (service.MeshDestination is { } destination)
+                changed.AddRows(CatalogKey.Lower(destination), CatalogKey.Lower(service.Node));
+        }
+    }
+
     /// <summary>Finds out which indexes of tables count by making each the highest of all. What is hidden counts, too.</summary>
     private Summary SummaryOf(StateRoot root, string name)
     {
-        MeshView own = Find(root, name, default);
-        MeshView service = Find(root, name, default(CatalogIndexes) with { ServiceVanished = long.MaxValue });
-        MeshView endpoints = Find(root, name, default(CatalogIndexes) with { EndpointsVanished = long.MaxValue });
+        MeshView own = FindGateways(root, name, default);
+        MeshView service = FindGateways(root, name, default(CatalogIndexes) with { ServiceVanished = long.MaxValue });
+        MeshView endpoints = FindGateways(root, name, default(CatalogIndexes) with { EndpointsVanished = long.MaxValue });
         IEnumerable<EntryRecord> gateways = own.Gateways.Select(gateway => root.ConfigEntries.Find(GatewayKind, gateway)!);
         return new Summary(
             own.View.Index,
+            own.View.IndexWithoutChecks,
             MissingOf(service.View.Index, endpoints.View.Index),
             MissingOf(service.LinksIndex, endpoints.LinksIndex),
             string.Join('/', gateways.Select(static entry => entry.CreateIndex.ToString(CultureInfo.InvariantCulture))));
@@ -191,15 +233,21 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
             | (ofEndpoints == long.MaxValue ? Missing.Endpoints : Missing.None);
     }
 
-    private MeshView Find(StateRoot root, string name, CatalogIndexes tables) =>
-        Find(root with { Catalog = root.Catalog.With(tables) }, name);
+    private MeshView FindGateways(StateRoot root, string name, CatalogIndexes tables) =>
+        FindGateways(root with { Catalog = root.Catalog.With(tables) }, name);
 
-    private MeshView Find(StateRoot root, string name) => isIngress ? MeshView.Ingress(root, name) : MeshView.Endpoints(root, name);
+    /// <summary>The result has the indexes of the service's own endpoints, but not their instances, which may be thousands.</summary>
+    private MeshView FindGateways(StateRoot root, string name) => isIngress
+        ? MeshView.Ingress(root, name)
+        : MeshView.Endpoints(root, name, root.Catalog.Endpoints.Groups.TryGet(CatalogKey.Of(name), out ServiceGroup? group)
+            ? new ServiceView(group.Index, group.IndexWithoutChecks, [])
+            : root.Catalog.EndpointsOf(name));
 
     /// <summary>What decides the index of an answer, and the end of a wait.</summary>
     /// <param name="Index">Index of the instances, without those of whole tables.</param>
-    /// <param name="OfInstances">What that index includes.</param>
+    /// <param name="IndexWithoutChecks">The same for answers without checks.</param>
+    /// <param name="OfInstances">What both include.</param>
     /// <param name="OfLinks">What the index of the links includes.</param>
     /// <param name="Gateways">Changes with the set of gateways. It has the indexes of their entries, because names may be hidden.</param>
-    private sealed record Summary(long Index, Missing OfInstances, Missing OfLinks, string Gateways);
+    private sealed record Summary(long Index, long IndexWithoutChecks, Missing OfInstances, Missing OfLinks, string Gateways);
 }

@@ -21,17 +21,8 @@ internal abstract class NodeContentTopic : CatalogTopic
 
     public override void AddRows(StateRoot root, string name, string? part, RowList rows)
     {
-        if (root.Catalog.FindNode(name) is not { } node)
-            return;
-        // An agent's state cannot have the index of a node without its record.
-        if (!rows.Viewer.Sees(node))
-        {
-            rows.Refusal = ViewEnd.Rights;
-            return;
-        }
-
-        Add(rows, node);
-        AddContent(root.Catalog, name, part, rows);
+        if (TryAddNode(root, name, rows))
+            AddContent(root.Catalog, name, part, rows);
     }
 
     public override ViewHead HeadOf(StateRoot root, string name) =>

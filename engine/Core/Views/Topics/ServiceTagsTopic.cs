@@ -1,6 +1,5 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
-using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -19,30 +18,9 @@ internal sealed class ServiceTagsTopic : CatalogTopic
         (CatalogTables was, CatalogTables now) = (before.Catalog, after.Catalog);
         if (was.ServicesIndex != now.ServicesIndex)
             changed.AddHead("");
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
-        {
-            if ((old?.Name, old?.Node) == (service?.Name, service?.Node) && (old?.Tags ?? []).SequenceEqual(service?.Tags ?? []))
-                continue;
-            AddPart(old);
-            AddPart(service);
-        }
-
-        if (was.NodesIndex == now.NodesIndex)
-            return;
-        // Rights depend on the case of a node's name.
-        foreach ((_, NodeEntry? old, NodeEntry? entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
-        {
-            if (old is null || entry is null || old.Node.Name == entry.Node.Name)
-                continue;
-            foreach (ServiceRecord service in now.ServicesOfNode(entry.Node.Name))
-                AddPart(service);
-        }
-
-        void AddPart(ServiceRecord? service)
-        {
-            if (service is not null)
-                changed.AddRows("", CatalogKey.Lower(service.Name));
-        }
+        IEnumerable<ServiceRecord> onRenamedNodes = CatalogChanges.Nodes(was, now, onlyNames: true).SelectMany(now.ServicesOfNode);
+        foreach (ServiceRecord service in CatalogChanges.ListedInstances(was, now, withTags: true).Concat(onRenamedNodes))
+            changed.AddRows("", CatalogKey.Lower(service.Name));
     }
 
     public override ViewHead HeadOf(StateRoot root, string name) => new(root.Catalog.ServicesIndex);

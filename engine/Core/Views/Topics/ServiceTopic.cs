@@ -1,4 +1,3 @@
-using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
@@ -16,51 +15,10 @@ internal sealed class ServiceTopic : CatalogTopic
             return;
         foreach (string name in now.ServicesChangedSince(was))
             changed.AddHead(CatalogKey.Lower(name));
-        foreach ((_, ServiceRecord? old, ServiceRecord? service) in OrderedIndexDifference.Between(was.ServicesByNode, now.ServicesByNode))
-        {
-            AddInstance(old);
-            AddInstance(service);
-        }
-
-        var nodes = new HashSet<string>(StringComparer.Ordinal);
-        foreach ((_, CheckRecord? old, CheckRecord? check) in OrderedIndexDifference.Between(was.ChecksByNode, now.ChecksByNode))
-        {
-            AddCheck(old);
-            AddCheck(check);
-        }
-
-        foreach ((_, NodeEntry? old, NodeEntry? entry) in OrderedIndexDifference.Between(was.NodesByName, now.NodesByName))
-        {
-            if (entry is not null && old is not null && !ReferenceEquals(old.Node, entry.Node))
-                nodes.Add(entry.Node.Name);
-        }
-
-        foreach (string node in nodes)
-        {
-            foreach (ServiceRecord service in now.ServicesOfNode(node))
-                AddInstance(service);
-            foreach (CheckRecord check in now.ChecksOfNode(node))
-                AddPart(check.ServiceName, node);
-        }
+        CatalogChanges.FindInstances(
+            was, now, service => AddPart(service.Name, service.Node), check => AddPart(check.ServiceName, check.Node));
 
         void AddPart(string service, string node) => changed.AddRows(CatalogKey.Lower(service), CatalogKey.Lower(node));
-
-        void AddInstance(ServiceRecord? service)
-        {
-            if (service is not null)
-                AddPart(service.Name, service.Node);
-        }
-
-        void AddCheck(CheckRecord? check)
-        {
-            if (check is null)
-                return;
-            AddPart(check.ServiceName, check.Node);
-            if (check.ServiceId.Length == 0)
-                nodes.Add(check.Node);
-            else
-                AddInstance(now.FindService(check.Node, check.ServiceId));
-        }
     }
 
     public override ViewHead HeadOf(StateRoot root, string name) =>
@@ -78,7 +36,7 @@ internal sealed class ServiceTopic : CatalogTopic
                 continue;
             Add(rows, node);
             Add(rows, service);
-            foreach (CheckRecord check in catalog.ChecksOfInstance(node.Name, "").Concat(catalog.ChecksOfInstance(node.Name, service.Id)))
+            foreach (CheckRecord check in ChecksOf(catalog, service))
                 Add(rows, check);
         }
 

@@ -26,6 +26,9 @@ internal abstract class TopicKind
         ViewKind.ConfigEntries => EntryListTopic.Instance,
         ViewKind.Roots => RootsTopic.Instance,
         ViewKind.ServiceNames => ServiceNamesTopic.Instance,
+        ViewKind.Node => NodeTopic.Instance,
+        ViewKind.Nodes => NodeListTopic.Instance,
+        ViewKind.NodeNames => NodeNamesTopic.Instance,
         _ => null,
     };
 

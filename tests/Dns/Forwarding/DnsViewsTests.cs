@@ -6,8 +6,8 @@ using Praetor.Tests.Host.Views;
 
 namespace Praetor.Tests.Dns.Forwarding;
 
-/// <summary>Names of services that a client agent answers from its views, with access control on (dns 10.2).</summary>
-public sealed class ServiceViewsTests
+/// <summary>Names of services and nodes that a client agent answers from its views, with access control on (dns 10.2).</summary>
+public sealed class DnsViewsTests
 {
     private const string Rules = """
         node "n1" { policy = "read" }
@@ -172,18 +172,75 @@ public sealed class ServiceViewsTests
     }
 
     [Fact]
-    public async Task A_token_that_may_not_read_all_services_gets_no_list_of_their_names()
+    public async Task The_view_of_a_node_gives_the_replies_of_a_server_and_leaves_the_rest_to_one()
     {
-        await using ViewCluster cluster = await StartAsync("");
-        int asked = 0;
+        await using ViewCluster cluster = await StartAsync("\"allow_stale\": false");
+        await UseTokenAsync(cluster.Server, "root");
+        await UseTokenAsync(cluster.Client, "root");
+        string[] nodes =
+        [
+            """ "Node": "Both.lan", "Address": "10.0.0.7", "TaggedAddresses": {"lan_ipv6": "fd00::7"}, "NodeMeta": {"rack": "1"} """,
+            """ "Node": "far", "Address": "far.example.com", "ID": "abcdef01-2345-0000-0000-000000000000" """,
+            """ "Node": "alias", "Address": "n1.node.consul" """,
+            """ "Node": "abcdef", "Address": "10.0.0.8" """,
+        ];
+        foreach (string node in nodes)
+            await cluster.PutAsync("/v1/catalog/register", $"{{{node}}}");
+        string[] types = ["A", "AAAA", "ANY", "TXT", "SRV"];
+        string[] names = ["N1.node.dc1.consul", "both.lan.node.consul", "far.node.consul", "abcdef.node.consul"];
+        foreach (DnsQuery query in names.SelectMany(name => types.Select(type => new DnsQuery(name, type))))
+            Assert.Equal(Shown(await AskAsync(cluster.Server, query)), Shown(await FollowAsync(cluster, query)));
+        await FollowAsync(cluster, new DnsQuery("alias.node.consul", "TXT"));
+        await cluster.PutAsync("/v1/catalog/deregister", """{"Node": "abcdef"}""");
+        double hits = await cluster.MetricAsync("views_hits");
 
+        foreach (DnsQuery query in new DnsQuery[] { new("alias.node.consul"), new("abcdef.node.consul") })
+        {
+            DnsMessage reply = await AskAsync(cluster.Client, query);
+            Assert.Equal(Shown(await AskAsync(cluster.Server, query)), Shown(reply));
+            Assert.NotEmpty(reply.Answers);
+        }
+
+        Assert.Equal(hits, await cluster.MetricAsync("views_hits"));
+    }
+
+    [Fact]
+    public async Task Without_a_server_the_view_of_a_node_answers_as_the_last_known_state()
+    {
+        await using ViewCluster cluster = await StartAsync("\"last_known\": {\"ttl\": \"7s\"}");
+        await FollowAsync(cluster, new DnsQuery("n1.node.consul"));
+
+        await cluster.Server.StopAsync();
+
+        var other = new DnsQuery("n1.node.consul", "TXT");
+        await cluster.Client.UntilAsync(async () => (await AskAsync(cluster.Client, other)).Answers is [{ Ttl: 7 }], "last known answer");
+    }
+
+    [Theory]
+    [InlineData("service", "secret", "late")]
+    [InlineData("service", "elsewhere", "late")]
+    [InlineData("node", "n3", "n2")]
+    public async Task A_hidden_name_is_answered_as_an_unknown_one_without_a_server(string kind, string hidden, string late)
+    {
+        await using ViewCluster cluster = await StartAsync("\"allow_stale\": false");
+        await RegisterAsync(cluster.Server, "n1", "secret");
+        await RegisterAsync(cluster.Server, "n3", "elsewhere");
+        int asked = 0;
         await cluster.Client.UntilAsync(async () =>
         {
-            Assert.Equal("NXDOMAIN", (await AskAsync(cluster.Client, new DnsQuery($"x{asked++}.service.consul"))).Code);
-            return await cluster.MetricAsync("""views_ended{reason="rights"}""") > 0;
-        }, "refused view");
+            for (int i = 0; i < 16; i++)
+                Assert.Equal("NXDOMAIN", (await AskAsync(cluster.Client, new DnsQuery($"x{asked++}.{kind}.consul"))).Code);
+            return await cluster.MetricAsync("views_hits") > 0;
+        }, "answer from a view");
 
-        Assert.Equal(0, await cluster.MetricAsync("views_hits"));
+        foreach (DnsQuery query in new DnsQuery[] { new($"{hidden}.{kind}.consul"), new($"{late}.{kind}.consul") })
+        {
+            DnsMessage reply = await FollowAsync(cluster, query);
+            Assert.Equal(("NXDOMAIN", Shown(await AskAsync(cluster.Server, query))), (reply.Code, Shown(reply)));
+        }
+
+        await RegisterAsync(cluster.Server, "n2", "late");
+        Assert.Equal(["10.0.0.2"], (await AskAsync(cluster.Client, new DnsQuery($"{late}.{kind}.consul"))).AnswerData);
     }
 
     [Fact]

@@ -10,12 +10,12 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Dns.Forwarding;
 
-/// <summary>Answers questions about a service on a client agent, from its view or from that of all names (dns 10.2). Thread-safe.</summary>
+/// <summary>Answers about a service or node on a client agent, from its view or from the list of names (dns 10.2). Thread-safe.</summary>
 /// <param name="views">The agent's views.</param>
 /// <param name="backend">Options and clock.</param>
 /// <param name="responders">Write the replies.</param>
 /// <param name="last">The last replies. They decide what may be used while no server answers.</param>
-internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, ResponderPool responders, LastReplies last)
+internal sealed class DnsViews(ViewFollower views, DnsBackend backend, ResponderPool responders, LastReplies last)
 {
     /// <summary>A stream that has missed a pulse may lead to a frozen server.</summary>
     private static readonly TimeSpan s_silenceLimit = TimeSpan.FromMilliseconds(Publisher.PulseMs + 1000);
@@ -26,22 +26,23 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     /// <summary>Views that were without a stream when a server answered for them, and how far they had come.</summary>
     private readonly ConditionalWeakTable<View, Progress> _outdated = [];
 
-    private volatile View? _names;
+    private readonly NameList _services = new(views, ViewKind.ServiceNames, absencesNeeded: 2, backend.Time);
 
-    /// <summary>Returns null if no view knows about the service. A question that comes again begins one.</summary>
-    public ViewQuestion? Find(string service, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
+    /// <summary>Each node that joins costs a row for each agent with this list, so a few mistyped names must not begin it.</summary>
+    private readonly NameList _nodes = new(views, ViewKind.NodeNames, absencesNeeded: 32, backend.Time);
+
+    /// <summary>Returns null if no view knows about the topic. A question that comes again begins one.</summary>
+    public ViewQuestion? Find(ViewTopic topic, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
     {
-        ViewTopic topic = ViewTopic.Named(ViewKind.Service, service);
-        View? view = _names is { } names && names.Token == asker.Token && views.Read(names) is { } all && HasStream(all)
+        View? view = ListOf(topic).View is { } names && names.Token == asker.Token && views.Read(names) is { } all && HasStream(all)
             && all.Find(topic.Name) is null
             ? names
             : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false);
-        return view is null ? null : new ViewQuestion(this, view, topic.Name, packet.ToArray(), asker, hosts);
+        return view is null ? null : new ViewQuestion(this, view, topic, packet.ToArray(), asker, hosts);
     }
 
-    /// <summary>Notes that a service was not found. If that happens again, the agent follows the names of all services.</summary>
-    public void NoteAbsence(string token) =>
-        _names = views.Find(token, new ViewTopic(ViewKind.ServiceNames, ""), willRepeat: false, waits: false);
+    /// <summary>Notes that a name was not found. If that happens often, the agent follows all names of its kind.</summary>
+    public void NoteAbsence(ViewTopic topic, string token) => ListOf(topic).NoteAbsence(token);
 
     /// <summary>Returns the reply that a server in contact with the leader would give; null if a server must be asked.</summary>
     public async ValueTask<PooledReply?> AnswerAsync(ViewQuestion question)
@@ -93,6 +94,8 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     public static bool HasCode(PooledReply reply, ResponseCode code) =>
         reply.Array is { } frame && (frame[IDnsAnswers.LengthBytes + 3] & 0xF) == (int)code;
 
+    private NameList ListOf(ViewTopic topic) => topic.Kind == ViewKind.Node ? _nodes : _services;
+
     private bool HasStream(ViewContent content) => content.IsCurrent && views.AgeOf(content) <= s_silenceLimit;
 
     private bool HasLeader(ViewContent content) => HasStream(content) && content.Progress.Leader.IsKnown;
@@ -101,21 +104,21 @@ internal sealed class ServiceViews(ViewFollower views, DnsBackend backend, Respo
     {
         if (content.Rights.ExpirationTime <= backend.Time.GetUtcNow())
             return null;
-        // The service has appeared during a wait.
-        if (question.View.Topic.Kind == ViewKind.ServiceNames && content.Find(question.Service) is not null)
+        // The name has appeared during a wait.
+        if (question.View.Topic != question.Topic && content.Find(question.Topic.Name) is not null)
             return null;
-        var state = new ServiceState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
-        var inputs = new ResolvedInputs(question.Hosts, null, Service: state);
+        var state = new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
+        var inputs = new ResolvedInputs(question.Hosts, null, View: state);
         PooledReply reply = responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
         return reply.Length == Responder.NeedsServer ? null : reply;
     }
 }
 
-/// <summary>A question about a service, with the view that knows about it.</summary>
+/// <summary>A question about a service or node, with the view that knows about it.</summary>
 /// <param name="Views">Answers it.</param>
-/// <param name="View">The view.</param>
-/// <param name="Service">Name of the service, in lower case.</param>
+/// <param name="View">The view of the topic, or the list of names that lacks it.</param>
+/// <param name="Topic">The service or node.</param>
 /// <param name="Packet">A copy of the request, since a wait may outlive its buffer.</param>
 /// <param name="Asker">The client, with the DNS token.</param>
 /// <param name="Hosts">Hosts resolved by recursors; null if none were queried.</param>
-internal sealed record ViewQuestion(ServiceViews Views, View View, string Service, byte[] Packet, LateAsker Asker, ResolvedHosts? Hosts);
+internal sealed record ViewQuestion(DnsViews Views, View View, ViewTopic Topic, byte[] Packet, LateAsker Asker, ResolvedHosts? Hosts);

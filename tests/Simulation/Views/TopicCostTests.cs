@@ -1,0 +1,68 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.Gateways;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Tests.Mesh;
+using Praetor.Tests.State;
+
+namespace Praetor.Tests.Simulation.Views;
+
+/// <summary>What a change costs a server and its agents, by the kind of view.</summary>
+public sealed class TopicCostTests
+{
+    [Theory]
+    [InlineData("other")]
+    [InlineData("web")]
+    [InlineData("*")]
+    public void A_change_of_one_proxy_among_a_thousand_allocates_under_40_KB_on_a_server(string behindGateway)
+    {
+        var stream = new DirectStream();
+        string entry = $$"""{"Kind": "terminating-gateway", "Name": "exit", "Services": [{"Name": "{{behindGateway}}"}]}""";
+        stream.State.Apply(new SetEntry(EntryRecord.Of(TestEntries.Read(entry)), 0).Encode());
+        for (int i = 0; i < 1000; i++)
+            stream.State.Register(Proxy(i, CheckStatus.Passing));
+        View view = stream.Follow(ViewKind.Endpoints, "web");
+        stream.Settle();
+        stream.State.Register(Proxy(0, CheckStatus.Critical));
+        stream.Settle();
+
+        foreach (RegisterRequest change in new[] { Proxy(500, CheckStatus.Critical), Proxy(1000, CheckStatus.Passing) })
+        {
+            stream.State.Register(change);
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            stream.Advance();
+            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 1, 40_000);
+            stream.Settle();
+        }
+
+        ServiceInstance[] instances = ((MeshView)stream.RootOf(view).Computed!).View.Instances;
+        Assert.Equal((1001, 999), (instances.Length, instances.Count(static instance => instance.NotCritical)));
+    }
+
+    [Theory]
+    [InlineData(ViewKind.Node, "node-0")]
+    [InlineData(ViewKind.Nodes, "")]
+    [InlineData(ViewKind.NodeNames, "")]
+    [InlineData(ViewKind.ServiceNames, "")]
+    public void A_further_instance_and_its_check_send_nothing_to_a_view_of_nodes_or_names(ViewKind kind, string name)
+    {
+        var stream = new DirectStream();
+        stream.State.Register(Proxy(0, CheckStatus.Passing));
+        View view = stream.Follow(kind, name);
+        stream.Settle();
+
+        RegisterRequest further = Proxy(0, CheckStatus.Critical);
+        stream.State.Register(further with { Service = further.Service! with { Id = "second" } });
+
+        Assert.Equal(0, stream.Settle());
+        Assert.Equal(ViewEnd.None, view.End);
+    }
+
+    private static RegisterRequest Proxy(int node, string status) => StateHarness.Node($"node-{node}") with
+    {
+        Service = StateHarness.Service("proxy") with { Kind = "connect-proxy", Proxy = new() { DestinationServiceName = "web" } },
+        Checks = [StateHarness.Check("alive", status, "proxy")],
+    };
+}
