@@ -1,10 +1,14 @@
 using System.Text;
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.State.Gateways;
 using Praetor.Core.State.Kv;
 using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Simulation.Views;
@@ -19,31 +23,80 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
     /// <summary>True for a service of which the caller sees no instance, although it has some.</summary>
     public bool IsAllHidden { get; private init; }
 
+    /// <summary>True if snapshots lack <see cref="Index"/>, so that it is higher on a server that has loaded one.</summary>
+    public bool HasLocalIndex { get; private init; }
+
+    /// <summary>Asks a view.</summary>
+    public static ViewAnswer Of(ViewContent content, ViewTopic topic) => topic.Kind is ViewKind.ServiceNames or ViewKind.NodeNames
+        ? OfNames(name => content.Find(name) is not null)
+        : Of(content.Root, null, topic, content.Rights.Caller.Authorizer);
+
     /// <summary>Asks a state. That of a view has no heap.</summary>
-    public static ViewAnswer Of(StateRoot root, IRecordHeap? heap, ViewTopic topic, Authorizer rights) =>
-        topic.Kind == ViewKind.Service ? OfService(root.VisibleTo(rights), topic.Name) : OfKeys(root, heap, topic, rights);
+    public static ViewAnswer Of(StateRoot root, IRecordHeap? heap, ViewTopic topic, Authorizer rights)
+    {
+        (StateRoot visible, string name) = (root.VisibleTo(rights), topic.Name);
+        CatalogTables catalog = visible.Catalog;
+        return topic.Kind switch
+        {
+            ViewKind.Service => OfService(visible, name),
+            ViewKind.Key or ViewKind.Prefix => OfKeys(root, heap, topic, rights),
+            ViewKind.Endpoints or ViewKind.Ingress => OfMesh(root, visible, topic),
+            ViewKind.ServiceTags => OfRows(TagsOf(visible), catalog.ServicesIndex),
+            ViewKind.ServiceNames => OfNames(each => catalog.Service(each).Instances.Length > 0),
+            ViewKind.NodeNames => OfNames(each => catalog.FindNode(each) is not null),
+            ViewKind.Node => OfRows([TextOf(catalog.FindNode(name))], 0),
+            ViewKind.Nodes => OfRows(catalog.Nodes().Select(TextOf), catalog.NodesIndex),
+            ViewKind.NodeServices => OfRows(
+                catalog.ServicesOfNode(name).Select(TextOf).Prepend(TextOf(catalog.FindNode(name))), catalog.NodeIndexWithoutChecks(name))
+                with { HasLocalIndex = true },
+            ViewKind.NodeChecks => OfRows(catalog.ChecksOfNode(name).Select(TextOf), catalog.NodeIndex(name)),
+            ViewKind.ConfigEntry when name.Split('/') is [var kind, var entry] && root.ConfigEntries.Find(kind, entry) is var record =>
+                OfRows([TextOf(record)], record?.ModifyIndex ?? 0),
+            ViewKind.ConfigEntries => OfRows(
+                root.ConfigEntries.All(name).Where(visible.Viewer!.Sees).Select(TextOf), root.ConfigEntries.IndexOf(name)),
+            ViewKind.Roots when root.CertificateAuthority is var authority => OfRows(
+                authority.Roots.Select(each => $"{authority.ClusterId} {each.Id} {each.ModifyIndex}"), authority.RootsIndex),
+            _ => throw new NotSupportedException($"the simulation has no answers of the kind {topic.Kind}"),
+        };
+
+        ViewAnswer OfRows(IEnumerable<string> rows, long index) => new(string.Join("; ", rows), visible.Viewer?.HasHidden == true, index);
+    }
 
     public bool HasRowsOf(ViewAnswer other) => Rows == other.Rows && HasHidden == other.HasHidden;
+
+    private static ViewAnswer OfNames(Func<string, bool> exists) => new(string.Join("; ", RandomLog.Names.Where(exists)), false, 0);
 
     private static ViewAnswer OfService(StateRoot root, string name)
     {
         ServiceView view = root.Catalog.Service(name);
         bool hasHidden = root.Viewer?.HasHidden == true;
-        var rows = new List<string?> { root.Catalog.NameOfService(name) };
-        foreach ((NodeRecord node, ServiceRecord service, CheckRecord[] checks) in view.Instances)
-        {
-            rows.Add($"node {node.Name} {node.Id} {node.Address} {node.CreateIndex} {node.ModifyIndex}");
-            rows.Add($"instance {service.Node} {service.Id} {service.Name} {service.Port} {service.CreateIndex} {service.ModifyIndex}");
-            rows.AddRange(checks.Select(TextOf));
-        }
-
-        rows.Add("by name");
-        rows.AddRange(root.Catalog.ChecksOfService(name).Select(TextOf));
+        string?[] rows =
+            [root.Catalog.NameOfService(name), .. view.Instances.Select(TextOf), .. root.Catalog.ChecksOfService(name).Select(TextOf)];
         return new(string.Join("; ", rows), hasHidden, view.Index, view.IndexWithoutChecks)
         {
             IsAllHidden = hasHidden && view.Instances.Length == 0,
         };
     }
+
+    /// <summary>What is hidden counts for the indexes.</summary>
+    private static ViewAnswer OfMesh(StateRoot root, StateRoot visible, ViewTopic topic)
+    {
+        (ServiceView all, _, long links) = Find(root);
+        string rows = string.Join("; ", Find(visible).View.Instances.Select(TextOf));
+        return new(rows, visible.Viewer?.HasHidden == true, Math.Max(all.Index, links), Math.Max(all.IndexWithoutChecks, links))
+        {
+            HasLocalIndex = true,
+        };
+
+        MeshView Find(StateRoot state) => state.Computed as MeshView?
+            ?? (topic.Kind == ViewKind.Ingress ? MeshView.Ingress(state, topic.Name) : MeshView.Endpoints(state, topic.Name));
+    }
+
+    private static IEnumerable<string> TagsOf(StateRoot root) => root.Computed is SortedList<string, List<string>> computed
+        ? computed.Select(static each => $"{each.Key} {string.Join(',', each.Value)}")
+        : root.Catalog.Services().Where(service => root.Catalog.FindNode(service.Node) is not null)
+            .GroupBy(static service => service.Name).OrderBy(static named => named.Key, StringComparer.Ordinal)
+            .Select(static named => $"{named.Key} {string.Join(',', named.SelectMany(static service => service.Tags ?? []).Distinct())}");
 
     private static ViewAnswer OfKeys(StateRoot root, IRecordHeap? heap, ViewTopic topic, Authorizer rights)
     {
@@ -67,6 +120,18 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
 
         return new(string.Join("; ", rows), hasHidden, root.Kv.PrefixIndex(name));
     }
+
+    private static string TextOf(NodeRecord? node) =>
+        $"node {node?.Name} {node?.Id} {node?.Address} {node?.CreateIndex} {node?.ModifyIndex}";
+
+    private static string TextOf(ServiceRecord service) =>
+        $"instance {service.Node} {service.Id} {service.Name} {service.Port} {service.CreateIndex} {service.ModifyIndex} "
+        + string.Join(',', service.TaggedAddresses?.Select(static tagged => $"{tagged.Key}={tagged.Value.Address}") ?? []);
+
+    private static string TextOf(ServiceInstance instance) =>
+        $"({TextOf(instance.Node)}, {TextOf(instance.Service)}, {string.Join(", ", instance.Checks.Select(TextOf))})";
+
+    private static string TextOf(EntryRecord? entry) => entry is null ? "" : Encoding.Latin1.GetString(FieldWriter.ToBytes(entry.Write));
 
     private static string TextOf(CheckRecord check) =>
         $"check {check.Node} {check.CheckId} {check.Status} {check.ServiceId} {check.ServiceName} {check.CreateIndex} {check.ModifyIndex}";

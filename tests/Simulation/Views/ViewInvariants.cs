@@ -1,8 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Topics;
@@ -35,7 +37,8 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
             {
                 var reader = new FieldReader(value);
                 object row = TopicKind.Of(view.Topic.Kind)!.Read(key, ref reader);
-                if (!world.States.RightsOf(view.Token, state).Any(rights => MayRead(rights.Caller.Authorizer, key, row, state.Root)))
+                if (!world.States.RightsOf(view.Token, state)
+                    .Any(rights => MayRead(rights.Caller.Authorizer, view.Topic, key, row, state.Root)))
                     Fail($"hidden row: {key} was sent for {view.Topic} at index {state.Root.ClientIndex}");
             }
         }
@@ -73,14 +76,33 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         }
     }
 
-    private static bool MayRead(Authorizer rights, string key, object row, StateRoot root) => row switch
+    private static bool MayRead(Authorizer rights, ViewTopic topic, string key, object row, StateRoot root) => topic.Kind switch
+    {
+        ViewKind.Service or ViewKind.Node or ViewKind.Nodes or ViewKind.NodeServices or ViewKind.NodeChecks => MayRead(rights, row, root),
+        ViewKind.Key or ViewKind.Prefix => rights.KeyRead(StateHarness.Bytes(key)),
+        ViewKind.Endpoints or ViewKind.Ingress =>
+            rights.ServiceRead(topic.Name) && (row is not ServiceInstance instance || MayRead(rights, instance.Service, root)),
+        ViewKind.ServiceNames => ReadableInstances(rights, key, root).Any(),
+        ViewKind.ServiceTags => ReadableInstances(rights, key, root).Where(service => service.Name == key).ToArray() is [_, ..] readable
+            && ((List<string>)row).TrueForAll(tag => Array.Exists(readable, service => service.Tags?.Contains(tag) == true)),
+        ViewKind.NodeNames => root.Catalog.FindNode(key) is { } node && MayRead(rights, node, root),
+        ViewKind.ConfigEntry or ViewKind.ConfigEntries =>
+            row is EntryRecord entry && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is null,
+        ViewKind.Roots => true,
+        _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
+    };
+
+    private static IEnumerable<ServiceRecord> ReadableInstances(Authorizer rights, string service, StateRoot root) =>
+        root.Catalog.Service(service).Instances.Select(static instance => instance.Service).Where(each => MayRead(rights, each, root));
+
+    private static bool MayRead(Authorizer rights, object row, StateRoot root) => row switch
     {
         NodeRecord node => rights.NodeRead(node.Name),
         ServiceRecord service => rights.NodeRead(service.Node) && rights.ServiceRead(service.Name),
         // The checks of a renamed instance carry its old name, and are shown under both.
         CheckRecord check => rights.NodeRead(check.Node) && (check.ServiceId.Length == 0 || rights.ServiceRead(check.ServiceName)
             || rights.ServiceRead(root.Catalog.FindService(check.Node, check.ServiceId)!.Name)),
-        _ => rights.KeyRead(StateHarness.Bytes(key)),
+        _ => false,
     };
 
     [DoesNotReturn]
@@ -103,9 +125,7 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
             Fail($"{view.Topic} has content after its end");
         bool hasNewStanding = reader.IsCurrent != content.IsCurrent;
         ViewAnswer? before = reader.Answer;
-        ViewAnswer answer = ReferenceEquals(reader.Root, content.Root)
-            ? before!
-            : ViewAnswer.Of(content.Root, null, view.Topic, content.Rights.Caller.Authorizer);
+        ViewAnswer answer = ReferenceEquals(reader.Root, content.Root) ? before! : ViewAnswer.Of(content, view.Topic);
         if (!ReferenceEquals(answer, before) || !ReferenceEquals(reader.Progress, content.Progress))
             Compare(view, content, answer, before);
         if (!isReported && (hasNewStanding || before?.HasRowsOf(answer) != true))
@@ -121,19 +141,26 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         ViewRights? rights = world.States.RightsOf(view.Token, state).FirstOrDefault(each => each.Hash == content.Rights.Hash);
         if (rights is null)
             Fail($"wrong rights: {view.Topic} at index {content.Progress.Index}");
-        ViewAnswer expected = ViewAnswer.Of(state.Root, state.Heap, view.Topic, rights.Caller.Authorizer);
+        // Snapshots lack this index, so a server that has loaded one has a higher one than the others. A stream keeps the highest.
+        CatalogIndexes indexes = state.Root.Catalog.Indexes;
+        long vanished = Math.Max(indexes.EndpointsVanished, content.Progress.Tables.Catalog.EndpointsVanished);
+        StateRoot root = state.Root with { Catalog = state.Root.Catalog.With(indexes with { EndpointsVanished = vanished }) };
+        ViewAnswer expected = ViewAnswer.Of(root, state.Heap, view.Topic, rights.Caller.Authorizer);
         if (!answer.HasRowsOf(expected))
             Fail($"wrong rows: {view.Topic} at index {content.Progress.Index} has\n{answer}, not\n{expected}");
         // A server that has loaded a snapshot has a higher index without checks than the others. A view keeps the highest.
         bool keepsHigher = answer.IndexWithoutChecks > expected.IndexWithoutChecks && answer.IndexWithoutChecks <= answer.Index
             && (answer.IndexWithoutChecks == before?.IndexWithoutChecks || before?.IsAllHidden == true);
-        if (content.Progress.Index != state.Root.ClientIndex || answer.Index != expected.Index
+        long index = expected.HasLocalIndex ? Math.Max(expected.Index, before?.Index ?? 0) : expected.Index;
+        if (content.Progress.Index != state.Root.ClientIndex || answer.Index != index
             || (answer.IndexWithoutChecks != expected.IndexWithoutChecks && !keepsHigher))
             Fail($"wrong index: {view.Topic} at index {content.Progress.Index} has\n{answer}, not\n{expected}");
         // When the last visible instance goes, servers answer as for a name that does not exist, which may have a lower index.
         if ((answer.Index < before?.Index || answer.IndexWithoutChecks < before?.IndexWithoutChecks) && !answer.IsAllHidden)
             Fail($"index went back: {view.Topic} had\n{before}, and has\n{answer}");
         world.Count(answer.HasHidden ? "with hidden rows" : "compared");
+        if (before?.HasRowsOf(answer) == false)
+            world.Count($"changed {view.Topic.Kind}");
     }
 
     private bool IsAnswered(View view, long barrier, long committed)

@@ -1,3 +1,5 @@
+using Praetor.Core.Views;
+
 namespace Praetor.Tests.Simulation.Views;
 
 /// <summary>Views of agents in a cluster with faults. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds.</summary>
@@ -6,7 +8,7 @@ public sealed class ViewSimulationTests
     private const int UsualSeeds = 16;
 
     [Fact]
-    public void Every_view_equals_the_state_of_its_server()
+    public void Views_of_every_kind_equal_the_state_of_their_server()
     {
         int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
         Dictionary<string, int> counts = [];
@@ -16,8 +18,11 @@ public sealed class ViewSimulationTests
 
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", counts));
         string[] cases = ["compared", "with hidden rows", "confirmed", "resumed", "converged", "Rights", "Replaced", "Evicted", "TooLarge"];
-        if (seeds >= UsualSeeds)
-            Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
+        if (seeds < UsualSeeds)
+            return;
+        Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
+        Assert.All(Enum.GetValues<ViewKind>(), kind =>
+            Assert.True(counts.GetValueOrDefault($"changed {kind}") > seeds / 4, $"too few changes of views of the kind {kind}"));
     }
 
     [Theory]
