@@ -7,6 +7,9 @@ namespace Praetor.Tests.Host;
 /// <summary>Rates of requests (http-core 1.6, gossip-raft 8, config 5.4).</summary>
 public sealed class LimitTests
 {
+    /// <summary>A read that no view answers. Those that one answers count for no rate (views 3).</summary>
+    private const string Forwarded = "/v1/session/list";
+
     [Fact]
     public void A_bucket_gives_its_burst_and_then_its_rate()
     {
@@ -41,7 +44,7 @@ public sealed class LimitTests
 
         foreach (HostedAgent agent in cluster.Agents)
         {
-            Reply read = await UntilRefusedAsync(agent, "GET", "/v1/kv/?keys");
+            Reply read = await UntilRefusedAsync(agent, "GET", Forwarded);
             Assert.Equal((429, "rate limit exceeded, try again later or against a different server"), (read.Status, read.Body));
             Reply write = await UntilRefusedAsync(agent, "PUT", "/v1/kv/a");
             Assert.Equal((503, "rate limit exceeded for operation that can only be performed by the leader, try again later"), (write.Status, write.Body));
@@ -67,7 +70,7 @@ public sealed class LimitTests
         HostedAgent client = await cluster.AddAsync(isServer: false, settings: """{"limits": {"rpc_rate": 1, "rpc_max_burst": 20}}""");
         await client.UntilAsync(async () => (await client.GetAsync("/v1/status/leader")).Status == 200, "a server");
 
-        Reply refused = await UntilRefusedAsync(client, "GET", "/v1/kv/?keys");
+        Reply refused = await UntilRefusedAsync(client, "GET", Forwarded);
 
         Assert.Equal((429, "RPC rate limit exceeded"), (refused.Status, refused.Body));
     }
