@@ -139,6 +139,7 @@ public sealed class CrashTests : IDisposable
     public async Task Signals_stop_a_server_cleanly_with_the_documented_exit_code(bool terminate)
     {
         using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
+        await agent.WaitAsync(() => Task.FromResult(agent.Output.Contains("agent running!", StringComparison.Ordinal)), "end of the start");
         Assert.Equal(1, terminate ? await agent.TerminateAsync() : await agent.InterruptAsync());
         Assert.Contains("Graceful shutdown disabled. Exiting", agent.Output, StringComparison.Ordinal);
         Assert.Contains("Exit code: code=1", agent.Output, StringComparison.Ordinal);

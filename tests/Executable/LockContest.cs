@@ -35,13 +35,15 @@ internal sealed class LockContest(ClusterOfProcesses cluster) : IAsyncDisposable
         _running = Task.WhenAll(Enumerable.Range(0, Contenders).Select(ContendAsync));
     }
 
-    /// <summary>Ends the contest and tells what was wrong.</summary>
+    /// <summary>Lets the contest reach a number of acquisitions, one of them lost with its session, and tells what was wrong.</summary>
     public async Task VerifyAsync(int atLeast)
     {
+        await cluster.Agents[0].WaitAsync(
+            () => Task.FromResult(!_violations.IsEmpty || (Acquired >= atLeast && Interlocked.Read(ref _lost) > 0)),
+            $"{atLeast} acquisitions and a lost one");
         await _stopping.CancelAsync();
         await _running;
         Assert.True(_violations.IsEmpty, string.Join('\n', _violations));
-        Assert.True(Acquired >= atLeast && _lost > 0, $"only {Acquired} acquisitions, {_lost} of them lost with their session");
     }
 
     public async ValueTask DisposeAsync()

@@ -45,6 +45,7 @@ public sealed class OperatorTests : IDisposable
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/catalog/services")).Contains("\"web\"", StringComparison.Ordinal), "service of the file");
 
         WriteConfig("""{"service":{"name":"api"},"log_level":"debug"}""");
+        await agent.WaitAsync(() => SaysAsync(agent, "agent running!"), "end of the start");
         agent.HangUp();
 
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/catalog/services")) is var services
@@ -126,6 +127,7 @@ public sealed class OperatorTests : IDisposable
     public async Task A_server_configured_to_leave_on_signals_exits_with_0()
     {
         using AgentProcess agent = await AgentProcess.StartAsync(Data, null, "-hcl", """{"leave_on_terminate":true}""");
+        await agent.WaitAsync(() => SaysAsync(agent, "agent running!"), "end of the start");
 
         Assert.Equal(0, await agent.TerminateAsync());
         Assert.Contains("agent: Gracefully shutting down agent...", agent.Output, StringComparison.Ordinal);

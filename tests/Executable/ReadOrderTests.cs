@@ -35,11 +35,12 @@ public sealed class ReadOrderTests
             await cluster.WaitUntilWholeAsync();
         }
 
+        await cluster.Agents[0].WaitAsync(
+            () => Task.FromResult(Interlocked.Read(ref _pairs) > 100 || reading.Any(static reader => reader.IsCompleted)), "100 pairs");
         await ending.CancelAsync();
         await writing;
         TestContext.Current.TestOutputHelper?.WriteLine($"{_pairs} pairs of reads, {kills} leaders killed");
         Assert.Equal("", string.Join('\n', (await Task.WhenAll(reading)).OfType<string>()));
-        Assert.True(_pairs > 100, $"only {_pairs} pairs of reads");
     }
 
     private static async Task WriteAsync(ClusterOfProcesses cluster, CancellationToken ending)

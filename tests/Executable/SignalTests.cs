@@ -17,10 +17,12 @@ public sealed partial class SignalTests
         using var data = new TemporaryDirectory();
         using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
         await agent.UntilAsync("GET health/node/n1", "serfHealth");
+        string held = Path.Combine(data.Path, "held");
         // As shells do it for jobs that end in '&'.
-        string script = $"trap '' INT; exec '{AgentProcess.Program}' lock -http-addr={agent.Address}:8500 job 'sleep 600'";
+        string script = $"trap '' INT; exec '{AgentProcess.Program}' lock -http-addr={agent.Address}:8500 job 'touch {held}; sleep 600'";
         using Process command = Process.Start("sh", ["-c", script]);
-        await agent.WaitAsync(async () => (await agent.Http.GetAsync("/v1/kv/job/.lock")).StatusCode == HttpStatusCode.OK, "lock");
+        await agent.WaitAsync(() => Task.FromResult(File.Exists(held)), "child");
+        Assert.Equal(HttpStatusCode.OK, (await agent.Http.GetAsync("/v1/kv/job/.lock")).StatusCode);
 
         Assert.Equal(0, Kill(command.Id, SigInt));
 
