@@ -130,11 +130,11 @@ public sealed class DiscoveryClientTests(SharedCluster cluster) : IClassFixture<
         await CaughtUpAsync();
     }
 
-    /// <summary>Any server may answer a stale read: a consistent one waits until its server has all that was written.</summary>
+    /// <summary>Any server or a view may answer a stale read. A consistent one waits until they have all that was written.</summary>
     private async Task CaughtUpAsync()
     {
-        foreach (HostedAgent server in cluster.Agents.Take(3))
-            Assert.Equal(200, (await server.GetAsync("/v1/catalog/services?consistent")).Status);
+        foreach (HostedAgent agent in cluster.Agents)
+            Assert.Equal(200, (await agent.GetAsync("/v1/catalog/services?consistent")).Status);
     }
 
     private async Task<string> SessionAsync(string body) => Json(await Agent.SendAsync("PUT", "/v1/session/create", body)).GetProperty("ID").GetString()!;

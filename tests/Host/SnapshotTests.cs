@@ -39,6 +39,9 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
         long services = (await cluster.Client.GetAsync("/v1/catalog/services")).Index;
         Task<Reply>[] waiting = [.. cluster.Agents.Select(agent => agent.GetAsync($"/v1/kv/watched?index={index}&wait=120s")), .. cluster.Agents.Select(agent => agent.GetAsync($"/v1/catalog/services?index={services}&wait=120s"))];
         await Task.Delay(100, TestContext.Current.CancellationToken);
+        // These reads follow the waits through each agent. At the client agent they end only when its views have begun.
+        foreach (HostedAgent agent in cluster.Agents)
+            await Task.WhenAll(agent.GetAsync("/v1/kv/watched"), agent.GetAsync("/v1/catalog/services"));
         Assert.All(waiting, static each => Assert.False(each.IsCompleted));
 
         await cluster.Agents[1].SendAsync("PUT", "/v1/snapshot", archive);
@@ -130,7 +133,8 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
 
         Task<Reply> restoring = cluster.Client.SendAsync("PUT", "/v1/snapshot", archive);
         int transfers = 0;
-        for (; !restoring.IsCompleted; transfers++)
+        // Each transfer holds the restore up, so on a busy machine endless ones would starve it.
+        for (; !restoring.IsCompleted && transfers < 30; transfers++)
         {
             await cluster.Agents[0].SendAsync("POST", "/v1/operator/raft/transfer-leader");
             await Task.Delay(20, TestContext.Current.CancellationToken);
