@@ -43,7 +43,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
         if (IsUnderWay(request))
             return RefuseAsync(request);
         return route.IsStream ? new StreamForwarder(streamsTo(datacenter), Sign, isForeign).ForwardAsync(request)
-            : new RequestForwarder(requestsTo(datacenter), Sign, isForeign) { Large = streamsTo(datacenter) }.ForwardAsync(request);
+            : CallAsync(request, datacenter);
     }
 
     /// <summary>True if a name is that of another datacenter that can be asked.</summary>
@@ -60,6 +60,23 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
         string token = request.Token;
         var part = new DatacenterRequest(method, target) { Token = isLocalToken(token) ? "" : token, Body = body };
         return new OwnRequests(requestsTo(datacenter), request.AgentNode).SendAsync(part, cancellation);
+    }
+
+    /// <summary>A read that finds no room runs again from its start, so it must get back what <see cref="Sign"/> has changed.</summary>
+    private async ValueTask CallAsync(ApiRequest request, string datacenter)
+    {
+        string token = RequestToken.Peek(request);
+        try
+        {
+            await new RequestForwarder(requestsTo(datacenter), Sign, isForeign) { Large = streamsTo(datacenter) }
+                .ForwardAsync(request).ConfigureAwait(false);
+        }
+        catch (NoRoomException)
+        {
+            request.RequestHeaders.Remove(HeaderNames.Via);
+            request.RequestHeaders[HeaderNames.Token] = token.Length > 0 ? token : null;
+            throw;
+        }
     }
 
     /// <summary>Two datacenters that name each other as the primary would pass a write on without end.</summary>

@@ -29,6 +29,7 @@ public sealed class SlowReaderTests : IDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly UnreadAnswers _unread;
     private readonly ForwardedHttp _http;
+    private readonly List<string> _tokensElsewhere = [];
     private long _delayed;
     private long _closed;
 
@@ -41,9 +42,14 @@ public sealed class SlowReaderTests : IDisposable
             return request.SendAsync(200, null, new byte[Long]);
         }, RouteRules.Public);
         routes.Map("GET", "/short", static request => request.RespondTrueAsync(), RouteRules.Public);
+        routes.Map("GET", "/far", static request => request.RespondTrueAsync(), RouteRules.Public with { HasDatacenter = true });
         routes.Map("GET", "/event", SendEventAsync, RouteRules.Public);
         var options = new HttpOptions { UnreadAnswerBytes = 2 * Long, OutputBudgetBytes = 0 };
-        var services = new ApiServices(null, options, _time, NullLoggerFactory.Instance, new HttpMeters(_meter, "n1"));
+        var services = new ApiServices(null, options, _time, NullLoggerFactory.Instance, new HttpMeters(_meter, "n1"))
+        {
+            Datacenters = new(static _ => true, _ => AskElsewhereAsync, static _ => null!, static token => token == "local"),
+            DefaultToken = static () => "default",
+        };
         _listener.SetMeasurementEventCallback<long>((counter, count, _, _) =>
             Interlocked.Add(ref counter == services.Meters!.UnreadClosed ? ref _closed : ref _delayed, count));
         _listener.EnableMeasurementEvents(services.Meters!.UnreadClosed);
@@ -155,6 +161,29 @@ public sealed class SlowReaderTests : IDisposable
             return unread.HeldBytes == 0;
         });
         Assert.Equal(48 * Long, (await server.GetAsync("/v1/long")).Bytes.Length);
+    }
+
+    [Theory]
+    [InlineData("&token=local", "")]
+    [InlineData("", "default")]
+    public async Task A_read_of_another_datacenter_that_waited_for_room_is_asked_again_with_the_same_token(string query, string token)
+    {
+        Client first = Ask("/own");
+        Ask("/own");
+        Client far = Ask($"/far?dc=dc2{query}");
+        Assert.Equal(1, _unread.Waiting);
+
+        await first.ReadAllAsync();
+
+        Assert.InRange((await far.ReadAllAsync()).Length, Long, 2 * Long);
+        Assert.Equal([token, token], _tokensElsewhere);
+    }
+
+    private ValueTask<ReadOnlyMemory<byte>> AskElsewhereAsync(
+        ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation)
+    {
+        _tokensElsewhere.Add(ForwardedCodec.ReadRequest(request).Headers[HeaderNames.Token].ToString());
+        return new(ForwardedCodec.EncodeAnswer(200, new Microsoft.AspNetCore.Http.HeaderDictionary(), new byte[Long]));
     }
 
     private async ValueTask SendEventAsync(ApiRequest request)
