@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Fairness;
@@ -130,6 +131,18 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         return wait < request.Options.MaxQueryTime ? wait : request.Options.MaxQueryTime;
     }
 
+    /// <summary>A current answer of a server is a miss here, even if it was reused there. One with an age stays a hit.</summary>
+    private static void CorrectCacheHeaders(ApiRequest request, HeaderDictionary headers)
+    {
+        if (headers.TryGetValue(HeaderNames.Age, out StringValues age) && age != "0")
+            return;
+        headers.Remove(HeaderNames.Age);
+        if (request.Options.UseCache)
+            headers[HeaderNames.Cache] = "MISS";
+        else
+            headers.Remove(HeaderNames.Cache);
+    }
+
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
     {
         (int status, var headers, int bodyOffset) = ForwardedCodec.ReadAnswer(answer.Span);
@@ -144,6 +157,8 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
         if (isForeign)
             ForeignAnswer.Restrict(headers);
+        if (headers.ContainsKey(HeaderNames.Cache))
+            CorrectCacheHeaders(request, headers);
         string? contentType = null;
         foreach ((string name, StringValues values) in headers)
         {
