@@ -7,6 +7,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
+using Praetor.Api.Http.Watch;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
@@ -27,6 +28,7 @@ internal sealed class ClientAgent : IDatacenter
     private readonly AgentCallers? _callers;
     private readonly OwnRequests _own;
     private readonly ViewFollower? _views;
+    private volatile OwnReads? _ownReads;
 
     private ClientAgent(AgentContext context, AgentCertificates certificates, GossipPools pools)
     {
@@ -77,13 +79,16 @@ internal sealed class ClientAgent : IDatacenter
         var streams = new StreamForwarder(StreamAsync, RequestToken.AddDefault);
         AclSettings acl = _context.Config.Acl;
         TimeSpan maxBlindTime = acl is { Enabled: true, DownPolicy: "deny" } ? acl.TokenTtl : TimeSpan.MaxValue;
-        ViewAnswers? views = _views is null ? null : new ViewAnswers(_views, maxBlindTime);
+        ViewAnswers? views = _views is null ? null : new ViewAnswers(_views, maxBlindTime, _context.Config.ViewsMaxBytes);
+        ViewWatches? watches = views is null ? null : new ViewWatches(_views!, views, state, streams, new KeyWrites(AskAsync));
         routes.AddAll(state, route =>
         {
             ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
-            return route with { Handler = views?.HandlerOf(route, forward) ?? forward, Rules = route.Rules.Forwarded() };
+            ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route) : views?.HandlerOf(route, forward);
+            return route with { Handler = viewed ?? forward, Rules = route.Rules.Forwarded() };
         });
-        return new ApiServices(null, options, _context.Time, _context.Loggers, new HttpMeters(_context.Meter, _context.Config.NodeName))
+        var meters = new HttpMeters(_context.Meter, _context.Config.NodeName);
+        var services = new ApiServices(null, options, _context.Time, _context.Loggers, meters)
         {
             Callers = _callers,
             Views = _views,
@@ -92,12 +97,15 @@ internal sealed class ClientAgent : IDatacenter
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
             DefaultToken = () => _context.Tokens[AgentTokens.Default],
         };
+        _ownReads = views is null ? null : new OwnReads(views, state, AskAsync, services);
+        return services;
     }
 
     public IDnsListener ListenDns(DnsServerOptions options) =>
         DnsForwarder.Start(options, _servers, _views, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));
 
-    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => _own.SendAsync(request, cancellation);
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
+        (_ownReads?.Find(request) ?? _own).SendAsync(request, cancellation);
 
     public Task BeforeLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
 

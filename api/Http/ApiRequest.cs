@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
@@ -125,6 +126,7 @@ public sealed partial class ApiRequest
     internal Refusal Lacks(AclRight right) => new(403, right.Denial(Caller.AccessorId), right);
 
     /// <summary>The state that reads are answered from: the server's, unless a client agent has set one of its views.</summary>
+    [AllowNull]
     internal IReadState State { get => _state ?? Services.State; set => _state = value; }
 
     /// <summary>Returns a state that is as new as the client wants.</summary>
@@ -271,6 +273,16 @@ public sealed partial class ApiRequest
     {
         if (_features.Get<IForwardingAgent>() is { MayRepeatAsStream: true })
             throw new StreamNeededException();
+    }
+
+    /// <summary>Returns a request with the same method and another target. It can be parsed, but not answered.</summary>
+    internal ApiRequest WithTarget(string target)
+    {
+        var features = new FeatureCollection();
+        features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = Method, RawTarget = target });
+        var other = new ApiRequest(Services, running: null);
+        other.Begin(features);
+        return other;
     }
 
     /// <summary>Starts the next request of the connection.</summary>

@@ -12,6 +12,9 @@ public readonly record struct QueryOptions
     /// <summary><c>?cached</c>, when <c>http_config.use_cache</c> allows it.</summary>
     public bool Cached { get; init; }
 
+    /// <summary>Maximum age of a cached answer by <c>Cache-Control</c>: null for no limit, negative if none is accepted.</summary>
+    public long? MaxCacheSeconds { get; init; }
+
     /// <summary>Maximum age of a stale answer; zero for no limit.</summary>
     public TimeSpan MaxStale { get; init; }
 

@@ -1,5 +1,4 @@
-using System.Net;
-using System.Text.Json;
+using Praetor.Tests.Host.Views;
 
 namespace Praetor.Tests.Host;
 
@@ -128,47 +127,4 @@ public sealed class WatchTests(SharedCluster cluster) : IClassFixture<SharedClus
     }
 
     private static (string, string?) Value(WatchEvent seen) => (seen.Kind, seen.Data[0].GetProperty("Value").GetString());
-
-    private sealed record WatchEvent(long Id, string Kind, JsonElement Data);
-
-    /// <summary>A client of a stream.</summary>
-    private sealed class WatchStream(HttpClient http, HttpResponseMessage response, StreamReader lines) : IAsyncDisposable
-    {
-        public static async Task<WatchStream> OpenAsync(HostedAgent agent, string path, string? lastEvent = null)
-        {
-            var http = new HttpClient { BaseAddress = new Uri($"http://{agent.Address}:8500"), Timeout = Timeout.InfiniteTimeSpan };
-            using var request = new HttpRequestMessage(HttpMethod.Get, path);
-            if (lastEvent is not null)
-                request.Headers.Add("Last-Event-ID", lastEvent);
-            HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
-            Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (response.StatusCode, response.Content.Headers.ContentType?.MediaType));
-            return new WatchStream(http, response, new StreamReader(await response.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken)));
-        }
-
-        public async Task<WatchEvent> NextAsync()
-        {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-            (long id, string kind, string data) = (-1, "", "");
-            while (true)
-            {
-                string line = await lines.ReadLineAsync(patience.Token) ?? throw new EndOfStreamException();
-                if (line.StartsWith("id: ", StringComparison.Ordinal))
-                    id = long.Parse(line[4..], System.Globalization.CultureInfo.InvariantCulture);
-                else if (line.StartsWith("event: ", StringComparison.Ordinal))
-                    kind = line[7..];
-                else if (line.StartsWith("data: ", StringComparison.Ordinal))
-                    data += line[6..];
-                else if (line.Length == 0 && kind.Length > 0)
-                    return new WatchEvent(id, kind, JsonDocument.Parse(data).RootElement);
-            }
-        }
-
-        public ValueTask DisposeAsync()
-        {
-            lines.Dispose();
-            response.Dispose();
-            http.Dispose();
-            return ValueTask.CompletedTask;
-        }
-    }
 }

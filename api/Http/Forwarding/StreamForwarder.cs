@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
-using System.IO.Pipelines;
-using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime.Tracing;
 
@@ -26,21 +24,27 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     internal const int MaxHeadBytes = 256 * 1024;
 
     /// <summary>Passes one request on and answers it.</summary>
-    public async ValueTask ForwardAsync(ApiRequest request)
+    public ValueTask ForwardAsync(ApiRequest request)
+    {
+        request.RequestHeaders[HeaderNames.StreamLength] = request.ContentLength?.ToString(CultureInfo.InvariantCulture);
+        return SendAsync(request, new StreamedBody(request).AsStream(), new PassedAnswer(request));
+    }
+
+    /// <summary>Passes one request on, and gives the answer to a reader.</summary>
+    public async ValueTask SendAsync(ApiRequest request, Stream body, IAnswerReader reader)
     {
         var encoded = new ArrayBufferWriter<byte>(512);
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
-        request.RequestHeaders[HeaderNames.StreamLength] = request.ContentLength?.ToString(CultureInfo.InvariantCulture);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
-        await using var relay = new AnswerRelay(request, isForeign);
-        await ask(encoded.WrittenMemory, new StreamedBody(request).AsStream(), relay, request.Aborted).ConfigureAwait(false);
+        await using var relay = new AnswerRelay(reader, isForeign);
+        await ask(encoded.WrittenMemory, body, relay, request.Aborted).ConfigureAwait(false);
         if (!relay.HasStarted)
             throw new IOException("rpc error making call: the server gave no answer");
     }
 
     /// <summary>Takes an answer as it arrives: the head first, then the body, which goes on at once.</summary>
-    private sealed class AnswerRelay(ApiRequest request, bool isForeign) : Stream
+    private sealed class AnswerRelay(IAnswerReader reader, bool isForeign) : Stream
     {
         private readonly ArrayBufferWriter<byte> _head = new(1024);
 
@@ -59,12 +63,9 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             if (!HasStarted)
-                buffer = TakeHead(buffer);
-            if (buffer.IsEmpty)
-                return;
-            FlushResult flushed = await request.BodyWriter.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
-            if (flushed.IsCompleted)
-                throw new OperationCanceledException("The client has gone.");
+                buffer = await TakeHeadAsync(buffer).ConfigureAwait(false);
+            if (!buffer.IsEmpty)
+                await reader.TakeBodyAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
 
         public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
@@ -80,7 +81,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
         public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
         /// <summary>Starts the answer once its head is there, and returns what of the buffer is body.</summary>
-        private ReadOnlyMemory<byte> TakeHead(ReadOnlyMemory<byte> buffer)
+        private async ValueTask<ReadOnlyMemory<byte>> TakeHeadAsync(ReadOnlyMemory<byte> buffer)
         {
             _head.Write(buffer.Span);
             ReadOnlyMemory<byte> soFar = _head.WrittenMemory;
@@ -94,12 +95,8 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
             (int status, var headers, _) = ForwardedCodec.ReadAnswer(soFar.Span.Slice(HeadLengthBytes, length));
             if (isForeign)
                 ForeignAnswer.Restrict(headers);
-            foreach ((string name, StringValues values) in headers)
-                request.ResponseHeaders[name] = values;
             HasStarted = true;
-            if (request.Method != "GET")
-                request.Services.Views?.NoteWrite();
-            request.StartStream(status);
+            await reader.TakeHeadAsync(status, headers).ConfigureAwait(false);
             return soFar[(HeadLengthBytes + length)..];
         }
     }

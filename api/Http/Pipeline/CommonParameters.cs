@@ -17,7 +17,7 @@ internal static class CommonParameters
         refusal = default;
         bool hasParameters = request.Query.Count > 0;
         return (!(hasParameters || request.Options.DiscoveryMaxStale > TimeSpan.Zero) || TryReadConsistency(request, ref options, out refusal))
-            && TryReadCacheControl(request, out refusal)
+            && TryReadCacheControl(request, ref options, out refusal)
             && (!hasParameters || TryReadWait(request, ref options, out refusal));
     }
 
@@ -75,25 +75,36 @@ internal static class CommonParameters
     private static bool IsDiscovery(string path) =>
         path.StartsWith("/v1/catalog", StringComparison.Ordinal) || path.StartsWith("/v1/health", StringComparison.Ordinal);
 
-    /// <summary>Only validates the directives. They matter to views alone.</summary>
-    private static bool TryReadCacheControl(ApiRequest request, out Refusal refusal)
+    private static bool TryReadCacheControl(ApiRequest request, ref QueryOptions options, out Refusal refusal)
     {
         refusal = default;
         var values = request.RequestHeaders.CacheControl;
         if (values.Count == 0)
             return true;
+        (long? maxAge, long? ifError, bool mustRevalidate) = (null, null, false);
         foreach (Range part in (values[0] ?? "").AsSpan().Split(','))
         {
             ReadOnlySpan<char> directive = values[0].AsSpan(part).Trim();
-            if (!IsCacheNumber(directive, "max-age=") || !IsCacheNumber(directive, "stale-if-error="))
+            if (!TryReadSeconds(directive, "max-age=", ref maxAge) || !TryReadSeconds(directive, "stale-if-error=", ref ifError))
                 return Refuse("Invalid Cache-Control header.", out refusal);
+            mustRevalidate |= directive.Equals("must-revalidate", StringComparison.OrdinalIgnoreCase);
         }
+
+        // Only an answer that no server confirms has an age, so stale-if-error always applies.
+        if (mustRevalidate || maxAge is not null)
+            options = options with { MaxCacheSeconds = !mustRevalidate && maxAge > 0 ? Math.Max(maxAge.Value, ifError ?? 0) : -1 };
         return true;
     }
 
-    private static bool IsCacheNumber(ReadOnlySpan<char> directive, string name) =>
-        !directive.StartsWith(name, StringComparison.OrdinalIgnoreCase)
-        || long.TryParse(directive[name.Length..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _);
+    /// <summary>Returns false if the directive has the name, but no number.</summary>
+    private static bool TryReadSeconds(ReadOnlySpan<char> directive, string name, ref long? seconds)
+    {
+        if (!directive.StartsWith(name, StringComparison.OrdinalIgnoreCase))
+            return true;
+        bool isNumber = long.TryParse(directive[name.Length..], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long read);
+        seconds = read;
+        return isNumber;
+    }
 
     private static bool TryReadWait(ApiRequest request, ref QueryOptions options, out Refusal refusal)
     {

@@ -14,22 +14,22 @@ internal sealed class EventStream : IDisposable
     private static readonly TimeSpan s_tokenCheck = TimeSpan.FromSeconds(1);
 
     private readonly ApiRequest _request;
+    private readonly string _contentType;
     private readonly PooledBuffer _compressed = new();
     private readonly GZipStream? _gzip;
 
     public EventStream(ApiRequest request, string contentType)
     {
-        _request = request;
-        request.SetHeader("Content-Type", contentType);
-        if (!request.AcceptsGzip)
-            return;
-        _gzip = GzipEncoding.Over(_compressed);
-        request.SetHeader("Content-Encoding", "gzip");
+        (_request, _contentType) = (request, contentType);
+        _gzip = request.AcceptsGzip ? GzipEncoding.Over(_compressed) : null;
     }
 
     /// <summary>Sends 200 with the headers.</summary>
     public async ValueTask StartAsync()
     {
+        _request.SetHeader("Content-Type", _contentType);
+        if (_gzip is not null)
+            _request.SetHeader("Content-Encoding", "gzip");
         _request.StartStream(200);
         await _request.BodyWriter.FlushAsync(_request.Aborted).ConfigureAwait(false);
     }

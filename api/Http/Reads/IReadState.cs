@@ -19,6 +19,9 @@ internal interface IReadState
     /// <summary>Time since the state was known to be a leader's.</summary>
     TimeSpan SinceLeaderContact { get; }
 
+    /// <summary>Limits the rendered answers that the state keeps. Optional.</summary>
+    RenderedBudget? Rendered { get; }
+
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 
@@ -40,6 +43,8 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
     public bool KnowsLeader => server.LeaderId is not null;
 
     public TimeSpan SinceLeaderContact => server.SinceLeaderContact;
+
+    public RenderedBudget? Rendered => null;
 
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);

@@ -32,7 +32,9 @@ internal sealed class RenderedAnswer
     /// <exception cref="RegexMatchTimeoutException">The filter is slow: use <see cref="InTurnAsync"/>.</exception>
     public static RenderedAnswer Of(BlockingQuery query, StateRoot root, ApiRequest request, out bool isShared, out bool isReused)
     {
-        RenderedAnswer? shared = query.Shared(root) is { } owner ? KeptBy(owner, FormKey(query.ShareKey, request)) : null;
+        DerivedAnswers? owner = query.Shared(root);
+        string key = owner is null ? "" : FormKey(query.ShareKey, request);
+        RenderedAnswer? shared = owner is null ? null : KeptBy(owner, key);
         isShared = shared is not null;
         isReused = false;
         if (shared is null)
@@ -42,6 +44,8 @@ internal sealed class RenderedAnswer
         }
 
         isReused = shared._isRendered || !shared.TryRender(query, root, request);
+        if (!isReused)
+            request.State.Rendered?.Add(owner!, key, shared.Body.Length);
         return shared;
     }
 

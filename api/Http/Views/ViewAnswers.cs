@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -14,10 +15,13 @@ namespace Praetor.Api.Http.Views;
 /// </summary>
 /// <param name="views">The agent's views.</param>
 /// <param name="maxBlindTime">How long the rights of a token count without a server.</param>
-internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
+/// <param name="maxBytes">The budget of the views. Their rendered answers may take a quarter of that in addition.</param>
+internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, long maxBytes)
 {
     /// <summary>A request does not wait longer for the first snapshot of its view.</summary>
     private static readonly TimeSpan s_snapshotLimit = TimeSpan.FromSeconds(2);
+
+    private readonly RenderedBudget _rendered = new(maxBytes / 4);
 
     /// <summary>Returns the handler of a route of the state.</summary>
     /// <param name="route">The route as a server has it.</param>
@@ -64,14 +68,15 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
     }
 
     /// <summary>Returns null if the view has no content in time.</summary>
-    private async ValueTask<ViewState?> OpenAsync(ApiRequest request, View view, bool isCached)
+    /// <exception cref="ViewUnavailableException">Only a server can answer.</exception>
+    public async ValueTask<ViewState?> OpenAsync(ApiRequest request, View view, bool isCached)
     {
         ViewContent? content = views.Read(view);
-        var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null };
+        var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null, Rendered = _rendered };
         if ((content ?? await views.BeginAsync(view, s_snapshotLimit).ConfigureAwait(false)) is not { } begun)
             return null;
         state.Take(begun);
-        state.IsCached = isCached && AllowsCache(request, state.BlindTime);
+        state.IsCached = isCached && state.BlindTime.TotalSeconds <= (request.ReadOptions.MaxCacheSeconds ?? long.MaxValue);
         state.IsHit &= state.IsCached;
         // An idle stream has heard nothing since its last pulse, although its server may be in contact with the leader.
         if (request.ReadOptions is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } options
@@ -79,25 +84,6 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime)
             state.Take(await views.ReadAfterAsync(view, BarrierKind.Default).ConfigureAwait(false));
         return state;
     }
-
-    /// <summary>Applies Cache-Control (http-core 3). Only a view without a stream has an age.</summary>
-    private static bool AllowsCache(ApiRequest request, TimeSpan age)
-    {
-        (long? maxAge, long ifError) = (null, 0);
-        foreach (string directive in request.Header("Cache-Control").Split(',', StringSplitOptions.TrimEntries))
-        {
-            if (directive.Equals("must-revalidate", StringComparison.OrdinalIgnoreCase))
-                return false;
-            maxAge = SecondsOf(directive, "max-age=") ?? maxAge;
-            ifError = SecondsOf(directive, "stale-if-error=") ?? ifError;
-        }
-
-        return maxAge is not { } seconds || (seconds > 0 && age.TotalSeconds <= Math.Max(seconds, ifError));
-    }
-
-    private static long? SecondsOf(string directive, string name) => directive.StartsWith(name, StringComparison.OrdinalIgnoreCase)
-        ? long.Parse(directive.AsSpan(name.Length), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture)
-        : null;
 
     /// <summary>A server goes on with what is left of a wait. A restore ends all waits, as it does on a server.</summary>
     private static void ShortenWait(ApiRequest request, View view, TimeSpan waited)

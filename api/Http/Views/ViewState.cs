@@ -28,6 +28,8 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>The view had its content before the request came.</summary>
     public bool IsHit { get; set; }
 
+    public RenderedBudget? Rendered { get; init; }
+
     /// <summary>The rights of the token.</summary>
     public ViewRights Rights => _content.Rights;
 
@@ -63,8 +65,9 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>Makes a content the one that the answer comes from.</summary>
     public ViewContent Take(ViewContent? content)
     {
-        _content = content ?? throw new ViewUnavailableException();
-        return (Rights.ExpirationTime is { } end && end <= time.GetUtcNow()) || BlindTime > maxBlindTime
+        // A request that goes on waiting at a server must not keep the rows of an ended view.
+        _content = content.GetValueOrDefault();
+        return content is null || (Rights.ExpirationTime is { } end && end <= time.GetUtcNow()) || BlindTime > maxBlindTime
             ? throw new ViewUnavailableException()
             : _content;
     }

@@ -4,8 +4,6 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
-using Praetor.Runtime;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -39,7 +37,7 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
             if (!visible.Has(key.Span))
                 continue;
             // Replaced since: the change that did it comes next.
-            if (entry.ValueLength <= MaxStateBytes && await ValueOfAsync(events.Request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
+            if (entry.ValueLength <= MaxStateBytes && await ValueOfAsync(events.Request, entry).ConfigureAwait(false) is { } value)
                 KvJson.Write(json, key.Span, entry, value);
             bytes += key.Length + entry.ValueLength;
             if (bytes > MaxStateBytes)
@@ -52,20 +50,22 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
         json.EndArray();
     }
 
-    public override async ValueTask<bool> TryWriteChangesAsync(WatchEvents events, StateRoot root, long after)
+    public override ValueTask<bool> TryWriteChangesAsync(WatchEvents events, StateRoot root, long after) =>
+        TrySendWritesAsync(events, after, read.IndexOf(root));
+
+    /// <summary>Sends the writes between two indexes, on a server. False if it does not keep them, or there are none.</summary>
+    public async ValueTask<bool> TrySendWritesAsync(WatchEvents events, long after, long through)
     {
-        ServerRuntime runtime = events.Request.Services.Runtime;
-        KvHistory history = runtime.History;
+        KvHistory history = events.Request.Services.Runtime.History;
         if (!history.Holds(after))
             return false;
-        long through = read.IndexOf(root);
         VisibleKeys visible = VisibleTo(events.Request);
         bool any = false;
         foreach (IGrouping<long, KvChange> written in history.After(after).Where(change => change.Index <= through && IsMine(change.Key)).GroupBy(static change => change.Index))
         {
             any = true;
             KvChange[] shown = [.. written.Where(change => visible.Has(change.Key))];
-            if (shown.Length == 0)
+            if (shown.Length == 0 || events.HasEnded)
                 continue;
             if (shown.Sum(static change => (long)(change.Entry?.ValueLength ?? 0)) > MaxStateBytes)
                 return false;
@@ -85,7 +85,7 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
         {
             if (change.Entry is not { } entry)
                 KvJson.WriteDeletion(json, change.Key, change.Index);
-            else if (await ValueOfAsync(events.Request.Services.Runtime, entry).ConfigureAwait(false) is { } value)
+            else if (await ValueOfAsync(events.Request, entry).ConfigureAwait(false) is { } value)
                 KvJson.Write(json, change.Key, entry, value);
             else
                 return false;
@@ -105,6 +105,6 @@ internal sealed class KvWatchTarget(WatchableQuery read, byte[] name, bool isPre
 
     private bool IsMine(byte[] key) => isPrefix ? key.AsSpan().StartsWith(name) : key.AsSpan().SequenceEqual(name);
 
-    private static async ValueTask<byte[]?> ValueOfAsync(ServerRuntime runtime, KvEntry entry) =>
-        entry.ValueLength == 0 ? [] : await runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
+    private static async ValueTask<byte[]?> ValueOfAsync(ApiRequest request, KvEntry entry) =>
+        entry.HeldValue ?? await request.Services.Runtime.Heap.ReadAsync(entry.Version, default).ConfigureAwait(false);
 }

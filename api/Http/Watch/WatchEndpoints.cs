@@ -1,9 +1,8 @@
 using System.Globalization;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
-using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Watch;
 
@@ -13,11 +12,21 @@ namespace Praetor.Api.Http.Watch;
 /// </summary>
 public static class WatchEndpoints
 {
-    /// <summary>Silence after which a comment is sent, so that both ends and what is between them know that the other is there.</summary>
-    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(15);
+    /// <summary>Path of the route.</summary>
+    internal const string Path = "/v1/watch";
+
+    /// <summary>The header with the index of the last event that a client has.</summary>
+    internal const string LastEventId = "Last-Event-ID";
+
+    /// <summary>Most bytes of the answer to a call for writes. A longer one would delay the other calls of its agent.</summary>
+    private const int MaxCallBytes = 2 * 1024 * 1024;
+
+    private static readonly Refusal s_invalidId = new(400, "Invalid Last-Event-ID");
 
     /// <summary>Maps the route.</summary>
-    public static void Map(RouteTable routes) => routes.Map("GET", "/v1/watch", AnswerAsync, RouteRules.State, isStream: true);
+    public static void Map(RouteTable routes) => routes.Map("GET", Path,
+        static request => request.BodyWriter is CollectedBody ? SendWritesAsync(request) : AnswerAsync(request),
+        RouteRules.State, isStream: true);
 
     private static async ValueTask AnswerAsync(ApiRequest request)
     {
@@ -27,14 +36,13 @@ public static class WatchEndpoints
             return;
         }
 
-        QueryOptions options = request.ReadOptions;
-        StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         await target.AuthorizeAsync(request, root).ConfigureAwait(false);
         using var events = new WatchEvents(request);
         await events.StartAsync().ConfigureAwait(false);
         try
         {
-            await RunAsync(request, options, target, events, root, last).ConfigureAwait(false);
+            await new WatchLoop(events, target) { Last = last, Callers = request.Services.Callers }.RunAsync(root).ConfigureAwait(false);
         }
         catch (PermissionDeniedException)
         {
@@ -42,62 +50,48 @@ public static class WatchEndpoints
         }
     }
 
-    /// <summary>The state first, or what came after the last event that the client has seen; then change by change until it goes.</summary>
-    private static async Task RunAsync(ApiRequest request, QueryOptions options, WatchTarget target, WatchEvents events, StateRoot root, long? last)
+    /// <summary>
+    /// Answers the call of a client agent for the events of keys between two indexes, <c>Last-Event-ID: AFTER-THROUGH</c>. Earlier releases
+    /// refuse that form. The status is 410 where a stream would send <c>resync</c>, and 413 if the events are too long for a call.
+    /// </summary>
+    private static async ValueTask SendWritesAsync(ApiRequest request)
     {
-        if (last is null)
+        if (request.Header(LastEventId).Split('-') is not [var first, var second]
+            || !TryReadIndex(first, out long after) || !TryReadIndex(second, out long through)
+            || !WatchTarget.TryRead(request, out WatchTarget? target, out _) || target is not KvWatchTarget keys)
         {
-            last = target.Read.IndexOf(root);
-            await target.SendStateAsync(events, root, "state").ConfigureAwait(false);
+            await request.RefuseAsync(s_invalidId).ConfigureAwait(false);
+            return;
         }
 
-        while (!events.HasEnded)
-        {
-            WatchableQuery read = request.Services.Callers is null ? target.Read : new TokenBoundRead(target.Read, request.Caller, root) { FollowsRights = true };
-            root = await BlockingQueryRunner.WaitAsync(
-                request, read, options with { Index = last.Value, Wait = s_heartbeat }, wasMissing: false).ConfigureAwait(false);
-            long index = target.Read.IndexOf(root);
-            if (await HaveRightsChangedAsync(request).ConfigureAwait(false))
-                await ResyncAsync(events, target, root).ConfigureAwait(false);
-            else if (index == last)
-                await events.SendCommentAsync().ConfigureAwait(false);
-            else if (index < last || !await target.TryWriteChangesAsync(events, root, last.Value).ConfigureAwait(false))
-                await ResyncAsync(events, target, root).ConfigureAwait(false);
-            last = index;
-        }
+        // The view may come from a server that is ahead of this one.
+        if (request.State.Root.ClientIndex < through)
+            await request.ReadStateAsync().ConfigureAwait(false);
+        using var events = new WatchEvents(request) { MaxBytes = MaxCallBytes };
+        bool isWhole = await keys.TrySendWritesAsync(events, after, through).ConfigureAwait(false);
+        // The answer to a call leaves as a whole, so its status can follow its body.
+        request.StartStream(events.HasEnded ? 413 : isWhole ? 200 : 410);
     }
-
-    /// <summary>Resolves the token again: nothing is sent with rights that it no longer has.</summary>
-    /// <exception cref="PermissionDeniedException">It does not exist any longer.</exception>
-    private static async ValueTask<bool> HaveRightsChangedAsync(ApiRequest request)
-    {
-        if (request.Services.Callers is not { } callers)
-            return false;
-        Authorizer before = request.Caller.Authorizer;
-        request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
-        return !ReferenceEquals(before, request.Caller.Authorizer);
-    }
-
-    /// <summary>What lies between is not kept any more, or was replaced: the client is told to begin anew, with the state to begin with.</summary>
-    private static ValueTask ResyncAsync(WatchEvents events, WatchTarget target, StateRoot root) =>
-        target.SendStateAsync(events, root, "resync");
 
     /// <summary>The header that browsers send when they connect again, or <c>index</c> for whoever cannot set headers.</summary>
-    private static bool TryReadLastEvent(ApiRequest request, out long? last, out Refusal refusal)
+    internal static bool TryReadLastEvent(ApiRequest request, out long? last, out Refusal refusal)
     {
         last = null;
         refusal = default;
-        string text = request.Header("Last-Event-ID");
+        string text = request.Header(LastEventId);
         text = text.Length > 0 ? text : request.Query.Get("index");
         if (text.Length == 0)
             return true;
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long index))
+        if (TryReadIndex(text, out long index))
         {
             last = index;
             return true;
         }
 
-        refusal = new Refusal(400, "Invalid Last-Event-ID");
+        refusal = s_invalidId;
         return false;
     }
+
+    private static bool TryReadIndex(string text, out long index) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out index);
 }

@@ -20,11 +20,15 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
     private readonly PooledBuffer _piece = new();
     private readonly GoJsonWriter _json = new();
     private ReadOnlyMemory<byte> _rendered;
+    private long _sentBytes;
 
     /// <summary>The request that is answered.</summary>
     public ApiRequest Request => request;
 
-    /// <summary>The client has gone.</summary>
+    /// <summary>The stream ends with the piece that exceeds this length.</summary>
+    public long MaxBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The client has gone, or <see cref="MaxBytes"/> is exceeded.</summary>
     public bool HasEnded { get; private set; }
 
     /// <summary>Begins the data of an event: write one JSON value.</summary>
@@ -81,6 +85,28 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
         using (hold)
             await SendAsync(index, kind, hold).ConfigureAwait(false);
         return true;
+    }
+
+    /// <summary>Sends events that a server has encoded. Returns false, and sends nothing, if they are long and find no room.</summary>
+    public async ValueTask<bool> TrySendEncodedAsync(ReadOnlyMemory<byte> encoded)
+    {
+        using UnreadAnswers.Hold? hold = request.Hold(encoded, mayWait: true);
+        if (hold is null && encoded.Length >= UnreadAnswers.MinBytes)
+            return false;
+        for (int at = 0; at < encoded.Length && !HasEnded; at += PieceBytes)
+        {
+            await WriteAsync(encoded.Slice(at, Math.Min(PieceBytes, encoded.Length - at))).ConfigureAwait(false);
+            hold?.Wrote();
+        }
+
+        return true;
+    }
+
+    /// <summary>Sends bytes as they are.</summary>
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes)
+    {
+        _sentBytes += bytes.Length;
+        HasEnded |= !await _stream.WriteAsync(bytes).ConfigureAwait(false) || _sentBytes > MaxBytes;
     }
 
     /// <summary>Sends a line that means nothing.</summary>
@@ -145,6 +171,4 @@ internal sealed class WatchEvents(ApiRequest request) : IDisposable
 
         return taken;
     }
-
-    private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) => HasEnded |= !await _stream.WriteAsync(bytes).ConfigureAwait(false);
 }

@@ -64,6 +64,33 @@ internal abstract class WatchTarget
         }
     }
 
+    /// <summary>Returns path and query of the read with the same rows as a watch; null for an unknown type.</summary>
+    public static string? ReadOf(QueryParameters query)
+    {
+        string type = query.Get("type");
+        (string? path, string name) = type switch
+        {
+            "key" => ("/v1/kv/", "key"),
+            "keyprefix" => ("/v1/kv/", "prefix"),
+            "service" => ("/v1/health/service/", "service"),
+            "checks" => query.HasValue("service") ? ("/v1/health/checks/", "service") : ("/v1/health/state/", "state"),
+            "services" => ("/v1/catalog/services", ""),
+            "nodes" => ("/v1/catalog/nodes", ""),
+            _ => ((string?)null, ""),
+        };
+        var read = new StringBuilder($"{path}{Uri.EscapeDataString(query.Get(name))}?{(type == "keyprefix" ? "recurse" : "")}");
+        for (int i = 0; i < query.Count; i++)
+        {
+            (string given, string value) = query.At(i);
+            if (given != "type" && given != name)
+                read.Append('&').Append(given == "passingonly" ? "passing" : Uri.EscapeDataString(given))
+                    .Append('=').Append(Uri.EscapeDataString(value));
+        }
+
+        // A watch ignores the parameters that make a list of a key.
+        return path is null || (type == "key" && (query.Has("recurse") || query.Has("keys"))) ? null : read.ToString();
+    }
+
     private static bool TryReadService(ApiRequest request, string service, [NotNullWhen(true)] out WatchTarget? target, out Refusal refusal) =>
         TryMake(request, CatalogSelectors.CheckServiceNode, filter => new InstancesQuery(service, CatalogJson.CheckServiceNode,
             new InstanceSelection(request.Query.All("tag"), NodeMetaFilter.Read(request.Query), filter.Matches, onlyPassing: request.Query.Get("passingonly") is "true" or "1" || request.Query.Has("passing")),

@@ -25,4 +25,7 @@ public sealed class DerivedAnswers
             return Find<T>(key) ?? answer;
         return answers.GetOrAdd(key, answer) as T ?? answer;
     }
+
+    /// <summary>Drops an answer, to free its memory.</summary>
+    public void Remove(string key) => _answers?.TryRemove(key, out _);
 }

@@ -1,0 +1,81 @@
+using Praetor.Api.Http.Reads;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Runtime.Acl;
+
+namespace Praetor.Api.Http.Watch;
+
+/// <summary>Sends the events of one stream from the state of its request: a server's, or a view. Not thread-safe.</summary>
+/// <param name="events">The stream.</param>
+/// <param name="target">What it tells of.</param>
+internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
+{
+    /// <summary>Silence after which a comment is sent, so that both ends and all proxies know that the connection is alive.</summary>
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(15);
+
+    /// <summary>The index up to which the client knows everything; null before the first event.</summary>
+    public long? Last { get; set; }
+
+    /// <summary>Resolves the token again before each event. Optional: a view ends when its rights change.</summary>
+    public ICallerResolver? Callers { get; init; }
+
+    /// <summary>
+    /// Sends the changes after the first index in place of the target, up to the second or another. Returns the index that it has reached,
+    /// or null if the changes are not known. Optional.
+    /// </summary>
+    public Func<long, long, ValueTask<long?>>? SendChanges { get; set; }
+
+    /// <summary>Sends the state, or what came after <see cref="Last"/>; then each change until the client disconnects.</summary>
+    /// <exception cref="PermissionDeniedException">The token is deleted, or has lost the right to watch this.</exception>
+    public async Task RunAsync(StateRoot root)
+    {
+        ApiRequest request = events.Request;
+        long last = Last ?? await SendStateAsync(root, "state").ConfigureAwait(false);
+        while (!events.HasEnded)
+        {
+            Last = last;
+            WatchableQuery read =
+                Callers is null ? target.Read : new TokenBoundRead(target.Read, request.Caller, root) { FollowsRights = true };
+            QueryOptions options = request.ReadOptions with { Index = last, Wait = s_heartbeat };
+            root = await BlockingQueryRunner.WaitAsync(request, read, options, wasMissing: false).ConfigureAwait(false);
+            bool hasOtherRights = await HaveRightsChangedAsync().ConfigureAwait(false);
+            long? reached = hasOtherRights ? null : await SendNewsAsync(root, last).ConfigureAwait(false);
+            // What lies between is no longer kept, or was replaced: the client must begin anew.
+            last = reached ?? await SendStateAsync(root, "resync").ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<long> SendStateAsync(StateRoot root, string kind)
+    {
+        await target.SendStateAsync(events, root, kind).ConfigureAwait(false);
+        return target.Read.IndexOf(root);
+    }
+
+    /// <summary>Returns the index that the client has now; null if it cannot go on from its last one.</summary>
+    private async ValueTask<long?> SendNewsAsync(StateRoot root, long last)
+    {
+        long index = target.Read.IndexOf(root);
+        if (index < last)
+            return null;
+        if (index == last)
+        {
+            await events.SendCommentAsync().ConfigureAwait(false);
+            return last;
+        }
+
+        if (SendChanges is not null)
+            return await SendChanges(last, index).ConfigureAwait(false);
+        return await target.TryWriteChangesAsync(events, root, last).ConfigureAwait(false) ? index : null;
+    }
+
+    /// <summary>Resolves the token again: nothing is sent with rights that it no longer has.</summary>
+    private async ValueTask<bool> HaveRightsChangedAsync()
+    {
+        if (Callers is null)
+            return false;
+        ApiRequest request = events.Request;
+        Authorizer before = request.Caller.Authorizer;
+        request.Caller = await Callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
+        return !ReferenceEquals(before, request.Caller.Authorizer);
+    }
+}

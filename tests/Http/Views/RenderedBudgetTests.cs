@@ -1,0 +1,24 @@
+using Praetor.Api.Http.Reads;
+using Praetor.Core.State;
+
+namespace Praetor.Tests.Http.Views;
+
+/// <summary>The limit of the answers that views keep (views 4).</summary>
+public sealed class RenderedBudgetTests
+{
+    [Theory]
+    [InlineData(100_000, "cde")]
+    [InlineData(1_000_000, "e")]
+    [InlineData(10, "abcde")]
+    public void The_newest_answers_that_fit_are_kept_and_at_least_one(int bytes, string kept)
+    {
+        var budget = new RenderedBudget(400_000);
+        var owner = new DerivedAnswers();
+        string[] keys = ["a", "b", "c", "d", "e"];
+
+        foreach (string key in keys)
+            budget.Add(owner, owner.Keep(key, key), bytes);
+
+        Assert.Equal(kept, string.Concat(keys.Select(owner.Find<string>)));
+    }
+}
