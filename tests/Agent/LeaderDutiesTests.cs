@@ -115,6 +115,36 @@ public sealed class LeaderDutiesTests
     }
 
     [Fact]
+    public async Task A_change_of_one_member_among_a_thousand_reads_only_its_node_and_the_servers()
+    {
+        var world = new World(new FakeCatalog());
+        await using LeaderDuties end = world.Duties;
+        Member[] others = [s_server, .. Enumerable.Range(0, 1000).Select(static i => World.Client($"gone{i}", MemberStatus.Failed))];
+        world.Members = [.. others, World.Client("c1", MemberStatus.Alive)];
+        world.Duties.Start();
+        await AgentHarness.UntilAsync(() => world.Catalog.Tables.FindCheck("c1", "serfHealth") is not null, "no first pass");
+        int reads = world.Catalog.Reads;
+
+        world.Members = [.. others, World.Client("c1", MemberStatus.Failed)];
+        world.Duties.OnMember(new MemberChange(MemberChangeKind.Failed, world.Members[^1]));
+
+        await AgentHarness.UntilAsync(() => world.Catalog.Tables.FindCheck("c1", "serfHealth")!.Status == "critical", "not critical");
+        Assert.Equal(2, world.Catalog.Reads - reads);
+    }
+
+    [Fact]
+    public async Task A_change_whose_notice_was_dropped_is_handled_with_the_next_one()
+    {
+        World world = await new World(new FakeCatalog()).StartedWithAsync(World.Client("c1", MemberStatus.Alive));
+        await using LeaderDuties end = world.Duties;
+
+        world.Members = [s_server, World.Client("c1", MemberStatus.Left)];
+        world.Duties.OnMember(new MemberChange(MemberChangeKind.Updated, s_server));
+
+        await AgentHarness.UntilAsync(() => world.Catalog.Tables.FindNode("c1") is null, "still there");
+    }
+
+    [Fact]
     public async Task A_member_that_comes_back_with_a_new_id_has_its_name_at_once()
     {
         World world = await new World(new FakeCatalog()).StartedWithAsync(World.Client("c1", MemberStatus.Alive));

@@ -53,8 +53,8 @@ public sealed record LeaderDutyDependencies
 
 /// <summary>
 /// Keeps the catalog in line with the LAN pool while this server leads (http-agent 4.3, gossip-raft 4). Registers alive members, marks
-/// failed ones critical, and deregisters those that left or were reaped. Runs after each change and every 60 s. Writes only differences.
-/// Thread-safe.
+/// failed ones critical, and deregisters those that left or were reaped. A change of a member starts a pass over the changed members
+/// and the servers. A full pass runs every 60 s. Writes only differences. Thread-safe.
 /// </summary>
 public sealed class LeaderDuties : IAsyncDisposable
 {
@@ -81,10 +81,14 @@ public sealed class LeaderDuties : IAsyncDisposable
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly ConcurrentQueue<Member> _departed = new();
     private readonly Dictionary<string, long> _missingSince = new(StringComparer.Ordinal);
+
+    // The members that passes have handled since the last full one began. Members are immutable, so the same object means no change.
+    private readonly Dictionary<string, Member> _handled = new(StringComparer.OrdinalIgnoreCase);
     private readonly ITimer _timer;
     private readonly ITimer _retry;
     private Task _loop = Task.CompletedTask;
     private long? _passTerm;
+    private int _isFullPassDue;
     private int _disposed;
 
     /// <summary>Creates the duties of one server.</summary>
@@ -95,8 +99,8 @@ public sealed class LeaderDuties : IAsyncDisposable
         _memberPasses = parts.Meter?.CreateHistogram<double>("leader.reconcileMember", "ms");
         _time = time;
         _logger = logger;
-        _timer = time.CreateTimer(static wake => ((Channel<bool>)wake!).Writer.TryWrite(true), _wake, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _retry = time.CreateTimer(static wake => ((Channel<bool>)wake!).Writer.TryWrite(true), _wake, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _retry = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The members of a pass count only in its term. They may have changed long before this server leads again.</summary>
@@ -110,8 +114,12 @@ public sealed class LeaderDuties : IAsyncDisposable
         _loop = BackgroundLoop.Run(Duty, RunAsync, _time, _logger, _parts.Meter, _stopping.Token);
     }
 
-    /// <summary>Starts a pass at once, because this server has become leader.</summary>
-    public void Trigger() => _wake.Writer.TryWrite(true);
+    /// <summary>Starts a full pass at once, because this server has become leader.</summary>
+    public void Trigger()
+    {
+        Volatile.Write(ref _isFullPassDue, 1);
+        _wake.Writer.TryWrite(true);
+    }
 
     /// <summary>Starts a pass at once, because a member has changed.</summary>
     public void OnMember(MemberChange change)
@@ -119,7 +127,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         // A reaped member is no longer in the member list, so remember it here. Other servers than the leader would only collect them.
         if (change.Kind == MemberChangeKind.Reaped && _parts.Term() is not null)
             _departed.Enqueue(change.Member);
-        Trigger();
+        _wake.Writer.TryWrite(true);
     }
 
     /// <inheritdoc/>
@@ -139,7 +147,11 @@ public sealed class LeaderDuties : IAsyncDisposable
         while (await _wake.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
         {
             _wake.Reader.TryRead(out _);
-            _passTerm = _parts.Term();
+            long? term = _parts.Term();
+            bool isFull = Interlocked.Exchange(ref _isFullPassDue, 0) == 1 || term != _passTerm;
+            _passTerm = term;
+            if (isFull)
+                _handled.Clear();
             if (_passTerm is null)
             {
                 _departed.Clear();
@@ -148,19 +160,39 @@ public sealed class LeaderDuties : IAsyncDisposable
             }
 
             long begun = Stopwatch.GetTimestamp();
-            bool isDone = true;
             IReadOnlyList<Member> members = _parts.Members();
-            while (_departed.TryDequeue(out Member? gone))
-                isDone &= await ReconcileTimedAsync(gone with { Status = MemberStatus.Left }).ConfigureAwait(false);
-            foreach (Member member in members)
-                isDone &= await ReconcileTimedAsync(member).ConfigureAwait(false);
-            await ForgetMissingAsync(members).ConfigureAwait(false);
+            bool isDone = await ReconcileChangedAsync(members).ConfigureAwait(false);
+            if (isFull)
+                await ForgetMissingAsync(members).ConfigureAwait(false);
             _passes?.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
             if (!isDone || IsPassOutdated)
                 _retry.Change(s_retryPause, Timeout.InfiniteTimeSpan);
-            else if (_missingSince.Count > 0)
+            else if (isFull && _missingSince.Count > 0)
                 _retry.Change(s_missingPause, Timeout.InfiniteTimeSpan);
         }
+    }
+
+    /// <summary>Compares the whole list, because the pool drops notices of changes when its listener is slow.</summary>
+    private async Task<bool> ReconcileChangedAsync(IReadOnlyList<Member> members)
+    {
+        bool isDone = true;
+        while (_departed.TryDequeue(out Member? gone))
+        {
+            _handled.Remove(gone.Name);
+            isDone &= await ReconcileTimedAsync(gone with { Status = MemberStatus.Left }).ConfigureAwait(false);
+        }
+
+        foreach (Member member in members)
+        {
+            if (ReferenceEquals(_handled.GetValueOrDefault(member.Name), member))
+                continue;
+            // What a server needs also depends on the other servers, so each pass handles them all.
+            if (member.Tags.GetValueOrDefault("role") != "consul")
+                _handled[member.Name] = member;
+            isDone &= await ReconcileTimedAsync(member).ConfigureAwait(false);
+        }
+
+        return isDone;
     }
 
     private async Task<bool> ReconcileTimedAsync(Member member)
@@ -204,7 +236,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (request is null)
             return true;
         if (await _parts.Catalog.RegisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
+            Refused(member, refusal);
         else
             tell(_logger, member.Name);
         return true;
@@ -218,10 +250,17 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (held is null)
             return true;
         if (await _parts.Catalog.DeregisterAsync(new DeregisterRequest(member.Name, "", ""), "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
+            Refused(member, refusal);
         else
             AgentLog.MemberLeft(_logger, member.Name);
         return true;
+    }
+
+    /// <summary>The next pass tries again, since the change of another member may end the refusal.</summary>
+    private void Refused(Member member, string refusal)
+    {
+        _handled.Remove(member.Name);
+        AgentLog.ReconcileFailed(_logger, LogLevel.Error, member.Name, refusal);
     }
 
     /// <summary>Deregisters nodes that gossip once monitored and that are no longer in the member list.</summary>
