@@ -41,6 +41,21 @@ public sealed class MemberSnapshotFileTests : IDisposable
         Assert.Equal(2, Load().Count);
     }
 
+    [Fact]
+    public async Task A_large_pool_is_written_less_often()
+    {
+        _members.AddRange(Enumerable.Range(0, 10_000).Select(static i => Of($"n{i}", "10.0.0.4")));
+        await using MemberSnapshotFile known = Open();
+        known.OnChange();
+
+        _time.Advance(TimeSpan.FromSeconds(20));
+        Assert.False(File.Exists(FilePath));
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        SpinWait.SpinUntil(() => File.Exists(FilePath), TimeSpan.FromSeconds(60));
+        Assert.Equal(10_002, Load().Count);
+    }
+
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 2)]

@@ -36,7 +36,7 @@ internal sealed class GossipPools
         _clusterId = clusterId;
         Lan = lan;
         Wan = wan;
-        Servers = new ServerDirectory(() => LanMembers);
+        Servers = new ServerDirectory(() => Lan.Loop.Servers);
         KeyValuePair<string, object?> datacenter = KeyValuePair.Create<string, object?>("datacenter", context.Config.Datacenter);
         Measurement<long> Count(bool servers) =>
             new(LanMembers.Count(member => member.Status == MemberStatus.Alive && DatacenterServer.Of(member) is not null == servers), datacenter);

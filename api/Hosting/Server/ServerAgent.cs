@@ -87,7 +87,7 @@ internal sealed class ServerAgent : IDatacenter
         // state. The state starts first.
         GossipPools? pools = null;
         ServerRuntime? server = null;
-        var directory = new ServerDirectory(() => pools?.LanMembers ?? []);
+        var directory = new ServerDirectory(() => pools?.Lan.Loop.Servers ?? []);
         NodeIdentity identity = NodeCalls.IdentityOf(context.Config, () => server?.ClusterId ?? "");
         RpcClient calls = NodeCalls.Open(context, identity, certificates);
         SyncTimes? syncs = AgentStores.DirectoryOf(context.Config) is null ? null : new SyncTimes(context.Time);

@@ -8,22 +8,25 @@ internal sealed class BroadcastQueue(string self)
 {
     private const int MinBound = 4096;
 
-    // One list per number of transmissions. A replaced rumour stays in its list, marked as done, until it is next visited.
-    private readonly List<List<Rumour>> _tiers = [];
-    private readonly Dictionary<(RumourSubject Kind, string Name), Rumour> _bySubject = [];
-    private readonly List<Rumour> _moved = [];
+    // A packet counts as full once this many rumours did not fit, so that its cost does not depend on the length of the queue.
+    private const int MaxMisfits = 32;
+
+    // One list per number of transmissions, the newest rumour last.
+    private readonly List<LinkedList<Rumour>> _tiers = [];
+    private readonly Dictionary<(RumourSubject Kind, string Name), LinkedListNode<Rumour>> _bySubject = [];
+    private readonly List<LinkedListNode<Rumour>> _moved = [];
 
     public int Count { get; private set; }
 
     public bool IsEmpty => Count == 0;
 
     /// <summary>Adds a rumour. If it has a name, it replaces the previous rumour about the same subject.</summary>
-    public Rumour Add(RumourSubject kind, string name, byte[] message, int members)
+    public void Add(RumourSubject kind, string name, byte[] message, int members)
     {
-        var rumour = new Rumour(kind, name, message);
+        var rumour = new LinkedListNode<Rumour>(new Rumour(kind, name, message));
         if (kind != RumourSubject.Event)
         {
-            if (_bySubject.TryGetValue((kind, name), out Rumour? older))
+            if (_bySubject.TryGetValue((kind, name), out LinkedListNode<Rumour>? older))
                 Drop(older);
             _bySubject[(kind, name)] = rumour;
         }
@@ -31,8 +34,7 @@ internal sealed class BroadcastQueue(string self)
         Place(rumour);
         Count++;
         if (Count > Math.Max(MinBound, 2 * members))
-            DropMostTold();
-        return rumour;
+            Drop(_tiers.FindLast(static tier => tier.Count > 0)!.First!);
     }
 
     /// <summary>
@@ -41,26 +43,26 @@ internal sealed class BroadcastQueue(string self)
     public int Fill(Span<byte> packet, int limit)
     {
         int used = 0;
+        int misfits = 0;
         for (int times = 0; times < _tiers.Count && Count > 0; times++)
         {
-            List<Rumour> tier = _tiers[times];
-            for (int i = tier.Count - 1; i >= 0; i--)
+            for (LinkedListNode<Rumour>? rumour = _tiers[times].Last; rumour is not null && misfits < MaxMisfits; rumour = rumour.Previous)
             {
-                Rumour rumour = tier[i];
-                if (!rumour.IsDone && rumour.Message.Length > packet.Length - used)
+                byte[] message = rumour.Value.Message;
+                if (!message.AsSpan().TryCopyTo(packet[used..]))
+                {
+                    misfits++;
                     continue;
-                tier.RemoveAt(i);
-                if (rumour.IsDone)
-                    continue;
-                rumour.Message.CopyTo(packet[used..]);
-                used += rumour.Message.Length;
+                }
+
+                used += message.Length;
                 _moved.Add(rumour);
             }
         }
 
-        foreach (Rumour rumour in _moved)
+        foreach (LinkedListNode<Rumour> rumour in _moved)
         {
-            if (++rumour.Told >= limit)
+            if (++rumour.Value.Told >= limit)
                 Drop(rumour);
             else
                 Place(rumour);
@@ -70,39 +72,20 @@ internal sealed class BroadcastQueue(string self)
         return used;
     }
 
-    private void Place(Rumour rumour)
+    private void Place(LinkedListNode<Rumour> rumour)
     {
-        int tier = rumour.Kind != RumourSubject.Event && rumour.Name == self ? 0 : rumour.Told;
+        int tier = rumour.Value.Kind != RumourSubject.Event && rumour.Value.Name == self ? 0 : rumour.Value.Told;
         while (_tiers.Count <= tier)
             _tiers.Add([]);
-        _tiers[tier].Add(rumour);
+        rumour.List?.Remove(rumour);
+        _tiers[tier].AddLast(rumour);
     }
 
-    private void Drop(Rumour rumour)
+    private void Drop(LinkedListNode<Rumour> rumour)
     {
-        if (rumour.IsDone)
-            return;
-        rumour.IsDone = true;
+        rumour.List!.Remove(rumour);
         Count--;
-        if (_bySubject.TryGetValue((rumour.Kind, rumour.Name), out Rumour? current) && current == rumour)
-            _bySubject.Remove((rumour.Kind, rumour.Name));
-    }
-
-    private void DropMostTold()
-    {
-        for (int times = _tiers.Count - 1; times >= 0; times--)
-        {
-            List<Rumour> tier = _tiers[times];
-            while (tier.Count > 0)
-            {
-                Rumour oldest = tier[0];
-                tier.RemoveAt(0);
-                if (oldest.IsDone)
-                    continue;
-                Drop(oldest);
-                return;
-            }
-        }
+        _bySubject.Remove((rumour.Value.Kind, rumour.Value.Name));
     }
 }
 
@@ -124,7 +107,4 @@ internal sealed class Rumour(RumourSubject kind, string name, byte[] message)
     public byte[] Message { get; } = message;
 
     public int Told { get; set; }
-
-    /// <summary>True if the rumour was sent often enough, replaced or dropped.</summary>
-    public bool IsDone { get; set; }
 }

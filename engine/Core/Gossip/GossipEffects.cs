@@ -125,9 +125,10 @@ public sealed class GossipEffects
     public List<MemberChange> Changes { get; } = [];
 
     /// <summary>
-    /// True if the member list has changed. This includes status changes that are no <see cref="Changes"/>, such as alive to leaving.
+    /// Names whose entry in the member list has changed; a name may occur twice. This includes status changes that are no
+    /// <see cref="Changes"/>, such as alive to leaving.
     /// </summary>
-    public bool AreMembersChanged { get; internal set; }
+    public List<string> Touched { get; } = [];
 
     /// <summary>True if other members considered this node failed or left. Its registrations may then be gone.</summary>
     public bool WasHeldDead { get; internal set; }
@@ -148,7 +149,7 @@ public sealed class GossipEffects
     public void Clear()
     {
         _used = 0;
-        AreMembersChanged = false;
+        Touched.Clear();
         WasHeldDead = false;
         Packets.Clear();
         Exchanges.Clear();
@@ -163,7 +164,7 @@ public sealed class GossipEffects
 
     internal void Change(MemberChangeKind kind, Member member)
     {
-        AreMembersChanged = true;
+        Touched.Add(member.Name);
         Changes.Add(new MemberChange(kind, member));
     }
 

@@ -8,6 +8,9 @@ namespace Praetor.Core.Gossip;
 /// </summary>
 public sealed partial class GossipPool
 {
+    /// <summary>A node that learns a whole pool spreads only this many members: the last of the list, which may still be news.</summary>
+    private const int SpreadOfWholePool = 32;
+
     private readonly Dictionary<long, Exchange> _exchanges = [];
     private long _lastToken;
 
@@ -124,7 +127,7 @@ public sealed partial class GossipPool
         return (answer, null);
     }
 
-    private PoolState State(bool isJoin, bool withEvents) => new()
+    private PoolState State(bool isJoin, bool withEvents, PeerState[]? peers = null) => new()
     {
         Pool = _identity.Pool,
         Sender = _self.Name,
@@ -132,16 +135,16 @@ public sealed partial class GossipPool
         IsJoin = isJoin,
         MemberTime = _memberClock.Time,
         EventTime = _eventClock.Time,
-        Peers = PeerStates(),
+        Peers = peers ?? PeerStates(),
         Events = withEvents ? [.. _seen.All()] : [],
     };
 
     private PeerState[] PeerStates()
     {
-        var states = new List<PeerState>();
-        foreach (Peer peer in _peers.All)
-            states.Add(new PeerState(peer.NameBytes, peer.Incarnation, peer.State, peer.Status, peer.IntentTime, peer.Facts));
-        return [.. states];
+        var states = new PeerState[_peers.Count];
+        for (int i = 0; i < states.Length; i++)
+            states[i] = _peers[i].ToState();
+        return states;
     }
 
     private void Merge(long nowUs, PoolState remote, bool isAskedFor, GossipEffects effects)
@@ -149,23 +152,42 @@ public sealed partial class GossipPool
         // A clock is one ahead of the last used time.
         _memberClock.Witness(Math.Max(remote.MemberTime, 1) - 1);
         _eventClock.Witness(Math.Max(remote.EventTime, 1) - 1);
-        foreach (PeerState state in remote.Peers)
-            Merge(nowUs, remote.Sender, state, isAskedFor, effects);
+        int oldNews = IsSmallPartOf(remote) ? remote.Peers.Count - SpreadOfWholePool : 0;
+        for (int i = 0; i < remote.Peers.Count; i++)
+            Merge(nowUs, remote.Sender, remote.Peers[i], new Arrival(isAskedFor, IsOldNews: i < oldNews), effects);
         foreach ((ulong time, byte[] name, byte[] payload) in remote.Events)
             Deliver(time, name, payload, isRumour: false, effects);
+    }
+
+    /// <summary>
+    /// True if the other side knows all members that this node knows, and at least as many more. Otherwise two pools may be meeting, and
+    /// this side learns of the other one only through this node.
+    /// </summary>
+    private bool IsSmallPartOf(PoolState remote)
+    {
+        if (remote.Peers.Count < 2 * _peers.Count)
+            return false;
+        int common = 0;
+        foreach (PeerState state in remote.Peers)
+        {
+            if (_peers.Find(state.Name) is { } peer && peer != _self)
+                common++;
+        }
+
+        return common == _peers.Count - 1;
     }
 
     /// <summary>
     /// Merges the state of another member. A reported death only counts as a suspicion, so that the member has time to refute it
     /// (gossip-raft 2).
     /// </summary>
-    private void Merge(long nowUs, string sender, in PeerState state, bool isAskedFor, GossipEffects effects)
+    private void Merge(long nowUs, string sender, in PeerState state, Arrival arrival, GossipEffects effects)
     {
         Peer? peer = _peers.Find(state.Name);
         switch (state.State)
         {
             case SwimState.Alive:
-                Alive(nowUs, state.Name, state.Incarnation, state.Facts, isAskedFor, effects);
+                Alive(nowUs, state.Name, state.Incarnation, state.Facts, arrival, effects);
                 break;
             case SwimState.Left when peer is not null:
                 Dead(nowUs, peer, state.Incarnation, peer.Name, effects);
@@ -200,20 +222,29 @@ public sealed partial class GossipPool
     /// </summary>
     private Peer? DrawOneOfTheGone(Func<Peer, bool> isGone)
     {
-        int gone = _peers.UpCount < _peers.Count ? _peers.All.Count(isGone) : 0;
+        int gone = _peers.Gone.Count > 0 ? _peers.Gone.Count(isGone) : 0;
         if (gone == 0 || _random.NextDouble() > (double)gone / Math.Max(1, _peers.UpCount))
             return null;
-        _drawn.Clear();
-        _peers.Draw(_random, 1, _drawn, isGone, static (peer, isGone) => isGone(peer));
-        return _drawn.FirstOrDefault();
+        return _peers.Gone.Where(isGone).ElementAt(_random.Next(gone));
     }
 
-    /// <summary>Asks a suspect directly, over a stream, before it is declared dead.</summary>
+    /// <summary>
+    /// Asks a suspect directly, over a stream, before it is declared dead. A partition causes thousands of such checks, so the request
+    /// lists only the two members and the servers, by which <see cref="PoolClusters"/> tells clusters apart.
+    /// </summary>
     private void AskLast(Peer suspect, GossipEffects effects)
     {
+        var listed = new List<PeerState>();
+        foreach (Peer peer in _peers.All)
+        {
+            if (peer == _self || peer == suspect || peer.Tags.ContainsKey(PoolClusters.Tag))
+                listed.Add(peer.ToState());
+        }
+
+        byte[] request = PoolExchange.Encode(State(isJoin: false, withEvents: false, [.. listed]));
         long token = ++_lastToken;
         _exchanges[token] = new Exchange(ExchangePurpose.LastCheck, suspect.EndPoint, suspect.Name);
-        effects.Exchanges.Add(new WantedExchange(token, suspect.EndPoint, PoolExchange.Encode(State(isJoin: false, withEvents: false)), _profile.ProbeIntervalMs));
+        effects.Exchanges.Add(new WantedExchange(token, suspect.EndPoint, request, _profile.ProbeIntervalMs));
     }
 
     private long AskOverStream(Probe probe, GossipEffects effects)

@@ -23,7 +23,7 @@ public sealed partial class GossipPool
         _isLeaving = true;
         _self.IntentTime = _memberClock.Increment();
         _self.SetStatus(MemberStatus.Leaving, nowUs);
-        effects.AreMembersChanged = true;
+        effects.Touched.Add(_self.Name);
         TellIntent(GossipMessage.LeaveIntent, _self.IntentTime, _self, prune: false);
     }
 
@@ -96,7 +96,7 @@ public sealed partial class GossipPool
         if (peer.Status == MemberStatus.Leaving)
         {
             peer.SetStatus(MemberStatus.Alive, nowUs);
-            effects.AreMembersChanged = true;
+            effects.Touched.Add(peer.Name);
         }
 
         if (isRumour)
@@ -113,7 +113,7 @@ public sealed partial class GossipPool
         {
             case MemberStatus.Alive:
                 peer.SetStatus(MemberStatus.Leaving, nowUs);
-                effects.AreMembersChanged = true;
+                effects.Touched.Add(peer.Name);
                 break;
             case MemberStatus.Failed:
                 peer.SetStatus(MemberStatus.Left, nowUs);
@@ -185,7 +185,7 @@ public sealed partial class GossipPool
 
     private void Reap(long nowUs, GossipEffects effects)
     {
-        foreach (Peer peer in _peers.All.Where(peer => peer.Status is MemberStatus.Failed or MemberStatus.Left && nowUs - peer.GoneSinceUs >= KeptUs(peer) && peer != _self).ToList())
+        foreach (Peer peer in _peers.Gone.Where(peer => nowUs - peer.GoneSinceUs >= KeptUs(peer) && peer != _self).ToList())
             Erase(peer, effects);
         foreach ((string name, (GossipMessage Kind, ulong Time, long AtUs) early) in _earlyIntents)
         {
@@ -206,14 +206,7 @@ public sealed partial class GossipPool
     {
         EndSuspicion(peer);
         _peers.Remove(peer);
-        int place = _probeOrder.IndexOf(peer);
-        if (place >= 0)
-        {
-            _probeOrder.RemoveAt(place);
-            if (place < _probeIndex)
-                _probeIndex--;
-        }
-
+        _probeOrder.Remove(peer);
         if (_probe?.Target == peer)
             _probe = null;
         _coordinates.Forget(peer.Name);

@@ -14,15 +14,15 @@ public sealed partial class GossipPool
     /// </summary>
     internal const int MaxMembers = 30_000;
 
-    // Limit on new members from packets: 1,000 at once, then one each 10 ms. It admits a thousand agents that start together and keeps a
-    // flood of forged members small. The next exchange adds members that were left out.
-    private const int MaxNewcomersAtOnce = 1000;
+    // Limit on new members that no join has asked for: one each 10 ms, with a burst of 1,000, or the size of the pool if that is more. It
+    // admits a thousand agents that start together and keeps a flood of forged members small. The next exchange adds those left out.
+    private const int MinNewcomerBurst = 1000;
     private const int NewcomerIntervalMs = 10;
 
     // About this many members notify one that is reported dead or left. In a small pool all of them do.
     private const int CallersOfTheGone = 1000;
 
-    private long _newcomersPaidUs;
+    private long _newcomersPaidUs = long.MinValue;
     private readonly List<Peer> _suspects = [];
 
     /// <summary>Changes this node's tags and announces them.</summary>
@@ -50,7 +50,7 @@ public sealed partial class GossipPool
             return;
         IPEndPoint endPoint = GossipFields.EndPoint(ref reader);
         byte[] meta = GossipFields.Meta(ref reader);
-        Alive(nowUs, name, incarnation, new PeerFacts(endPoint, meta), isAskedFor: false, effects);
+        Alive(nowUs, name, incarnation, new PeerFacts(endPoint, meta), Arrival.Unasked, effects);
     }
 
     private void OnSuspect(long nowUs, ReadOnlySpan<byte> body, GossipEffects effects)
@@ -77,7 +77,7 @@ public sealed partial class GossipPool
     /// <summary>Returns the name as a string, without allocating for a known member.</summary>
     private string NameOf(ReadOnlySpan<byte> name) => _peers.Find(name)?.Name ?? GossipFields.Text(name);
 
-    private void Alive(long nowUs, ReadOnlySpan<byte> name, ulong incarnation, PeerFacts facts, bool isAskedFor, GossipEffects effects)
+    private void Alive(long nowUs, ReadOnlySpan<byte> name, ulong incarnation, PeerFacts facts, Arrival arrival, GossipEffects effects)
     {
         Peer? peer = _peers.Find(name);
         if (peer == _self)
@@ -97,8 +97,9 @@ public sealed partial class GossipPool
             return;
         }
 
+        bool isNews = peer is not null || !arrival.IsOldNews;
         if (peer is null)
-            peer = TryAddPeer(nowUs, text, facts, isAskedFor, effects);
+            peer = TryAddPeer(nowUs, text, facts, arrival.IsAskedFor, effects);
         else if (!GossipFields.Same(peer.EndPoint, facts.EndPoint) && !MayMove(nowUs, peer, facts))
         {
             effects.Notes.Add(new GossipNote(GossipNoteKind.Conflict, peer.Name, $"Mine: {peer.EndPoint} Theirs: {facts.EndPoint}"));
@@ -106,7 +107,7 @@ public sealed partial class GossipPool
         }
 
         if (peer is not null)
-            TakeAlive(nowUs, peer, incarnation, facts, effects);
+            TakeAlive(nowUs, peer, incarnation, facts, isNews, effects);
     }
 
     /// <summary>
@@ -132,11 +133,7 @@ public sealed partial class GossipPool
 
         var peer = new Peer(name, facts);
         _peers.Add(peer);
-        // A random position, so that new members do not all wait for the end of a pass (SWIM, section 4.3).
-        int place = _random.Next(_probeOrder.Count + 1);
-        _probeOrder.Insert(place, peer);
-        if (place < _probeIndex)
-            _probeIndex++;
+        _probeOrder.Insert(peer);
         return peer;
     }
 
@@ -145,8 +142,9 @@ public sealed partial class GossipPool
     /// </summary>
     private bool MayComeUnasked(long nowUs)
     {
-        long paidUs = Math.Max(_newcomersPaidUs, nowUs) + Us(NewcomerIntervalMs);
-        if (paidUs - nowUs > Us(MaxNewcomersAtOnce * NewcomerIntervalMs))
+        long burstUs = Math.Max(MinNewcomerBurst, _peers.Count) * Us(NewcomerIntervalMs);
+        long paidUs = Math.Max(_newcomersPaidUs, nowUs - burstUs) + Us(NewcomerIntervalMs);
+        if (paidUs > nowUs)
             return false;
         _newcomersPaidUs = paidUs;
         return true;
@@ -167,7 +165,7 @@ public sealed partial class GossipPool
     private static bool IsSameNode(Peer peer, PeerFacts facts) =>
         peer.Id.Length > 0 && peer.Id == facts.Id;
 
-    private void TakeAlive(long nowUs, Peer peer, ulong incarnation, PeerFacts facts, GossipEffects effects)
+    private void TakeAlive(long nowUs, Peer peer, ulong incarnation, PeerFacts facts, bool isNews, GossipEffects effects)
     {
         bool isChanged = !Same(facts, peer.Facts);
         bool wasGone = !peer.IsUp;
@@ -178,10 +176,9 @@ public sealed partial class GossipPool
         _peers.TakeId(peer);
         if (peer.State != SwimState.Alive)
             _peers.SetState(peer, SwimState.Alive, nowUs);
-        // New members are already in the list. It is long when thousands join at once.
-        if (wasGone && peer.Status != MemberStatus.None && !_probeOrder.Contains(peer))
-            _probeOrder.Add(peer);
-        TellAlive(peer);
+        _probeOrder.Append(peer);
+        if (isNews)
+            TellAlive(peer);
         if (wasGone)
             CameBack(nowUs, peer, effects);
         else if (isChanged)
@@ -319,4 +316,12 @@ public sealed partial class GossipPool
 
     private static bool Same(PeerFacts left, PeerFacts right) =>
         GossipFields.Same(left.EndPoint, right.EndPoint) && left.Meta.AsSpan().SequenceEqual(right.Meta);
+
+    /// <summary>How the report of a member that may be unknown has arrived.</summary>
+    /// <param name="IsAskedFor">True in the answer to a join, to which the limit on new members does not apply.</param>
+    /// <param name="IsOldNews">True if the rest of the pool knows the member, so that no rumour is needed.</param>
+    private readonly record struct Arrival(bool IsAskedFor, bool IsOldNews)
+    {
+        public static Arrival Unasked => default;
+    }
 }

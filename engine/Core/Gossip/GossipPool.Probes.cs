@@ -14,11 +14,10 @@ public sealed partial class GossipPool
     private const int MaxRelays = 1024;
 
     private readonly CoordinateEstimator _coordinates;
-    private readonly List<Peer> _probeOrder = [];
+    private readonly ProbeOrder _probeOrder;
     private readonly List<Peer> _drawn = [];
     private readonly List<Relay> _relays = [];
     private Probe? _probe;
-    private int _probeIndex;
     private long _nextProbeUs;
     private uint _sequence;
     private int _score;
@@ -53,7 +52,7 @@ public sealed partial class GossipPool
     {
         _nextProbeUs = nowUs + Us(_profile.ProbeIntervalMs);
         CallTheDead(effects);
-        if (NextToProbe(nowUs) is not { } target)
+        if (_probeOrder.Next(nowUs, _self) is not { } target)
             return;
         if (_score > 0)
             effects.Count(GossipFigureKind.DegradedProbe);
@@ -87,30 +86,6 @@ public sealed partial class GossipPool
         packet.Accuse(GossipMessage.Dead, gone.Incarnation, gone.NameBytes, _self.NameBytes);
         packet.Ping(++_sequence, gone.NameBytes);
         Finish(gone.EndPoint, ref packet, effects);
-    }
-
-    /// <summary>
-    /// Goes through a list that is shuffled after each pass, which limits the time between two probes of a member (SWIM, section 4.3).
-    /// </summary>
-    private Peer? NextToProbe(long nowUs)
-    {
-        for (int looked = 0; looked <= _probeOrder.Count; looked++)
-        {
-            if (_probeIndex >= _probeOrder.Count)
-            {
-                _probeOrder.RemoveAll(peer => !peer.IsUp && nowUs - peer.StateSinceUs > Us(_profile.GossipToTheDeadMs));
-                _random.Shuffle(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_probeOrder));
-                _probeIndex = 0;
-                if (_probeOrder.Count == 0)
-                    return null;
-            }
-
-            Peer peer = _probeOrder[_probeIndex++];
-            if (peer != _self && peer.IsUp)
-                return peer;
-        }
-
-        return null;
     }
 
     private void AskForHelp(Probe probe, GossipEffects effects)

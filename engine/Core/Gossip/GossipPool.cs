@@ -16,7 +16,7 @@ public sealed partial class GossipPool
 
     private readonly GossipProfile _profile;
     private readonly Random _random;
-    private readonly PeerTable _peers = new();
+    private readonly PeerTable _peers;
     private readonly BroadcastQueue _rumours;
     private readonly Peer _self;
     private readonly long[] _drops = new long[Enum.GetValues<GossipDrop>().Length];
@@ -30,7 +30,15 @@ public sealed partial class GossipPool
     /// <summary>Creates a pool with this node only. Call <see cref="Start"/> first.</summary>
     /// <exception cref="ArgumentException">The tags are longer than 512 bytes.</exception>
     public GossipPool(GossipIdentity identity, GossipProfile profile, Random random)
+        : this(identity, profile, random, new PeerTable(), new ProbeOrder(random, Us(profile.GossipToTheDeadMs)))
     {
+    }
+
+    /// <summary>Creates a pool that already knows the members in <paramref name="peers"/>.</summary>
+    internal GossipPool(GossipIdentity identity, GossipProfile profile, Random random, PeerTable peers, ProbeOrder probeOrder)
+    {
+        _peers = peers;
+        _probeOrder = probeOrder;
         _identity = identity;
         _profile = profile;
         _random = random;
@@ -82,6 +90,12 @@ public sealed partial class GossipPool
         }
     }
 
+    /// <summary>Number of members that this node suspects.</summary>
+    internal int SuspectCount => _suspects.Count;
+
+    /// <summary>The member with a name; null if it is unknown.</summary>
+    public Member? Find(string name) => _peers.TryFind(name, out Peer? peer) ? peer.Snapshot() : null;
+
     /// <summary>Number of dropped packets or messages, by reason.</summary>
     public long Drops(GossipDrop reason) => _drops[(int)reason];
 
@@ -90,7 +104,7 @@ public sealed partial class GossipPool
     {
         _peers.Add(_self);
         _peers.TakeId(_self);
-        _probeOrder.Add(_self);
+        _probeOrder.Append(_self);
         _peers.SetState(_self, SwimState.Alive, nowUs);
         _self.SetStatus(MemberStatus.Alive, nowUs);
         effects.Change(MemberChangeKind.Joined, _self.Snapshot());
@@ -98,7 +112,7 @@ public sealed partial class GossipPool
         _eventClock.Increment();
         _nextGossipUs = nowUs + Stagger(_profile.GossipIntervalMs);
         _nextProbeUs = nowUs + Stagger(_profile.ProbeIntervalMs);
-        _nextPushPullUs = nowUs + Stagger(_profile.PushPullIntervalMs);
+        _nextPushPullUs = nowUs + _random.NextInt64(_profile.PushPullUs(_peers.UpCount) + 1);
         _nextReapUs = nowUs + Us(_profile.ReapIntervalMs);
         _nextReconnectUs = nowUs + Stagger(_profile.ReconnectIntervalMs) + Us(_profile.ReconnectIntervalMs);
     }

@@ -68,6 +68,9 @@ internal sealed class Peer(string name, PeerFacts facts)
     /// <summary>True if it must be removed as soon as it has failed or left.</summary>
     public bool Prune { get; set; }
 
+    /// <summary>True if it has a place in the <see cref="ProbeOrder"/>.</summary>
+    public bool IsInProbeOrder { get; set; }
+
     public bool IsUp => State is SwimState.Alive or SwimState.Suspect;
 
     /// <inheritdoc cref="PeerFacts.Tags"/>
@@ -85,6 +88,9 @@ internal sealed class Peer(string name, PeerFacts facts)
         Tags = Tags,
         Status = Status,
     };
+
+    /// <summary>This member as an exchange carries it.</summary>
+    public PeerState ToState() => new(NameBytes, Incarnation, State, Status, IntentTime, Facts);
 
     public void SetFacts(PeerFacts facts)
     {

@@ -3,42 +3,60 @@ using System.Net;
 
 namespace Praetor.Core.Gossip;
 
-/// <summary>The known members, by name, with random selection. Looking up a name from a packet allocates nothing.</summary>
-internal sealed class PeerTable
+/// <summary>
+/// The known members, by name, with random selection. Looking up a name from a packet allocates nothing. The virtual members let a
+/// simulation share records between the tables of thousands of pools.
+/// </summary>
+internal class PeerTable
 {
     private readonly Dictionary<byte[], Peer> _byName = new(NameComparer.Instance);
     private readonly Dictionary<byte[], Peer>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
     private readonly Dictionary<string, Peer> _byId = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Peer> _all = [];
+    private readonly HashSet<Peer> _gone = [];
 
     public PeerTable() => _byBytes = _byName.GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    public IReadOnlyList<Peer> All => _all;
+    /// <summary>All members, in the order in which they were added.</summary>
+    public IEnumerable<Peer> All
+    {
+        get
+        {
+            for (int i = 0; i < Count; i++)
+                yield return this[i];
+        }
+    }
 
-    public int Count => _all.Count;
+    /// <summary>The dead and left members.</summary>
+    public IReadOnlyCollection<Peer> Gone => _gone;
+
+    public virtual int Count => _all.Count;
 
     /// <summary>Number of alive and suspect members.</summary>
-    public int UpCount { get; private set; }
+    public int UpCount => Count - _gone.Count;
 
-    public Peer? Find(ReadOnlySpan<byte> name) => _byBytes.TryGetValue(name, out Peer? peer) ? peer : null;
+    public virtual Peer this[int index] => _all[index];
 
-    public bool TryFind(string name, [NotNullWhen(true)] out Peer? peer) => _byName.TryGetValue(System.Text.Encoding.UTF8.GetBytes(name), out peer);
+    public virtual Peer? Find(ReadOnlySpan<byte> name) => _byBytes.TryGetValue(name, out Peer? peer) ? peer : null;
+
+    public bool TryFind(string name, [NotNullWhen(true)] out Peer? peer) =>
+        (peer = Find(System.Text.Encoding.UTF8.GetBytes(name))) is not null;
 
     /// <summary>Finds a dead or left member by address.</summary>
     public Peer? FindGone(IPEndPoint endPoint)
     {
-        // This scan only runs if a member is dead or left, and about once a second for received probes (SWIM, section 3.1).
-        for (int i = 0; i < _all.Count && UpCount < _all.Count; i++)
+        foreach (Peer peer in _gone)
         {
-            if (!_all[i].IsUp && GossipFields.Same(_all[i].EndPoint, endPoint))
-                return _all[i];
+            if (GossipFields.Same(peer.EndPoint, endPoint))
+                return peer;
         }
 
         return null;
     }
 
     /// <summary>Finds the alive member with a node id.</summary>
-    public Peer? HolderOf(string id) => _byId.TryGetValue(id, out Peer? peer) && peer.IsUp && peer.Id.Equals(id, StringComparison.OrdinalIgnoreCase) ? peer : null;
+    public virtual Peer? HolderOf(string id) =>
+        _byId.TryGetValue(id, out Peer? peer) && peer.IsUp && peer.Id.Equals(id, StringComparison.OrdinalIgnoreCase) ? peer : null;
 
     /// <summary>Assigns the node id to this alive member.</summary>
     public void TakeId(Peer peer)
@@ -51,8 +69,8 @@ internal sealed class PeerTable
     {
         _byName.Add(peer.NameBytes, peer);
         _all.Add(peer);
-        if (peer.IsUp)
-            UpCount++;
+        if (!peer.IsUp)
+            _gone.Add(peer);
     }
 
     public void Remove(Peer peer)
@@ -60,8 +78,7 @@ internal sealed class PeerTable
         _byName.Remove(peer.NameBytes);
         _all.Remove(peer);
         ForgetId(peer);
-        if (peer.IsUp)
-            UpCount--;
+        _gone.Remove(peer);
     }
 
     public void SetFacts(Peer peer, PeerFacts facts)
@@ -72,10 +89,12 @@ internal sealed class PeerTable
 
     public void SetState(Peer peer, SwimState state, long nowUs)
     {
-        bool wasUp = peer.IsUp;
         peer.State = state;
         peer.StateSinceUs = nowUs;
-        UpCount += (peer.IsUp ? 1 : 0) - (wasUp ? 1 : 0);
+        if (peer.IsUp)
+            _gone.Remove(peer);
+        else
+            _gone.Add(peer);
     }
 
     /// <summary>
@@ -86,17 +105,17 @@ internal sealed class PeerTable
     {
         int end = drawn.Count + count;
         // In a large pool, almost every random draw succeeds. In a small one, the scan below finds the remaining members.
-        for (int attempt = 0; attempt < 3 * count && drawn.Count < end && _all.Count > 3 * count; attempt++)
+        for (int attempt = 0; attempt < 3 * count && drawn.Count < end && Count > 3 * count; attempt++)
         {
-            Peer peer = _all[random.Next(_all.Count)];
+            Peer peer = this[random.Next(Count)];
             if (!drawn.Contains(peer) && wanted(peer, state))
                 drawn.Add(peer);
         }
 
-        int first = _all.Count > 0 ? random.Next(_all.Count) : 0;
-        for (int i = 0; i < _all.Count && drawn.Count < end; i++)
+        int first = Count > 0 ? random.Next(Count) : 0;
+        for (int i = 0; i < Count && drawn.Count < end; i++)
         {
-            Peer peer = _all[(first + i) % _all.Count];
+            Peer peer = this[(first + i) % Count];
             if (!drawn.Contains(peer) && wanted(peer, state))
                 drawn.Add(peer);
         }

@@ -43,7 +43,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private readonly IKeyRing? _keyRing;
     private readonly GossipMeters? _meters;
     private IPackets _packets = null!;
-    private IReadOnlyList<Member> _members = [];
+    private Member[] _members = [];
+    private Member[] _servers = [];
     private long _armedUs = long.MaxValue;
     private long _nextHeldDeadUs;
     private Task _telling = Task.CompletedTask;
@@ -88,6 +89,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
 
     /// <summary>All current members, sorted by name, including failed and left ones. Immutable.</summary>
     public IReadOnlyList<Member> Members => Volatile.Read(ref _members);
+
+    /// <summary>The servers among <see cref="Members"/>. It stays the same object while only client agents change.</summary>
+    public IReadOnlyList<Member> Servers => Volatile.Read(ref _servers);
 
     /// <summary>This node's network coordinate.</summary>
     public Coordinate Coordinate
@@ -308,8 +312,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
             HeldDead?.Invoke();
         }
 
-        if (_effects.AreMembersChanged)
-            Volatile.Write(ref _members, [.. _pool.Members.OrderBy(static member => member.Name, StringComparer.Ordinal)]);
+        if (_effects.Touched.Count > 0)
+            Publish(_effects.Touched);
         foreach (MemberChange change in _effects.Changes)
         {
             _meters?.Changed(Kind, change);
@@ -329,6 +333,16 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         _effects.Clear();
         Arm();
     }
+
+    private void Publish(List<string> touched)
+    {
+        touched.Sort(StringComparer.Ordinal);
+        Volatile.Write(ref _servers, MemberList.With(_servers, touched, FindServer));
+        Volatile.Write(ref _members, MemberList.With(_members, touched, _pool.Find));
+    }
+
+    private Member? FindServer(string name) =>
+        _pool.Find(name) is { } member && member.Tags.GetValueOrDefault("role") == "consul" ? member : null;
 
     private void Arm()
     {

@@ -17,6 +17,9 @@ namespace Praetor.Runtime.Gossip;
 /// </summary>
 public sealed class MemberSnapshotFile : IAsyncDisposable
 {
+    /// <summary>The file is written whole, so a larger pool waits longer: one more delay for this many members.</summary>
+    private const int MembersPerDelay = 250;
+
     /// <summary>Delay of writing after the first change.</summary>
     private static readonly TimeSpan s_flushDelay = TimeSpan.FromMilliseconds(500);
 
@@ -82,7 +85,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
     public void OnChange()
     {
         if (Interlocked.Exchange(ref _isDirty, 1) == 0)
-            _timer.Change(s_flushDelay, Timeout.InfiniteTimeSpan);
+            _timer.Change(s_flushDelay * (1 + (_members().Count / MembersPerDelay)), Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Called when the agent leaves on purpose.</summary>
