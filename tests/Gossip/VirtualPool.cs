@@ -41,6 +41,15 @@ internal sealed class VirtualPool
     /// <summary>Sees every packet that is sent.</summary>
     public Action<byte[]>? OnPacket { get; set; }
 
+    /// <summary>Sees the effects of each step of a member, right after it.</summary>
+    public Action<VirtualMember, GossipEffects>? OnStep { get; set; }
+
+    /// <summary>Sees every request and answer of an exchange that reaches its member, with the sender.</summary>
+    public Action<VirtualMember, byte[]>? OnStream { get; set; }
+
+    /// <summary>The effects of the current step. Steps run one at a time.</summary>
+    internal GossipEffects Effects { get; } = new();
+
     /// <summary>One-way delay, microseconds.</summary>
     public Func<Random, VirtualMember, VirtualMember, long> DelayUs { get; set; } = static (random, _, _) => random.Next(200, 2000);
 
@@ -58,7 +67,13 @@ internal sealed class VirtualPool
             Tags = own,
             FirstIncarnation = incarnation,
         };
-        var member = new VirtualMember(this, identity, new GossipPool(identity, Profile, new Random(_random.Next())));
+        return Add(identity, random => new GossipPool(identity, Profile, random));
+    }
+
+    /// <summary>Adds and starts a member whose pool the caller creates.</summary>
+    public VirtualMember Add(GossipIdentity identity, Func<Random, GossipPool> create)
+    {
+        var member = new VirtualMember(this, identity, create(new Random(_random.Next())));
         Members.Add(member);
         _byEndPoint[identity.EndPoint] = member;
         member.Do(static (pool, now, effects) => pool.Start(now, effects));
@@ -163,6 +178,8 @@ internal sealed class VirtualPool
     {
         (byte[]? Answer, string? Refusal) result = default;
         happening.To.Do((pool, now, effects) => result = pool.ReceiveExchange(now, happening.From!.EndPoint, request, effects));
+        OnStream?.Invoke(happening.From!, request);
+        OnStream?.Invoke(happening.To, result.Answer ?? []);
         Schedule(new Happening { To = happening.From!, Token = happening.Token, Answer = result.Answer, Error = result.Refusal },
             NowUs + DelayUs(_random, happening.To, happening.From!));
     }
@@ -191,7 +208,7 @@ internal sealed class Happening
 /// <summary>A member of a virtual pool, with what its shell heard.</summary>
 internal sealed class VirtualMember(VirtualPool network, GossipIdentity identity, GossipPool pool)
 {
-    private readonly GossipEffects _effects = new();
+    private readonly GossipEffects _effects = network.Effects;
 
     public GossipPool Pool { get; } = pool;
 
@@ -217,6 +234,9 @@ internal sealed class VirtualMember(VirtualPool network, GossipIdentity identity
 
     public long Packets { get; private set; }
 
+    /// <summary>Its index in <see cref="VirtualPool.Members"/>.</summary>
+    public int Index { get; } = network.Members.Count;
+
     public int TimesHeldDead { get; private set; }
 
     public void Do(Action<GossipPool, long, GossipEffects> happening)
@@ -232,6 +252,7 @@ internal sealed class VirtualMember(VirtualPool network, GossipIdentity identity
         foreach (GossipNote note in _effects.Notes)
             network.OnNote?.Invoke(this, note);
         Joins.AddRange(_effects.Joins);
+        network.OnStep?.Invoke(this, _effects);
         if (Pool.NextTickUs < TickAtUs)
             Arm();
     }
@@ -260,7 +281,7 @@ internal sealed class VirtualMember(VirtualPool network, GossipIdentity identity
     public void Fire(string name, string payload = "") =>
         Do((pool, _, effects) => Assert.Null(pool.FireEvent(name, System.Text.Encoding.UTF8.GetBytes(payload), effects)));
 
-    public MemberStatus StatusOf(string name) => Pool.Members.FirstOrDefault(member => member.Name == name)?.Status ?? MemberStatus.None;
+    public MemberStatus StatusOf(string name) => Pool.Find(name)?.Status ?? MemberStatus.None;
 
     private void Arm()
     {
