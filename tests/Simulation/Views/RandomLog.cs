@@ -32,9 +32,13 @@ internal sealed class RandomLog
 
     private static readonly string[] s_denials =
     [
-        "node \"n0\"", "node \"N1\"", "node_prefix \"m\"", "service \"db\"", "service \"Web\"", "service \"exit1\"", "service \"door1\"",
+        "node \"n0\"", "node_prefix \"m\"", "service \"db\"", "service \"Web\"", "service \"exit1\"", "service \"door1\"",
         "key \"a/1\"", "key_prefix \"a/b\"", "key_prefix \"b\"",
     ];
+
+    // A denial covers all spellings of a name, a grant only its own. These rules hide N1 and Web, and show n1 and web.
+    private static readonly string[] s_someNodes = ["node \"n0\"", "node \"n1\"", "node \"n2\""];
+    private static readonly string[] s_someServices = ["service \"web\"", "service \"proxy\"", "service \"exit0\"", "service \"door0\""];
 
     /// <summary>All kinds. Those with the most rows and cases come more often.</summary>
     private static readonly ViewKind[] s_kinds =
@@ -221,8 +225,10 @@ internal sealed class RandomLog
     private void SetPolicy(string id)
     {
         IEnumerable<string> denials = s_denials.Where(_ => _random.Next(4) == 0).Select(static what => $"{what} {{ policy = \"deny\" }}\n");
-        string rules = string.Concat(denials)
-            + "node_prefix \"\" { policy = \"read\" }\nservice_prefix \"\" { policy = \"read\" }\nkey_prefix \"\" { policy = \"read\" }";
+        string[] nodes = _random.Next(4) == 0 ? s_someNodes : ["node_prefix \"\""];
+        string[] services = _random.Next(4) == 0 ? s_someServices : ["service_prefix \"\""];
+        string[] grants = [.. nodes, .. services, "key_prefix \"\""];
+        string rules = string.Concat(denials.Concat(grants.Select(static what => $"{what} {{ policy = \"read\" }}\n")));
         Assert.True(Commit(new SetPolicy(new AclPolicyRecord { Id = id, Name = id, Rules = rules }, AclWrite.Put).Encode()));
     }
 

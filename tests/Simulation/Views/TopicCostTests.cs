@@ -60,6 +60,21 @@ public sealed class TopicCostTests
         Assert.Equal(ViewEnd.None, view.End);
     }
 
+    [Fact]
+    public void A_node_that_comes_and_goes_within_one_step_raises_the_index_of_the_list()
+    {
+        var stream = new DirectStream();
+        stream.State.Register(StateHarness.Node("stays"));
+        View view = stream.Follow(ViewKind.Nodes, "");
+        stream.Settle();
+
+        stream.State.Register(StateHarness.Node("goes"));
+        stream.State.Deregister("goes");
+        stream.Settle();
+
+        Assert.Equal(stream.State.Index, stream.RootOf(view).Catalog.NodesIndex);
+    }
+
     private static RegisterRequest Proxy(int node, string status) => StateHarness.Node($"node-{node}") with
     {
         Service = StateHarness.Service("proxy") with { Kind = "connect-proxy", Proxy = new() { DestinationServiceName = "web" } },

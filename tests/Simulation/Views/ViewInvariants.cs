@@ -78,30 +78,36 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
 
     private static bool MayRead(Authorizer rights, ViewTopic topic, string key, object row, StateRoot root) => topic.Kind switch
     {
-        ViewKind.Service or ViewKind.Node or ViewKind.Nodes or ViewKind.NodeServices or ViewKind.NodeChecks => MayRead(rights, row, root),
+        // An instance is shown with its node and checks, whose names may be older or newer than its own.
+        ViewKind.Service => MayRead(rights, row) || ReadableInstances(rights, topic.Name, root).Any(each => IsPartOf(each, row)),
+        ViewKind.Node or ViewKind.Nodes or ViewKind.NodeServices or ViewKind.NodeChecks => MayRead(rights, row),
         ViewKind.Key or ViewKind.Prefix => rights.KeyRead(StateHarness.Bytes(key)),
         ViewKind.Endpoints or ViewKind.Ingress =>
-            rights.ServiceRead(topic.Name) && (row is not ServiceInstance instance || MayRead(rights, instance.Service, root)),
+            rights.ServiceRead(topic.Name) && (row is not ServiceInstance instance || MayRead(rights, instance.Service)),
         ViewKind.ServiceNames => ReadableInstances(rights, key, root).Any(),
-        ViewKind.ServiceTags => ReadableInstances(rights, key, root).Where(service => service.Name == key).ToArray() is [_, ..] readable
-            && ((List<string>)row).TrueForAll(tag => Array.Exists(readable, service => service.Tags?.Contains(tag) == true)),
-        ViewKind.NodeNames => root.Catalog.FindNode(key) is { } node && MayRead(rights, node, root),
-        ViewKind.ConfigEntry or ViewKind.ConfigEntries =>
-            row is EntryRecord entry && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is null,
+        ViewKind.ServiceTags => ReadableInstances(rights, key, root).Where(each => each.Service.Name == key).ToList() is [_, ..] readable
+            && ((List<string>)row).TrueForAll(tag => readable.Exists(each => each.Service.Tags?.Contains(tag) == true)),
+        ViewKind.NodeNames => root.Catalog.FindNode(key) is { } node && MayRead(rights, node),
+        // Servers decide about a single entry by the name in the request.
+        ViewKind.ConfigEntry => topic.Name.Split('/') is [var kind, var name] && key == name
+            && EntryAccess.MissingRead(rights, kind, name) is null,
+        ViewKind.ConfigEntries => row is EntryRecord entry && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is null,
         ViewKind.Roots => true,
         _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
     };
 
-    private static IEnumerable<ServiceRecord> ReadableInstances(Authorizer rights, string service, StateRoot root) =>
-        root.Catalog.Service(service).Instances.Select(static instance => instance.Service).Where(each => MayRead(rights, each, root));
+    private static IEnumerable<ServiceInstance> ReadableInstances(Authorizer rights, string service, StateRoot root) =>
+        root.Catalog.Service(service).Instances.Where(each => MayRead(rights, each.Service));
 
-    private static bool MayRead(Authorizer rights, object row, StateRoot root) => row switch
+    private static bool IsPartOf(ServiceInstance instance, object row) => row is NodeRecord node
+        ? node.Name == instance.Node.Name
+        : row is CheckRecord check && Array.Exists(instance.Checks, own => (own.Node, own.CheckId) == (check.Node, check.CheckId));
+
+    private static bool MayRead(Authorizer rights, object row) => row switch
     {
         NodeRecord node => rights.NodeRead(node.Name),
         ServiceRecord service => rights.NodeRead(service.Node) && rights.ServiceRead(service.Name),
-        // The checks of a renamed instance carry its old name, and are shown under both.
-        CheckRecord check => rights.NodeRead(check.Node) && (check.ServiceId.Length == 0 || rights.ServiceRead(check.ServiceName)
-            || rights.ServiceRead(root.Catalog.FindService(check.Node, check.ServiceId)!.Name)),
+        CheckRecord check => rights.NodeRead(check.Node) && (check.ServiceId.Length == 0 || rights.ServiceRead(check.ServiceName)),
         _ => false,
     };
 

@@ -143,9 +143,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
                 summary = (Summary)row;
         }
 
-        // The head keeps the highest indexes of all servers. If the two are equal, the index of the links brings them into an answer.
-        long index = head.Index > head.IndexWithoutChecks ? head.Index : summary.Index;
-        var view = new ServiceView(index, summary.IndexWithoutChecks, [.. instances]);
+        var view = new ServiceView(summary.Index, summary.IndexWithoutChecks, [.. instances]);
         return StateRoot.Empty with { Computed = Tuple.Create(summary, view) };
     }
 
@@ -155,6 +153,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         CatalogTables nothing = CatalogTables.Empty.With(tables.Catalog);
         if (IndexOf(summary.OfInstances) is var index && index > view.IndexWithoutChecks)
             view = new ServiceView(Math.Max(index, view.Index), index, view.Instances);
+        // The head keeps the highest index of all servers. They differ only by loaded snapshots, which raise both indexes.
         long linksIndex = Math.Max(head.IndexWithoutChecks, IndexOf(summary.OfLinks));
         return built with { Computed = new MeshView(view, [summary.Gateways], linksIndex) };
 

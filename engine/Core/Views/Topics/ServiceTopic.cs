@@ -52,6 +52,9 @@ internal sealed class ServiceTopic : CatalogTopic
             }
             else if (check.ServiceId.Length > 0 && catalog.FindNode(check.Node) is { } node)
             {
+                // The node's name may have changed its case since the check was written, and the token may read only the old one.
+                if (!rows.Viewer.Sees(node))
+                    rows.Refusal = ViewEnd.Unsupported;
                 Add(rows, node);
                 Add(rows, check);
             }
