@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Praetor.Load;
 using Praetor.Load.Growth;
 using Praetor.Load.Measuring;

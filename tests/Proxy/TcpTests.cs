@@ -138,7 +138,8 @@ public sealed class TcpTests : ProxyTest
     {
         await StartAsync("tcp");
         await AsTimePassesAsync((await ConnectAsync(Db.Public, bytes)).ReadToEndAsync());
-        Assert.Equal((0, false), (Db.Connections, App.HasCaller));
+        await UntilAsync(() => Db.Connections == 0);
+        Assert.False(App.HasCaller);
     }
 
     [Fact]

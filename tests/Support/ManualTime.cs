@@ -25,12 +25,15 @@ public sealed class ManualTime : TimeProvider
     public int Firings { get; private set; }
 
     /// <summary>Timers that are set to fire.</summary>
-    public int ActiveTimers
+    public int ActiveTimers => TimesLeft.Length;
+
+    /// <summary>The time until each of these fires.</summary>
+    public TimeSpan[] TimesLeft
     {
         get
         {
             lock (_gate)
-                return _timers.Count(timer => timer.Due is not null);
+                return [.. _timers.Where(static timer => timer.Due is not null).Select(timer => timer.Due!.Value - _now)];
         }
     }
 

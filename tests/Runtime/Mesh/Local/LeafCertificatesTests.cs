@@ -74,13 +74,13 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     {
         LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;
         Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
-        DateTimeOffset before = _time.GetUtcNow();
 
         _datacenter.Rotate();
-        await AdvanceUntilAsync(() => waiting.IsCompleted, TimeSpan.FromSeconds(1));
+        await UntilAsync(() => TimersWithin(30) == 1);
+        _time.Advance(TimeSpan.FromSeconds(30));
 
+        await UntilAsync(() => waiting.IsCompleted);
         Assert.Equal(_datacenter.SigningKeyId, (await waiting).Result.Certificate!.SigningKeyId);
-        Assert.InRange(_time.GetUtcNow() - before, TimeSpan.Zero, TimeSpan.FromSeconds(32));
     }
 
     [Fact]
@@ -123,7 +123,11 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         Task<LeafRead> waiting = ReadAsync("web", index: first.Index);
         // Attempts also run while the clock advances, so their number up to here varies.
         Volatile.Write(ref lastRefused, Volatile.Read(ref refusals) + 1);
-        await AdvanceUntilAsync(() => waiting.IsCompleted, TimeSpan.FromSeconds(5));
+        await UntilAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(5));
+            return waiting.IsCompleted;
+        });
         Assert.Equal(lastRefused + 1, refusals);
         Assert.NotSame(first, (await waiting).Result.Certificate);
     }
@@ -142,9 +146,14 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     public async Task A_certificate_without_readers_is_dropped_after_three_days()
     {
         await ReadAsync("web");
-        await AdvanceUntilAsync(() => _mesh.Leaves.Count == 0, TimeSpan.FromHours(6));
+        // A renewal on the way is no read.
+        _time.Advance(TimeSpan.FromHours(70));
+        await UntilAsync(() => _datacenter.Signed.Length == 2 && _time.TimesLeft.Contains(TimeSpan.FromHours(2)));
+        Assert.Equal(1, _mesh.Leaves.Count);
 
-        Assert.InRange(_time.GetUtcNow() - _datacenter.Signed[0].Time, TimeSpan.FromHours(72), TimeSpan.FromHours(96));
+        _time.Advance(TimeSpan.FromHours(2));
+
+        Assert.Equal(0, _mesh.Leaves.Count);
     }
 
     [Fact]
@@ -154,12 +163,18 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
         var datacenter = new SigningDatacenter(_time) { SignsOnce = true };
         await using LocalMesh mesh = MeshOf(datacenter);
         await Task.WhenAll(Enumerable.Range(0, Count).Select(number => Task.Run(() => mesh.Leaves.ReadAsync($"web-{number}", "t", 0, default, default).AsTask())));
-        DateTimeOffset begun = _time.GetUtcNow();
+        var perSecond = new List<int>();
 
         datacenter.Rotate();
-        await AdvanceUntilAsync(() => datacenter.Signed.Length >= 2 * Count, TimeSpan.FromSeconds(1), datacenter);
+        await UntilAsync(() => TimersWithin(30) == Count);
+        for (int secondsLeft = 29; secondsLeft >= 0; secondsLeft--)
+        {
+            int before = datacenter.Signed.Length;
+            _time.Advance(TimeSpan.FromSeconds(1));
+            await UntilAsync(() => datacenter.Signed.Length + TimersWithin(secondsLeft) == 2 * Count);
+            perSecond.Add(datacenter.Signed.Length - before);
+        }
 
-        int[] perSecond = [.. datacenter.Signed.Skip(Count).GroupBy(signed => (int)(signed.Time - begun).TotalSeconds).Select(static second => second.Count())];
         Assert.Equal(2 * Count, datacenter.Signed.Length);
         // On average there are 20 a second.
         Assert.InRange(perSecond.Max(), 20, 60);
@@ -170,24 +185,7 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
 
     private LocalMesh MeshOf(SigningDatacenter datacenter) => new(datacenter.AskAsync, "dc1", IntentionDecision.Default("", aclAllows: true), _time, seed: 1, NullLogger.Instance);
 
-    /// <summary>Moves the clock in steps. Between them, the agent finishes what has begun.</summary>
-    private async Task AdvanceUntilAsync(Func<bool> isDone, TimeSpan step, SigningDatacenter? datacenter = null)
-    {
-        datacenter ??= _datacenter;
-        for (int i = 0; !isDone(); i++)
-        {
-            Assert.True(i < 10_000, "it does not happen");
-            int signed;
-            do
-            {
-                signed = datacenter.Signed.Length;
-                await Task.Delay(5);
-            }
-            while (datacenter.Signed.Length > signed);
-            if (!isDone())
-                _time.Advance(step);
-        }
-    }
+    private int TimersWithin(int seconds) => _time.TimesLeft.Count(left => left <= TimeSpan.FromSeconds(seconds));
 
     private static async Task UntilAsync(Func<bool> isDone)
     {
