@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans.Sets;
@@ -20,9 +21,9 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
         Repeated((index, stopping) => AskAsync(After(target, index), stopping), read, s_shortestPause);
 
     /// <summary>Follows a plan by its changes (mesh 14).</summary>
-    public Follower Plan(string target) => (publish, stopping) =>
+    public Follower Plan(string target, SharedSets? shared) => (publish, stopping) =>
     {
-        var copy = new PlanCopy();
+        var copy = new PlanCopy(shared);
         return Repeated(
             (index, cancel) => AskAsync(After(With(target, $"since={Uri.EscapeDataString(copy.Version)}"), index), cancel),
             answer => copy.Apply(answer.Span),
@@ -39,25 +40,37 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     /// <param name="interval">Pause after a good answer.</param>
     public Follower Repeated(Func<long, CancellationToken, ValueTask<DatacenterAnswer>> fetch, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) => async (publish, stopping) =>
     {
-        (object? value, DatacenterAnswer? good, int failures) = (null, null, 0);
-        while (true)
+        // The last good answer is known by its hash, because each proxy of an agent would hold a copy of it.
+        (object? value, byte[]? hash, long index, int failures) = (null, null, 0, 0);
+
+        async Task FetchAsync()
         {
             DatacenterAnswer answer;
             try
             {
-                answer = await fetch(good?.Index ?? 0, stopping).ConfigureAwait(false);
-                if (answer.Status == 200 && (good is null || !good.Body.Span.SequenceEqual(answer.Body.Span)))
-                    publish(new Followed(value = read(answer.Body), null));
+                answer = await fetch(index, stopping).ConfigureAwait(false);
+                if (answer.Status == 200)
+                {
+                    byte[] next = SHA256.HashData(answer.Body.Span);
+                    if (!next.AsSpan().SequenceEqual(hash))
+                        publish(new Followed(value = read(answer.Body), null));
+                    (hash, index, failures) = (next, answer.Index, 0);
+                    return;
+                }
             }
             catch (Exception failure) when (!stopping.IsCancellationRequested)
             {
                 answer = DatacenterAnswer.Failed(failure.Message);
             }
 
-            (good, failures) = answer.Status == 200 ? (answer, 0) : (null, failures + 1);
-            if (good is null)
-                publish(new Followed(value, answer));
-            await Task.Delay(good is null ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
+            (hash, index, failures) = (null, 0, failures + 1);
+            publish(new Followed(value, answer));
+        }
+
+        while (true)
+        {
+            await FetchAsync().ConfigureAwait(false);
+            await Task.Delay(failures > 0 ? PauseAfter(failures) : interval, time, stopping).ConfigureAwait(false);
         }
     };
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -32,6 +33,9 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 
     /// <summary>Describes a proxy that is not registered (mesh 14). Empty, or with a leading question mark.</summary>
     public string PlanQuery { get; init; } = "";
+
+    /// <summary>The endpoint sets of all proxies in this process. Optional.</summary>
+    public SharedSets? Sets { get; init; }
 
     /// <summary>After a change of the root, certificates are renewed at a random moment within this time.</summary>
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;

@@ -20,7 +20,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     public ProxySetup? Compose(ProxySetup? inUse)
     {
-        Followed planned = inputs.Get("plan", "plan", follow.Plan($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}"));
+        Followed planned = inputs.Get("plan", "plan", follow.Plan($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}", source.Sets));
         Followed trusted = inputs.Get("roots", "roots", follow.Blocking(TrustedRoots.Path, ReadRoots));
         if (planned.Value is not ProxyPlan plan || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
             return null;

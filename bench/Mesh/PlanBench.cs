@@ -4,6 +4,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -56,7 +57,12 @@ public class PlanBench
     [Benchmark]
     public PlannedProxy Concerned() => _concerned.At(_changed);
 
-    /// <summary>The same as JSON.</summary>
+    /// <summary>The same with the answer that a built-in proxy gets: the changes since its version.</summary>
+    [Benchmark]
+    public byte[] ConcernedAsChanges() =>
+        CompactJson.BytesOf(json => PlanChanges.Write(json, _concerned.At(_changed), _concerned.ContentHash!, _concerned));
+
+    /// <summary>The same with the whole plan, which a proxy of 0.1.0 gets.</summary>
     [Benchmark]
     public byte[] ConcernedAsJson() => CompactJson.BytesOf(json => PlanJson.Write(json, _concerned.At(_changed).Plan!));
 

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Praetor.Api.Config;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
@@ -14,6 +15,7 @@ internal sealed class AgentProxies : IAsyncDisposable
     private readonly AgentContext _context;
     private readonly KeptSetups _kept;
     private readonly ProxyFence _fence;
+    private readonly SharedSets _sets = new();
     private readonly Dictionary<string, FedProxy> _proxies = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _tokens = new(StringComparer.Ordinal);
     private readonly Queue<Task> _ending = [];
@@ -116,7 +118,8 @@ internal sealed class AgentProxies : IAsyncDisposable
             ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => request.Target.StartsWith(NodeFacts.Path, StringComparison.Ordinal)
                 ? new(new DatacenterAnswer(200, 0, CompactJson.BytesOf(json => NodeFacts.Write(json, agent, _context.Config.Dns.Domains, id))))
                 : ask(request with { Token = token }, cancellation);
-            await ProxyOf(id).FollowAsync(new ProxySource(id, AskAsync) { RootChangeSpread = _context.Config.Mesh.RootChangeSpread }).ConfigureAwait(false);
+            var source = new ProxySource(id, AskAsync) { RootChangeSpread = _context.Config.Mesh.RootChangeSpread, Sets = _sets };
+            await ProxyOf(id).FollowAsync(source).ConfigureAwait(false);
         }
     }
 

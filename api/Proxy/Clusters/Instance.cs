@@ -14,13 +14,15 @@ internal sealed class Instance
     private int _active;
     private volatile bool _isRemoved;
 
+    // Made on first use: a proxy never calls most instances of a large upstream with HTTP.
+    private Http1Pool? _http1;
+    private Http2Pool? _http2;
+
     public Instance(Cluster cluster, PlanEndpoint endpoint)
     {
         (Cluster, Endpoint, Address) = (cluster, endpoint, AddressOf(endpoint));
         HostName = endpoint.Port == 0 || IPAddress.TryParse(endpoint.Address, out _) ? null : endpoint.Address;
         Hash = Balancer.Hash(Address);
-        Http1 = new Http1Pool(this);
-        Http2 = new Http2Pool(this);
     }
 
     public Cluster Cluster { get; }
@@ -37,9 +39,9 @@ internal sealed class Instance
 
     public ErrorRecord Errors { get; } = new();
 
-    public Http1Pool Http1 { get; }
+    public Http1Pool Http1 => _http1 ?? Interlocked.CompareExchange(ref _http1, new Http1Pool(this), null) ?? _http1;
 
-    public Http2Pool Http2 { get; }
+    public Http2Pool Http2 => _http2 ?? Interlocked.CompareExchange(ref _http2, new Http2Pool(this), null) ?? _http2;
 
     /// <summary>Running requests and TCP sessions.</summary>
     public int Active => Volatile.Read(ref _active);
@@ -54,8 +56,8 @@ internal sealed class Instance
     {
         if (Interlocked.Decrement(ref _active) > 0 || !_isRemoved)
             return;
-        Http1.Clear();
-        Http2.Clear();
+        _http1?.Clear();
+        _http2?.Clear();
     }
 
     /// <summary>Closes the pooled connections once the running requests are done.</summary>

@@ -4,8 +4,10 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Plans.Sets;
 
 /// <summary>The plan at a proxy, kept current by <see cref="PlanChanges"/>. Unchanged parts are reused. Not thread-safe.</summary>
-public sealed class PlanCopy
+/// <param name="shared">The sets of the other proxies in this process. Optional.</param>
+public sealed class PlanCopy(SharedSets? shared = null)
 {
+    private readonly SharedSets _shared = shared ?? new SharedSets();
     private ProxyPlan? _plan;
 
     /// <summary>The version to ask changes for; empty if the whole plan is needed.</summary>
@@ -31,10 +33,19 @@ public sealed class PlanCopy
         }
 
         foreach (PlanReader.Part set in answer.Items("EndpointSets", static set => set))
-            sets[set.Text("Name")] = Edited(sets.GetValueOrDefault(set.Text("Name")) ?? [], set.Items("Edits", static edit => edit));
+        {
+            (string name, string hash) = (set.Text("Name"), set.Text("Hash"));
+            sets[name] = hash.Length == 0 ? throw Refusal("an endpoint set has no hash") : _shared.Get(name, hash, () =>
+            {
+                List<PlanEndpoint> edited = Edited(sets.GetValueOrDefault(name) ?? [], set.Items("Edits", static edit => edit));
+                // A damaged set must not reach other proxies.
+                RefuseProblems(answer);
+                return edited;
+            });
+        }
+
         string version = answer.Text("Version");
-        if (answer.Reader.Problems.Count > 0)
-            throw Refusal(string.Join(", ", answer.Reader.Problems));
+        RefuseProblems(answer);
         Version = version;
         return _plan = layout with { Clusters = [.. layout.Clusters.Select(each => With(each, sets.GetValueOrDefault(each.Name) ?? []))] };
     }
@@ -58,6 +69,12 @@ public sealed class PlanCopy
 
         after.AddRange(before.Skip(next));
         return after;
+    }
+
+    private static void RefuseProblems(PlanReader.Part answer)
+    {
+        if (answer.Reader.Problems.Count > 0)
+            throw Refusal(string.Join(", ", answer.Reader.Problems));
     }
 
     private static GoJsonException Refusal(string reason) => new($"cannot apply the changes of a plan: {reason}");
