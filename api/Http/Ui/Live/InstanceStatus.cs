@@ -13,15 +13,17 @@ internal static class InstanceStatus
 {
     private const int MaxWhy = 160;
 
-    /// <summary>The checks that count for an instance, those of its sidecar included.</summary>
-    public static IEnumerable<CheckRecord> ChecksOf(ServiceInstance instance, StateRoot root)
+    /// <summary>Returns what finds the checks that count for each instance of a service, those of its sidecar included.</summary>
+    public static Func<ServiceInstance, IEnumerable<CheckRecord>> ChecksOf(string service, StateRoot root)
     {
-        IEnumerable<CheckRecord> own = instance.Checks;
-        if (instance.Service.Kind == ServiceKinds.ConnectProxy)
-            return own;
-        return own.Concat(root.Catalog.EndpointsOf(instance.Service.Name).Instances
-            .Where(proxy => proxy.Service.Kind == ServiceKinds.ConnectProxy && proxy.Node.Name == instance.Node.Name && proxy.Service.Proxy?.DestinationServiceId == instance.Service.Id)
-            .SelectMany(static proxy => proxy.Checks).Where(static check => check.ServiceId.Length > 0));
+        ILookup<string, ServiceInstance> sidecars = root.Catalog.EndpointsOf(service).Instances
+            .Where(static proxy => proxy.Service is { Kind: ServiceKinds.ConnectProxy, Proxy: not null })
+            .ToLookup(static proxy => KeyOf(proxy.Node, proxy.Service.Proxy!.DestinationServiceId), StringComparer.Ordinal);
+        return instance => sidecars.Count == 0 || instance.Service.Kind == ServiceKinds.ConnectProxy ? instance.Checks
+            : instance.Checks.Concat(sidecars[KeyOf(instance.Node, instance.Service.Id)]
+                .SelectMany(static proxy => proxy.Checks).Where(static check => check.ServiceId.Length > 0));
+
+        static string KeyOf(NodeRecord node, string id) => $"{node.Name}\0{id}";
     }
 
     /// <summary>0 for passing; the higher, the worse. Maintenance is a critical check with a known id.</summary>

@@ -29,8 +29,15 @@ internal sealed class InstancesTopic(string name, bool isNode, string peer = "")
     {
         root = root.OfPeer(peer);
         OrderedIndexBatch<LiveRow> rows = (before?.Rows ?? OrderedIndex<LiveRow>.Empty).Begin();
-        Replace(rows, [], isNode ? OfNode(root, changes) : root.Catalog.Service(name).Instances.Select(instance => RowOf(instance.Node, instance.Service, [.. InstanceStatus.ChecksOf(instance, root)], changes)));
+        Replace(rows, [], isNode ? OfNode(root, changes) : OfService(root, changes));
         return rows.Commit();
+    }
+
+    private IEnumerable<(byte[] Key, LiveRow Row)> OfService(StateRoot root, RecentChanges changes)
+    {
+        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(name, root);
+        foreach (ServiceInstance instance in root.Catalog.Service(name).Instances)
+            yield return RowOf(instance.Node, instance.Service, [.. checksOf(instance)], changes);
     }
 
     private IEnumerable<(byte[] Key, LiveRow Row)> OfNode(StateRoot root, RecentChanges changes)

@@ -36,9 +36,10 @@ internal sealed class ServicesTopic : CatalogTopic
     {
         int[] counts = new int[4];
         CheckRecord? worst = null;
+        Func<ServiceInstance, IEnumerable<CheckRecord>> checksOf = InstanceStatus.ChecksOf(service.Instances[0].Service.Name, root);
         foreach (ServiceInstance instance in service.Instances)
         {
-            CheckRecord? worstHere = InstanceStatus.ChecksOf(instance, root).MaxBy(InstanceStatus.SeverityOf);
+            CheckRecord? worstHere = checksOf(instance).MaxBy(InstanceStatus.SeverityOf);
             counts[worstHere is null ? 0 : InstanceStatus.SeverityOf(worstHere)]++;
             if (worstHere is not null && (worst is null || InstanceStatus.SeverityOf(worstHere) > InstanceStatus.SeverityOf(worst)))
                 worst = worstHere;
