@@ -35,6 +35,7 @@ public sealed class WatchHub : IDisposable
     /// <summary>Creates a hub.</summary>
     public WatchHub(TimeProvider time)
     {
+        Time = time;
         Timeouts = new TimerWheel(time, TimeSpan.FromMilliseconds(10));
         for (int i = 0; i < StripeCount; i++)
             _stripes[i] = new Stripe();
@@ -44,6 +45,9 @@ public sealed class WatchHub : IDisposable
     public int Count => Volatile.Read(ref _count);
 
     internal TimerWheel Timeouts { get; }
+
+    /// <summary>The clock of the timeouts.</summary>
+    internal TimeProvider Time { get; }
 
     /// <summary>Registers a topic. Dispose the ticket to unregister.</summary>
     /// <param name="topic">The topic.</param>

@@ -79,7 +79,8 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         {
             try
             {
-                NodeReading reading = await parts.Catalog.ReadNodeAsync(spec.AliasNode, index, s_period, Token, _stopping.Token).ConfigureAwait(false);
+                NodeReading reading = await parts.Catalog
+                    .ReadInstanceAsync(spec.AliasNode, spec.AliasService, index, s_period, Token, _stopping.Token).ConfigureAwait(false);
                 index = reading.Index;
                 failures = 0;
                 Report(reading.View?.Checks ?? [], reading.View?.Services.Any(service => service.Id == spec.AliasService) == true);

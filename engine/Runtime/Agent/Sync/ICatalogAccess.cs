@@ -20,6 +20,14 @@ public interface ICatalogAccess
     /// </summary>
     ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation);
 
+    /// <summary>
+    /// The same for a reader that needs only one instance with its checks, and the node's own checks. An empty id means only the latter.
+    /// The answer may contain more.
+    /// </summary>
+    ValueTask<NodeReading> ReadInstanceAsync(
+        string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
+        ReadNodeAsync(node, afterIndex, limit, token, cancellation);
+
     /// <summary>Registers; null, or why not.</summary>
     ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation);
 

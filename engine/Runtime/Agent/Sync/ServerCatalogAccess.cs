@@ -31,6 +31,29 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     }
 
     /// <inheritdoc/>
+    public async ValueTask<NodeReading> ReadInstanceAsync(
+        string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
+    {
+        StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
+        Authorizer rights = (await CallerAsync(token, cancellation).ConfigureAwait(false)).Authorizer;
+        NodeReading first = Reading(root, rights, node, serviceId);
+        if (first.Index > afterIndex)
+            return first;
+        long begun = server.Watches.Time.GetTimestamp();
+        // Changes of other instances on the node do not end the wait.
+        while (true)
+        {
+            using WatchTicket ticket = server.Watches.Register(WatchTopic.Node(node));
+            NodeReading reading = Reading(server.Root, rights, node, serviceId);
+            TimeSpan left = limit - server.Watches.Time.GetElapsedTime(begun);
+            if (left <= TimeSpan.Zero || !IsSame(first.View, reading.View))
+                return reading;
+            if (await ticket.WaitAsync(left, cancellation).ConfigureAwait(false) != WakeReason.Changed)
+                return Reading(server.Root, rights, node, serviceId);
+        }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation) =>
         WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation);
 
@@ -72,12 +95,23 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     private ValueTask<Caller> CallerAsync(string token, CancellationToken cancellation) =>
         callers is null ? new ValueTask<Caller>(Caller.Unrestricted) : callers.ResolveAsync(token, cancellation);
 
-    private static NodeReading Reading(StateRoot root, Authorizer rights, string name)
+    private static bool IsSame(NodeView? one, NodeView? other) => one is null || other is null
+        ? one == other
+        : one.Services.SequenceEqual(other.Services) && one.Checks.SequenceEqual(other.Checks);
+
+    /// <summary>Reads a whole node, or with a service id only that instance and the node's own checks.</summary>
+    private static NodeReading Reading(StateRoot root, Authorizer rights, string name, string? serviceId = null)
     {
         CatalogTables catalog = root.VisibleTo(rights).Catalog;
         long index = Math.Max(1, catalog.NodeIndex(name));
-        return catalog.FindNode(name) is { } node
-            ? new NodeReading(index, new NodeView(node, [.. catalog.ServicesOfNode(name)], [.. catalog.ChecksOfNode(name)]))
-            : new NodeReading(index, null);
+        if (catalog.FindNode(name) is not { } node)
+            return new NodeReading(index, null);
+        if (serviceId is null)
+            return new NodeReading(index, new NodeView(node, [.. catalog.ServicesOfNode(name)], [.. catalog.ChecksOfNode(name)]));
+        IEnumerable<CheckRecord> checks = catalog.ChecksOfInstance(name, "")
+            .Concat(serviceId.Length == 0 ? [] : catalog.ChecksOfInstance(name, serviceId))
+            .OrderBy(static check => check.CheckId.ToLowerInvariant(), StringComparer.Ordinal);
+        ServiceRecord[] services = catalog.FindService(name, serviceId) is { } service ? [service] : [];
+        return new NodeReading(index, new NodeView(node, services, [.. checks]));
     }
 }
