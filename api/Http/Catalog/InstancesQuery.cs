@@ -110,7 +110,7 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
 
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;
 
-    private MeshView InMesh(StateRoot root) => root.Computed is MeshView computed ? computed
+    private MeshView InMesh(StateRoot root) => root.ComputedMesh is { } computed ? computed.Found
         : Source == InstanceSource.Ingress ? MeshView.Ingress(root, service) : MeshView.Endpoints(root, service);
 
     /// <summary>The endpoints of a service that the caller may not read are not reported as hidden (acl 7).</summary>

@@ -34,7 +34,7 @@ internal sealed class ServiceNamesQuery(QueryParameters parameters, Filter<Servi
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
         json.BeginObject();
-        foreach ((string name, List<string> tags) in root.Computed as SortedList<string, List<string>> ?? Collect(root.Catalog))
+        foreach ((string name, List<string> tags) in root.ComputedTags ?? Collect(root.Catalog))
         {
             json.Name(name);
             json.StringList(tags);

@@ -8,6 +8,7 @@ using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Coordinates;
 using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.Gateways;
 using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
@@ -102,8 +103,11 @@ public sealed record StateRoot
     /// <summary>True for the state of a view from which the server has left out rows that its token may not read.</summary>
     public bool LacksHiddenRows { get; init; }
 
-    /// <summary>For a view that lacks the tables of its query: the result as a server has computed it. Otherwise null.</summary>
-    public object? Computed { get; init; }
+    /// <summary>In a view of a service's endpoints or ingress gateways: these, as a server has found them. Otherwise null.</summary>
+    public ComputedMesh? ComputedMesh { get; init; }
+
+    /// <summary>In a view of all services: the tags of each name, as a server has collected them. Otherwise null.</summary>
+    public SortedList<string, List<string>>? ComputedTags { get; init; }
 
     /// <summary>What a caller with limited rights sees; null for the whole state.</summary>
     public Visibility? Viewer { get; private init; }

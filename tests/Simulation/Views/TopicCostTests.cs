@@ -1,7 +1,6 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
-using Praetor.Core.State.Gateways;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Tests.Mesh;
@@ -37,7 +36,7 @@ public sealed class TopicCostTests
             stream.Settle();
         }
 
-        ServiceInstance[] instances = ((MeshView)stream.RootOf(view).Computed!).View.Instances;
+        ServiceInstance[] instances = stream.RootOf(view).ComputedMesh!.Found.View.Instances;
         Assert.Equal((1001, 999), (instances.Length, instances.Count(static instance => instance.NotCritical)));
     }
 

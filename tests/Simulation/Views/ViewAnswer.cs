@@ -88,11 +88,11 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
             HasLocalIndex = true,
         };
 
-        MeshView Find(StateRoot state) => state.Computed as MeshView?
+        MeshView Find(StateRoot state) => state.ComputedMesh?.Found
             ?? (topic.Kind == ViewKind.Ingress ? MeshView.Ingress(state, topic.Name) : MeshView.Endpoints(state, topic.Name));
     }
 
-    private static IEnumerable<string> TagsOf(StateRoot root) => root.Computed is SortedList<string, List<string>> computed
+    private static IEnumerable<string> TagsOf(StateRoot root) => root.ComputedTags is { } computed
         ? computed.Select(static each => $"{each.Key} {string.Join(',', each.Value)}")
         : root.Catalog.Services().Where(service => root.Catalog.FindNode(service.Node) is not null)
             .GroupBy(static service => service.Name).OrderBy(static named => named.Key, StringComparer.Ordinal)

@@ -25,15 +25,6 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     private const string SummaryKey = "";
 
-    /// <summary>The indexes of whole tables that an index includes, because something that it depends on does not exist.</summary>
-    [Flags]
-    private enum Missing : byte
-    {
-        None = 0,
-        Service = 1,
-        Endpoints = 2,
-    }
-
     private string GatewayKind => isIngress ? IngressGateway.Description.Name : TerminatingGateway.Description.Name;
 
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
@@ -125,7 +116,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
     }
 
     public override object Read(string key, ref FieldReader reader) => key == SummaryKey
-        ? new Summary(reader.Index(), reader.Index(), (Missing)reader.Byte(), (Missing)reader.Byte(), reader.Text())
+        ? new Summary(reader.Index(), reader.Index(), (MissingParts)reader.Byte(), (MissingParts)reader.Byte(), reader.Text())
         : new ServiceInstance(
             (NodeRecord)base.Read("n", ref reader),
             (ServiceRecord)base.Read("s", ref reader),
@@ -133,7 +124,7 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
 
     public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
     {
-        var summary = new Summary(0, 0, Missing.None, Missing.None, "");
+        var summary = new Summary(0, 0, MissingParts.None, MissingParts.None, "");
         var instances = new List<ServiceInstance>();
         foreach ((_, object row) in rows)
         {
@@ -144,22 +135,24 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
         }
 
         var view = new ServiceView(summary.Index, summary.IndexWithoutChecks, [.. instances]);
-        return StateRoot.Empty with { Computed = Tuple.Create(summary, view) };
+        var found = new MeshView(view, [summary.Gateways], LinksIndex: 0);
+        return StateRoot.Empty with { ComputedMesh = new ComputedMesh(found, summary.OfInstances, summary.OfLinks) };
     }
 
     public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables)
     {
-        (Summary summary, ServiceView view) = (Tuple<Summary, ServiceView>)built.Computed!;
+        ComputedMesh mesh = built.ComputedMesh!;
+        ServiceView view = mesh.Found.View;
         CatalogTables nothing = CatalogTables.Empty.With(tables.Catalog);
-        if (IndexOf(summary.OfInstances) is var index && index > view.IndexWithoutChecks)
+        if (IndexOf(mesh.OfInstances) is var index && index > view.IndexWithoutChecks)
             view = new ServiceView(Math.Max(index, view.Index), index, view.Instances);
         // The head keeps the highest index of all servers. They differ only by loaded snapshots, which raise both indexes.
-        long linksIndex = Math.Max(head.IndexWithoutChecks, IndexOf(summary.OfLinks));
-        return built with { Computed = new MeshView(view, [summary.Gateways], linksIndex) };
+        long linksIndex = Math.Max(head.IndexWithoutChecks, IndexOf(mesh.OfLinks));
+        return built with { ComputedMesh = mesh with { Found = mesh.Found with { View = view, LinksIndex = linksIndex } } };
 
-        long IndexOf(Missing missing) => Math.Max(
-            (missing & Missing.Service) == 0 ? 0 : nothing.Service("").Index,
-            (missing & Missing.Endpoints) == 0 ? 0 : nothing.EndpointsOf("").Index);
+        long IndexOf(MissingParts missing) => Math.Max(
+            (missing & MissingParts.Service) == 0 ? 0 : nothing.Service("").Index,
+            (missing & MissingParts.Endpoints) == 0 ? 0 : nothing.EndpointsOf("").Index);
     }
 
     public override WatchTopic[] WatchTopicsOf(string name) =>
@@ -227,9 +220,9 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
             MissingOf(service.LinksIndex, endpoints.LinksIndex),
             string.Join('/', gateways.Select(static entry => entry.CreateIndex.ToString(CultureInfo.InvariantCulture))));
 
-        static Missing MissingOf(long ofService, long ofEndpoints) =>
-            (ofService == long.MaxValue ? Missing.Service : Missing.None)
-            | (ofEndpoints == long.MaxValue ? Missing.Endpoints : Missing.None);
+        static MissingParts MissingOf(long ofService, long ofEndpoints) =>
+            (ofService == long.MaxValue ? MissingParts.Service : MissingParts.None)
+            | (ofEndpoints == long.MaxValue ? MissingParts.Endpoints : MissingParts.None);
     }
 
     private MeshView FindGateways(StateRoot root, string name, CatalogIndexes tables) =>
@@ -248,5 +241,5 @@ internal sealed class MeshTopic(bool isIngress) : CatalogTopic
     /// <param name="OfInstances">What both include.</param>
     /// <param name="OfLinks">What the index of the links includes.</param>
     /// <param name="Gateways">Changes with the set of gateways. It has the indexes of their entries, because names may be hidden.</param>
-    private sealed record Summary(long Index, long IndexWithoutChecks, Missing OfInstances, Missing OfLinks, string Gateways);
+    private sealed record Summary(long Index, long IndexWithoutChecks, MissingParts OfInstances, MissingParts OfLinks, string Gateways);
 }

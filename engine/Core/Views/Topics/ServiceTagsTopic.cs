@@ -49,7 +49,7 @@ internal sealed class ServiceTagsTopic : CatalogTopic
             tagsByName.Add(service, (List<string>)tags);
         // Rendered answers are kept with the catalog, so it cannot be the empty one that all share.
         var catalog = new CatalogTables { Indexes = default(CatalogIndexes) with { Services = head.Index } };
-        return StateRoot.Empty with { Catalog = catalog, Computed = tagsByName };
+        return StateRoot.Empty with { Catalog = catalog, ComputedTags = tagsByName };
     }
 
     public override StateRoot WithTables(StateRoot built, ViewHead head, TableIndexes tables) => built;
