@@ -42,7 +42,7 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
     public bool HasLeft { get; private set; }
 
     /// <summary>Relays until the server's stream ends or is left, or the client disconnects.</summary>
-    /// <exception cref="IOException">No server answers, or its stream breaks.</exception>
+    /// <exception cref="IOException">No server answers, and the client's stream has not begun.</exception>
     public async ValueTask RunAsync(StreamForwarder streams)
     {
         ApiRequest request = events.Request;
@@ -64,6 +64,12 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
         catch (OperationCanceledException) when (_isOver)
         {
             // Stop has ended the server's stream.
+        }
+        catch (IOException lost) when (request.HasResponseStarted)
+        {
+            // The client must not take this for a regular end. It is no fault of this agent.
+            request.LogError(500, lost.Message, lost);
+            request.Abort();
         }
     }
 

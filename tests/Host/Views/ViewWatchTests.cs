@@ -48,6 +48,7 @@ public sealed class ViewWatchTests
 
     [Theory]
     [InlineData("services")]
+    [InlineData("nodes")]
     public async Task A_stream_of_a_whole_list_has_what_its_token_may_read(string list)
     {
         await using ViewCluster cluster = await ViewCluster.StartAsync();

@@ -19,6 +19,8 @@ public sealed class RelayedEventsTests
     private const string Comment = ": nothing new\n\n";
     private const string Change = "id: 9\nevent: change\ndata: []\n\n";
 
+    private readonly Lifetime _life = new();
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -47,7 +49,15 @@ public sealed class RelayedEventsTests
         Assert.Equal((Retry + State + Comment, 7L, true), (sent, relay.Last, relay.HasLeft));
     }
 
-    private static async Task<(string Sent, RelayedEvents Relay)> RelayAsync(int pieceBytes, bool isResync, Func<long, bool, bool> canLeave)
+    [Fact]
+    public async Task A_lost_server_breaks_the_connection_of_the_client_without_an_exception()
+    {
+        (_, RelayedEvents relay) = await RelayAsync(1000, isResync: false, static (_, _) => throw new IOException("lost"));
+
+        Assert.Equal((true, false), (_life.IsAborted, relay.HasLeft));
+    }
+
+    private async Task<(string Sent, RelayedEvents Relay)> RelayAsync(int pieceBytes, bool isResync, Func<long, bool, bool> canLeave)
     {
         using var output = new MemoryStream();
         var response = new StreamedResponse(output);
@@ -55,6 +65,7 @@ public sealed class RelayedEventsTests
         features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = "GET", RawTarget = "/v1/watch" });
         features.Set<IHttpResponseFeature>(response);
         features.Set<IHttpResponseBodyFeature>(response);
+        features.Set<IHttpRequestLifetimeFeature>(_life);
         var request = new ApiRequest(new ApiServices(null, new HttpOptions(), new ManualTime(), NullLoggerFactory.Instance), null);
         request.Begin(features);
         using var events = new WatchEvents(request);
@@ -71,5 +82,14 @@ public sealed class RelayedEventsTests
 
         string sent = Encoding.ASCII.GetString(output.ToArray());
         return (sent[sent.IndexOf(Retry, StringComparison.Ordinal)..], relay);
+    }
+
+    private sealed class Lifetime : IHttpRequestLifetimeFeature
+    {
+        public bool IsAborted { get; private set; }
+
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => IsAborted = true;
     }
 }
