@@ -9,6 +9,9 @@ public sealed class GossipGrowthTests
 {
     private const long SecondUs = 1_000_000;
 
+    /// <summary>A push-pull reads the whole table by its nature, so none must occur unless a test waits for it.</summary>
+    private const int PushPullIntervalMs = int.MaxValue;
+
     private readonly GossipEffects _effects = new();
     private readonly CountingTable _table = new();
 
@@ -38,7 +41,17 @@ public sealed class GossipGrowthTests
         pool.Tick(73 * SecondUs, _effects);
 
         PoolExchange.KindOf(_effects.Exchanges[0].Request, out ReadOnlySpan<byte> body);
-        Assert.Equal(["n1", "n7", "n0"], PoolExchange.Decode(body).Peers.Select(static peer => GossipFields.Text(peer.Name)));
+        Assert.Equal(["n1", "n7", "n0"], PoolExchange.Decode(body, _table).Peers.Select(static peer => GossipFields.Text(peer.Name)));
+    }
+
+    [Fact]
+    public void An_exchange_looks_up_each_unchanged_member_once()
+    {
+        GossipPool pool = PoolOf(1001);
+
+        pool.ReceiveExchange(0, PeerOf(1).EndPoint, StateOf(1, 1000), _effects);
+
+        Assert.InRange(_table.Lookups, 1000, 1010);
     }
 
     [Fact]
@@ -60,6 +73,22 @@ public sealed class GossipGrowthTests
         joiner.ExchangeAnswered(0, joiner.Join(PeerOf(2).EndPoint, _effects), StateOf(2, 500), _effects);
 
         Assert.Equal(500 + 2, joiner.QueuedRumours);
+    }
+
+    [Theory]
+    [InlineData(999, 0)]
+    [InlineData(1000, 1)]
+    public void Only_an_exchange_that_brings_unknown_members_hastens_the_next_push_pull(int listed, int pushPulls)
+    {
+        GossipPool pool = PoolOf(1000);
+        long nowUs = 6L * PushPullIntervalMs * 1000;
+        pool.Tick(nowUs, _effects);
+        _effects.Clear();
+
+        pool.ReceiveExchange(nowUs, PeerOf(1).EndPoint, StateOf(1, listed), _effects);
+        pool.Tick(nowUs + (PushPullIntervalMs * 1000L), _effects);
+
+        Assert.Equal(pushPulls, _effects.Exchanges.Count(static exchange => exchange.Request[1] == (byte)ExchangeKind.State));
     }
 
     [Theory]
@@ -170,8 +199,7 @@ public sealed class GossipGrowthTests
         }
 
         var identity = new GossipIdentity { Pool = PoolKind.Lan, Name = "n0", EndPoint = PeerOf(0).EndPoint, Tags = TagsOf(0) };
-        // A push-pull reads the whole table by its nature.
-        var pool = new GossipPool(identity, GossipProfile.Lan with { PushPullIntervalMs = int.MaxValue }, random, _table, order);
+        var pool = new GossipPool(identity, GossipProfile.Lan with { PushPullIntervalMs = PushPullIntervalMs }, random, _table, order);
         pool.Start(0, _effects);
         return pool;
     }
@@ -188,6 +216,8 @@ public sealed class GossipGrowthTests
     {
         public int Reads { get; set; }
 
+        public int Lookups { get; private set; }
+
         public override Peer this[int index]
         {
             get
@@ -195,6 +225,12 @@ public sealed class GossipGrowthTests
                 Reads++;
                 return base[index];
             }
+        }
+
+        public override Peer? Find(ReadOnlySpan<byte> name)
+        {
+            Lookups++;
+            return base.Find(name);
         }
     }
 }

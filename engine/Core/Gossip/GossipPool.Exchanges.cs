@@ -28,7 +28,7 @@ public sealed partial class GossipPool
             switch (PoolExchange.KindOf(request, out ReadOnlySpan<byte> body))
             {
                 case ExchangeKind.State:
-                    return AnswerState(nowUs, from, PoolExchange.Decode(body), effects);
+                    return AnswerState(nowUs, from, PoolExchange.Decode(body, _peers), effects);
                 case ExchangeKind.Probe:
                     var reader = new FieldReader(body);
                     ReadOnlySpan<byte> target = GossipFields.Name(ref reader);
@@ -85,7 +85,7 @@ public sealed partial class GossipPool
         {
             if (PoolExchange.KindOf(answer, out ReadOnlySpan<byte> body) != ExchangeKind.State)
                 return "an answer of another kind";
-            PoolState remote = PoolExchange.Decode(body);
+            PoolState remote = PoolExchange.Decode(body, _peers);
             if (MergeRules.Refusal(_identity, _peers, remote) is { } refusal)
                 return refusal;
             bool isJoin = exchange.Purpose == ExchangePurpose.Join;
@@ -152,9 +152,13 @@ public sealed partial class GossipPool
         // A clock is one ahead of the last used time.
         _memberClock.Witness(Math.Max(remote.MemberTime, 1) - 1);
         _eventClock.Witness(Math.Max(remote.EventTime, 1) - 1);
+        int known = _peers.Count;
         int oldNews = IsSmallPartOf(remote) ? remote.Peers.Count - SpreadOfWholePool : 0;
         for (int i = 0; i < remote.Peers.Count; i++)
             Merge(nowUs, remote.Sender, remote.Peers[i], new Arrival(isAskedFor, IsOldNews: i < oldNews), effects);
+        // Rumours have missed this node, as they do when many members join at once. A large pool would wait minutes for the next exchange.
+        if (_peers.Count > known)
+            _nextPushPullUs = Math.Min(_nextPushPullUs, nowUs + Us(_profile.PushPullIntervalMs));
         foreach ((ulong time, byte[] name, byte[] payload) in remote.Events)
             Deliver(time, name, payload, isRumour: false, effects);
     }
@@ -183,6 +187,12 @@ public sealed partial class GossipPool
     /// </summary>
     private void Merge(long nowUs, string sender, in PeerState state, Arrival arrival, GossipEffects effects)
     {
+        if (state.IsUnchanged)
+        {
+            _memberClock.Witness(state.IntentTime);
+            return;
+        }
+
         Peer? peer = _peers.Find(state.Name);
         switch (state.State)
         {

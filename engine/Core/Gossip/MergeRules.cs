@@ -12,6 +12,8 @@ internal static class MergeRules
             return $"this is the {self.Pool} pool of {self.Name}, not the {remote.Pool} pool";
         foreach (PeerState state in remote.Peers)
         {
+            if (state.IsUnchanged)
+                continue;
             if (state.State is SwimState.Dead or SwimState.Left || state.Status is MemberStatus.Left or MemberStatus.Failed)
                 continue;
             Peer? peer = known.Find(state.Name);

@@ -18,6 +18,7 @@ internal enum SwimState : byte
 internal sealed class PeerFacts(IPEndPoint endPoint, byte[] meta)
 {
     private SortedList<string, string>? _tags;
+    private byte[]? _encoded;
 
     public IPEndPoint EndPoint { get; } = endPoint;
 
@@ -25,6 +26,9 @@ internal sealed class PeerFacts(IPEndPoint endPoint, byte[] meta)
 
     /// <summary>The tags; empty if they are malformed. Decoded on first use.</summary>
     public SortedList<string, string> Tags => _tags ??= TagCodec.Decode(Meta);
+
+    /// <summary>Address, port and tags as an exchange carries them. Encoded on first use.</summary>
+    public byte[] Encoded => _encoded ??= PoolExchange.EncodeFacts(this);
 
     /// <summary>The node id; empty if missing.</summary>
     public string Id => Tags.GetValueOrDefault("id", "");

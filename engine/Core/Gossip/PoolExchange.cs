@@ -39,7 +39,12 @@ internal sealed record PoolState
 }
 
 /// <summary>One member in the state.</summary>
-internal readonly record struct PeerState(byte[] Name, ulong Incarnation, SwimState State, MemberStatus Status, ulong IntentTime, PeerFacts Facts);
+internal readonly record struct PeerState(
+    byte[] Name, ulong Incarnation, SwimState State, MemberStatus Status, ulong IntentTime, PeerFacts Facts)
+{
+    /// <summary>True if the member is alive and the receiver has the same record, so there is nothing to check or merge.</summary>
+    public bool IsUnchanged { get; init; }
+}
 
 /// <summary>Encoding of exchanges: <c>version 1 | kind 1 | fields</c>.</summary>
 public static class PoolExchange
@@ -94,7 +99,18 @@ public static class PoolExchange
         return bytes.WrittenSpan.ToArray();
     }
 
-    internal static PoolState Decode(ReadOnlySpan<byte> body)
+    internal static byte[] EncodeFacts(PeerFacts facts)
+    {
+        var bytes = new ArrayBufferWriter<byte>(facts.Meta.Length + 32);
+        var writer = new FieldWriter(bytes);
+        writer.Bytes(facts.EndPoint.Address.GetAddressBytes());
+        writer.UInt((ulong)facts.EndPoint.Port);
+        writer.Bytes(facts.Meta);
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Decodes a state. Names and facts that <paramref name="known"/> already has are not allocated again.</summary>
+    internal static PoolState Decode(ReadOnlySpan<byte> body, PeerTable known)
     {
         var reader = new FieldReader(body);
         var pool = (PoolKind)reader.Byte();
@@ -107,7 +123,7 @@ public static class PoolExchange
             IsJoin = reader.Bool(),
             MemberTime = GossipFields.HeldTime(ref reader),
             EventTime = GossipFields.HeldTime(ref reader),
-            Peers = ReadPeers(ref reader),
+            Peers = ReadPeers(ref reader, known),
             Events = ReadEvents(ref reader),
         };
         return reader.AtEnd ? state : throw new InvalidDataException("bytes beyond the end of a state");
@@ -128,12 +144,10 @@ public static class PoolExchange
         writer.Byte((byte)peer.State);
         writer.Byte((byte)peer.Status);
         writer.UInt(peer.IntentTime);
-        writer.Bytes(peer.Facts.EndPoint.Address.GetAddressBytes());
-        writer.UInt((ulong)peer.Facts.EndPoint.Port);
-        writer.Bytes(peer.Facts.Meta);
+        writer.Raw(peer.Facts.Encoded);
     }
 
-    private static PeerState[] ReadPeers(ref FieldReader reader)
+    private static PeerState[] ReadPeers(ref FieldReader reader, PeerTable known)
     {
         int count = Math.Max(0, reader.OptionalCount(MinPeerBytes));
         if (count > GossipPool.MaxMembers)
@@ -143,20 +157,35 @@ public static class PoolExchange
         var names = new HashSet<byte[]>(count, PeerTable.NameComparer.Instance);
         for (int i = 0; i < peers.Length; i++)
         {
-            byte[] name = GossipFields.Name(ref reader).ToArray();
-            if (!names.Add(name))
+            peers[i] = ReadPeer(ref reader, known);
+            if (!names.Add(peers[i].Name))
                 throw new InvalidDataException("a state that names a member twice");
-            ulong incarnation = GossipFields.Serial(ref reader);
-            byte state = reader.Byte();
-            byte status = reader.Byte();
-            if (state > (byte)SwimState.Left || status > (byte)MemberStatus.Failed)
-                throw new InvalidDataException("a member state that does not exist");
-            ulong time = GossipFields.HeldTime(ref reader);
-            IPEndPoint endPoint = GossipFields.EndPoint(ref reader);
-            peers[i] = new PeerState(name, incarnation, (SwimState)state, (MemberStatus)status, time, new PeerFacts(endPoint, GossipFields.Meta(ref reader)));
         }
 
         return peers;
+    }
+
+    private static PeerState ReadPeer(ref FieldReader reader, PeerTable known)
+    {
+        ReadOnlySpan<byte> name = GossipFields.Name(ref reader);
+        ulong incarnation = GossipFields.Serial(ref reader);
+        var state = (SwimState)reader.Byte();
+        var status = (MemberStatus)reader.Byte();
+        if (state > SwimState.Left || status > MemberStatus.Failed)
+            throw new InvalidDataException("a member state that does not exist");
+        ulong time = GossipFields.HeldTime(ref reader);
+        if (known.Find(name) is not { } peer || !reader.Rest.StartsWith(peer.Facts.Encoded))
+        {
+            IPEndPoint endPoint = GossipFields.EndPoint(ref reader);
+            return new PeerState(name.ToArray(), incarnation, state, status, time, new PeerFacts(endPoint, GossipFields.Meta(ref reader)));
+        }
+
+        reader = new FieldReader(reader.Rest[peer.Facts.Encoded.Length..]);
+        bool isAlive = state == SwimState.Alive && status == MemberStatus.Alive && peer.State == SwimState.Alive;
+        return new PeerState(peer.NameBytes, incarnation, state, status, time, peer.Facts)
+        {
+            IsUnchanged = isAlive && incarnation == peer.Incarnation && time == peer.IntentTime,
+        };
     }
 
     private static (ulong Time, byte[] Name, byte[] Payload)[] ReadEvents(ref FieldReader reader)

@@ -6,7 +6,7 @@ namespace Praetor.Tests.Simulation.Gossip;
 /// <summary>The scenarios of the simulator, each in a fresh pool. Times in the results are seconds.</summary>
 internal static class GossipScenarios
 {
-    public const int SecondsAfterJoin = 10;
+    public const int SecondsAfterJoin = 5;
 
     private const int Joins = 3;
     private const int Failures = 5;
@@ -61,8 +61,9 @@ internal static class GossipScenarios
             usual(random, from, to) + (from.Index % 20 == 0 || to.Index % 20 == 0 ? random.Next(400_000) : 0);
         Traffic traffic = pool.Measure(seconds);
         (pool.Network.Loss, pool.Network.DelayUs) = (0, usual);
+        long endUs = pool.Network.NowUs;
         Assert.True(pool.RunUntil(() => pool.Members.All(static member => member.Pool.SuspectCount == 0), PatienceSeconds));
-        return new LossFigures(pool.Suspicions, pool.Failed, traffic);
+        return new LossFigures(pool.Suspicions, pool.Failed, traffic, (pool.Network.NowUs - endUs) / 1e6);
     }
 
     /// <summary>All agents start, a hundred a second. Returns the time from the last start until all know all.</summary>
@@ -88,4 +89,4 @@ internal sealed record JoinFigures(Traffic AtRest, double[] KnownToAll, double U
 internal sealed record FailureFigures(double[] First, double[] All);
 
 /// <summary>A false alarm is an alive member that any other member has considered failed.</summary>
-internal sealed record LossFigures(int Suspicions, int FalseAlarms, Traffic Traffic);
+internal sealed record LossFigures(int Suspicions, int FalseAlarms, Traffic Traffic, double TailSeconds);

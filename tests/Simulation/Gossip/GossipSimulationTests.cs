@@ -15,7 +15,8 @@ public sealed class GossipSimulationTests : IDisposable
     private static readonly int s_seed = Setting("PRAETOR_GOSSIP_SEED") ?? 1;
 
     /// <summary>Small pools run longer, so that each size has as many probes.</summary>
-    private static readonly int s_seconds = s_size is null ? 120 : Math.Max(10, 400_000 / s_members);
+    private static readonly int s_restSeconds = s_size is null ? 60 : 100_000 / s_members;
+    private static readonly int s_lossSeconds = Setting("PRAETOR_GOSSIP_LOSS_SECONDS") ?? (s_restSeconds * 3 / 2);
 
     /// <summary>Frees the pool of a scenario before the next one is built.</summary>
     public void Dispose()
@@ -30,9 +31,9 @@ public sealed class GossipSimulationTests : IDisposable
     [Fact]
     public void Figures_of_a_pool_at_rest_and_of_joins()
     {
-        JoinFigures figures = GossipScenarios.RestAndJoin(s_members, s_seed, s_seconds / 2);
+        JoinFigures figures = GossipScenarios.RestAndJoin(s_members, s_seed, s_restSeconds);
 
-        Print($"at rest for {s_seconds / 2} s, a member sends: {figures.AtRest.Udp:0} B/s UDP, {figures.AtRest.Tcp:0} B/s TCP");
+        Print($"at rest for {s_restSeconds} s, a member sends: {figures.AtRest.Udp:0} B/s UDP, {figures.AtRest.Tcp:0} B/s TCP");
         Print($"a joiner is known to all after: {Range(figures.KnownToAll)}");
         Print($"in the {GossipScenarios.SecondsAfterJoin} s after a join, a member sends: {figures.UdpAfterJoin:0} B/s UDP");
         Print($"the joiner sends: {figures.JoinerUdp:0} B/s UDP");
@@ -55,9 +56,10 @@ public sealed class GossipSimulationTests : IDisposable
     [Fact]
     public void Figures_of_loss_and_slow_members()
     {
-        LossFigures figures = GossipScenarios.Loss(s_members, s_seed, s_seconds);
+        LossFigures figures = GossipScenarios.Loss(s_members, s_seed, s_lossSeconds);
 
-        Print($"with loss for {s_seconds} s: {figures.Suspicions} suspicions, {figures.FalseAlarms} false alarms");
+        Print($"with loss for {s_lossSeconds} s: {figures.Suspicions} suspicions, {figures.FalseAlarms} false alarms");
+        Print($"after the loss, the last suspicion ends within: {figures.TailSeconds:0.0} s");
         Print($"with loss, a member sends: {figures.Traffic.Udp:0} B/s UDP, {figures.Traffic.Tcp:0} B/s TCP");
         Assert.NotEqual(0, figures.Suspicions);
         Assert.Equal(0, figures.FalseAlarms);
@@ -103,5 +105,5 @@ public sealed class GossipSimulationTests : IDisposable
     private static void Print(string line) => TestContext.Current.TestOutputHelper?.WriteLine($"{s_members} members: {line}");
 
     private static int? Setting(string name) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 }

@@ -10,7 +10,7 @@ internal sealed class SharedPeers
 {
     private const ulong JoinTime = 1;
 
-    private readonly IReadOnlyList<GossipIdentity> _identities;
+    private readonly (string Name, ulong Incarnation)[] _first;
     private readonly PeerFacts[] _facts;
     private readonly Peer[] _records;
     private readonly bool[] _isLent;
@@ -21,7 +21,7 @@ internal sealed class SharedPeers
 
     public SharedPeers(IReadOnlyList<GossipIdentity> identities)
     {
-        _identities = identities;
+        _first = [.. identities.Select(static identity => (identity.Name, (ulong)identity.FirstIncarnation))];
         _facts = [.. identities.Select(static identity => new PeerFacts(identity.EndPoint, TagCodec.Encode(identity.Tags)))];
         _records = [.. Enumerable.Range(0, identities.Count).Select(Fresh)];
         _isLent = new bool[Count];
@@ -39,9 +39,9 @@ internal sealed class SharedPeers
     /// <summary>A new record of a member as it is at the start.</summary>
     public Peer Fresh(int member)
     {
-        var peer = new Peer(_identities[member].Name, _facts[member])
+        var peer = new Peer(_first[member].Name, _facts[member])
         {
-            Incarnation = (ulong)_identities[member].FirstIncarnation,
+            Incarnation = _first[member].Incarnation,
             State = SwimState.Alive,
             IntentTime = JoinTime,
         };
@@ -84,7 +84,7 @@ internal sealed class SharedPeers
             State: SwimState.Alive, StateSinceUs: 0, Status: MemberStatus.Alive, IntentTime: JoinTime,
             Suspicion: null, Coordinate: null, Prune: false, IsInProbeOrder: false,
         } peer
-        && peer.Incarnation == (ulong)_identities[member].FirstIncarnation && peer.Facts == _facts[member];
+        && peer.Incarnation == _first[member].Incarnation && peer.Facts == _facts[member];
 }
 
 /// <summary>
