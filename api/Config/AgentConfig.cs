@@ -57,7 +57,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     /// <summary>Zero means off.</summary>
     public TimeSpan DiscoveryMaxStale { get; } = Keys.Duration("discovery_max_stale");
     public TimeSpan SessionTtlMin { get; } = Keys.Duration("session_ttl_min", TimeSpan.FromSeconds(10));
-    /// <summary>Memory for the views of a client agent; 0 for none.</summary>
+    /// <summary>Memory for the views of a client agent, or for those that a server relays; 0 for none.</summary>
     public long ViewsMaxBytes { get; } = Keys.Size("views.max_bytes", 64 << 20);
 
     /// <summary>Size of the history of keys and checks; 0 for none.</summary>

@@ -56,7 +56,7 @@ public sealed class DnsForwarder : IDnsListener
         _last = new LastReplies(_backend, callerOf);
         _questions = new ServerQuestions(CallAsync, _last, time);
         _responders = new ResponderPool(_backend, options.Seed);
-        _views = views is null ? null : new DnsViews(views, _backend, _responders, _last);
+        _views = views is null ? null : new DnsViews(views, _backend, _responders, _last, options.Seed);
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
         _servers = servers;
@@ -171,18 +171,20 @@ public sealed class DnsForwarder : IDnsListener
         long begun = _backend.Meters?.Begin() ?? 0;
         (ZoneKind Zone, RecordType Type) asked;
         ViewTopic? topic;
+        string elsewhere;
         using (LentResponder lent = _responders.Take())
         {
             if (lent.Responder.TryAnswerWithoutState(packet.Span, asker.Transport, lent.Buffer, out int length))
                 return lent.Keep(length, IDnsAnswers.LengthBytes);
             (asked, topic) = (lent.Responder.Asked, asker.Reader is null ? lent.Responder.AskedTopic : null);
+            elsewhere = lent.Responder.AskedDatacenter;
         }
 
         asker = asker with { Token = _options.Token() };
-        ViewQuestion? viewed = topic is null ? null : _views?.Find(topic.Value, packet.Span, asker, resolved);
+        ViewQuestion? viewed = topic is null ? null : _views?.Find(topic.Value, elsewhere, packet.Span, asker, resolved);
         PooledReply reply = await _questions.AskAsync(packet, asker, resolved, cancellation, viewed).ConfigureAwait(false)
             ?? Fail(packet.Span, asker.Transport);
-        if (topic is not null && DnsViews.HasCode(reply, ResponseCode.NameError))
+        if (topic is not null && elsewhere.Length == 0 && DnsViews.HasCode(reply, ResponseCode.NameError))
             _views?.NoteAbsence(topic.Value, asker.Token ?? "");
         if (reply.Array is not null)
             _backend.Meters?.Answered(begun, asked.Zone, asked.Type);

@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Views;
@@ -15,8 +18,12 @@ namespace Praetor.Api.Dns.Forwarding;
 /// <param name="backend">Options and clock.</param>
 /// <param name="responders">Write the replies.</param>
 /// <param name="last">The last replies. They decide what may be used while no server answers.</param>
-internal sealed class DnsViews(ViewFollower views, DnsBackend backend, ResponderPool responders, LastReplies last)
+/// <param name="seed">Seed for the order of answers about other datacenters.</param>
+internal sealed class DnsViews(ViewFollower views, DnsBackend backend, ResponderPool responders, LastReplies last, ulong seed)
 {
+    /// <summary>Responders are kept for so many other datacenters. Only one that has sent rows gets them.</summary>
+    private const int MaxOthers = 64;
+
     /// <summary>A stream that has missed a pulse may lead to a frozen server.</summary>
     private static readonly TimeSpan s_silenceLimit = TimeSpan.FromMilliseconds(Publisher.PulseMs + 1000);
 
@@ -26,18 +33,22 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     /// <summary>Views that were without a stream when a server answered for them, and how far they had come.</summary>
     private readonly ConditionalWeakTable<View, Progress> _outdated = [];
 
+    /// <summary>The responders of other datacenters, and the settings that they were made with.</summary>
+    private readonly ConcurrentDictionary<string, Tuple<AnswerSettings, ResponderPool>> _others = new(StringComparer.Ordinal);
+
     private readonly NameList _services = new(views, ViewKind.ServiceNames, absencesNeeded: 2, backend.Time);
 
     /// <summary>Each node that joins costs a row for each agent with this list, so a few mistyped names must not begin it.</summary>
     private readonly NameList _nodes = new(views, ViewKind.NodeNames, absencesNeeded: 32, backend.Time);
 
     /// <summary>Returns null if no view knows about the topic. A question that comes again begins one.</summary>
-    public ViewQuestion? Find(ViewTopic topic, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
+    /// <remarks><paramref name="elsewhere"/> is another datacenter, or empty. Lists of names are those of this one.</remarks>
+    public ViewQuestion? Find(ViewTopic topic, string elsewhere, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
     {
-        View? view = ListOf(topic).View is { } names && names.Token == asker.Token && views.Read(names) is { } all && HasStream(all)
-            && all.Find(topic.Name) is null
+        View? view = elsewhere.Length == 0 && ListOf(topic).View is { } names && names.Token == asker.Token
+            && views.Read(names) is { } all && HasStream(all) && all.Find(topic.Name) is null
             ? names
-            : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false);
+            : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false, elsewhere);
         return view is null ? null : new ViewQuestion(this, view, topic, packet.ToArray(), asker, hosts);
     }
 
@@ -64,6 +75,9 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     /// <summary>Returns the reply for the time in which no server answers (dns 10.1); null if the view has none that may be used.</summary>
     public PooledReply? AnswerLastKnown(ViewQuestion question)
     {
+        // A view of another datacenter answers only while that does.
+        if (question.View.Follower.Datacenter.Length > 0)
+            return null;
         if (views.Read(question.View) is not { } content || !last.Allows(views.AgeOf(content)))
             return null;
         if (_outdated.TryGetValue(question.View, out Progress? outdated) && ReferenceEquals(outdated, content.Progress))
@@ -96,6 +110,21 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
 
     private NameList ListOf(ViewTopic topic) => topic.Kind == ViewKind.Node ? _nodes : _services;
 
+    /// <summary>Names in an answer carry the datacenter of its rows, and addresses may be those for the WAN.</summary>
+    private ResponderPool RespondersOf(View view)
+    {
+        (string datacenter, AnswerSettings settings) = (view.Follower.Datacenter, backend.Settings);
+        if (datacenter.Length == 0)
+            return responders;
+        if (_others.TryGetValue(datacenter, out Tuple<AnswerSettings, ResponderPool>? known) && known.Item1 == settings)
+            return known.Item2;
+        if (_others.Count >= MaxOthers)
+            _others.Clear();
+        var zone = new DnsZone(backend.Zone.Domain, backend.Zone.AltDomain, datacenter, settings.Options.WanAddressesOutside);
+        var there = new DnsBackend(zone, backend.Agent, backend.State, settings.Options, backend.Time, backend.Logger);
+        return (_others[datacenter] = Tuple.Create(settings, new ResponderPool(there, seed))).Item2;
+    }
+
     private bool HasStream(ViewContent content) => content.IsCurrent && views.AgeOf(content) <= s_silenceLimit;
 
     private bool HasLeader(ViewContent content) => HasStream(content) && content.Progress.Leader.IsKnown;
@@ -109,7 +138,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
             return null;
         var state = new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
         var inputs = new ResolvedInputs(question.Hosts, null, View: state);
-        PooledReply reply = responders.Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
+        PooledReply reply = RespondersOf(question.View).Answer(question.Packet, question.Asker, inputs, IDnsAnswers.LengthBytes);
         return reply.Length == Responder.NeedsServer ? null : reply;
     }
 }

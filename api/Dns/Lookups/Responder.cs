@@ -85,13 +85,16 @@ public sealed class Responder
     /// <summary>Zone and type of the last question.</summary>
     internal (ZoneKind Zone, RecordType Type) Asked => (_question.Parts.Zone, _question.Type);
 
-    /// <summary>The local service or node that the last question asks for; null if it asks for anything else.</summary>
+    /// <summary>The service or node that the last question asks for, in any datacenter; null if it asks for anything else.</summary>
     internal ViewTopic? AskedTopic =>
         _question is { Parts: { Zone: ZoneKind.Catalog, Kind: NameKind.Service or NameKind.Node, Peer.IsEmpty: true } }
-        && _question.Type != RecordType.Axfr && !IsAboutDomain && _question.IsLocal(_backend.Zone)
+        && _question.Type != RecordType.Axfr && !IsAboutDomain
         && ParentName.Parse(_question.LowerName, _question.Parts) is null && AskedName is { Length: > 0 } name
             ? ViewTopic.Named(_question.Parts.Kind == NameKind.Node ? ViewKind.Node : ViewKind.Service, name)
             : null;
+
+    /// <summary>The other datacenter that the last question names; empty for this one.</summary>
+    internal string AskedDatacenter => _question.IsLocal(_backend.Zone) ? "" : WantedDatacenter;
 
     private string AskedName => _question.Text(_question.Parts.Subject, stackalloc char[DnsLimits.NameChars]).ToString();
 

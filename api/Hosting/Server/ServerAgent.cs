@@ -120,7 +120,10 @@ internal sealed class ServerAgent : IDatacenter
         _federation.Start();
         AclSettings acl = _context.Config.Acl;
         var rights = new TokenRights(_tokens.InState, acl.DefaultPolicy == "allow", acl.EnableKeyListPolicy);
-        _callee.Views = new ViewPublisher(_server, rights, _context.Time, _context.Meter);
+        var relays = new ViewRelays(
+            _federation.Datacenters.ViewsOf, _tokens.IsLocal, _context.Config.ViewsMaxBytes, _context.Time, _context.Meter);
+        _callee.Views = new ViewPublisher(_server, rights, _context.Time, _context.Meter) { Relays = relays };
+        _context.RunInBackground("views of other datacenters", relays.RunAsync);
         _context.RunInBackground("views", _callee.Views.RunAsync);
         ulong seed = (ulong)Random.Shared.NextInt64();
         _callee.Dns = new ForwardedDns(_context.Config.Datacenter, StateForDns(), seed, _context.Time, _context.LogOf("agent.dns")).AnswerAsync;

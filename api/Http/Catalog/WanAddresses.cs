@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 
@@ -20,7 +21,10 @@ internal static class WanAddresses
     }
 
     /// <summary>True if the agent that was asked wants them, and is in another datacenter.</summary>
-    public static bool AreWanted(ApiRequest request) => request.Query.TryGet(Parameter, out string? datacenter) && datacenter != request.Options.Datacenter;
+    /// <remarks>An agent that answers from a view of another datacenter has the rows itself.</remarks>
+    public static bool AreWanted(ApiRequest request) => request.Query.TryGet(Parameter, out string? datacenter)
+        ? datacenter != request.Options.Datacenter
+        : request.Options.TranslateWanAddresses && !request.IsForwarded && CommonParameters.OtherDatacenterOf(request).Length > 0;
 
     /// <summary>True if the agent that was asked wants them, and a prepared query has found instances outside its datacenter.</summary>
     public static bool AreWantedFor(ApiRequest request, QueryResult found)

@@ -12,6 +12,12 @@ internal static class ForeignAnswer
     {
         foreach (string name in headers.Keys.Where(static name => !IsOfApi(name)).ToArray())
             headers.Remove(name);
+        ForbidScripts(headers);
+    }
+
+    /// <summary>Forbids scripts. That is enough for an answer that this agent renders from the rows of another datacenter.</summary>
+    public static void ForbidScripts(IHeaderDictionary headers)
+    {
         headers.ContentSecurityPolicy = "sandbox";
         headers.XContentTypeOptions = "nosniff";
     }

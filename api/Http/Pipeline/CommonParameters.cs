@@ -36,6 +36,10 @@ internal static class CommonParameters
         return datacenter.Length > 0 ? datacenter : query.Get("dc");
     }
 
+    /// <summary>Returns the requested datacenter if it is not that of the agent; otherwise empty.</summary>
+    public static string OtherDatacenterOf(ApiRequest request) =>
+        request.Query.Count > 0 && DatacenterOf(request.Query) is var named && named != request.Options.Datacenter ? named : "";
+
     private static bool TryReadConsistency(ApiRequest request, ref QueryOptions options, out Refusal refusal)
     {
         refusal = default;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
@@ -26,16 +27,23 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
     /// <summary>Returns the handler of a route of the state.</summary>
     /// <param name="route">The route as a server has it.</param>
     /// <param name="forward">Passes a request on to a server.</param>
-    public ApiHandler HandlerOf(Route route, ApiHandler forward) => RequestTopics.Of(route) is not { } way
-        ? forward
-        : request => way.Find(request) is { } topic && route.Rules.Admits(request, out _)
+    public ApiHandler HandlerOf(Route route, ApiHandler forward)
+    {
+        if (RequestTopics.Of(route) is not { } way)
+            return forward;
+        // Only servers know which datacenters exist.
+        RouteRules anywhere = route.Rules with { HasDatacenter = false };
+        return request => way.Find(request) is { } topic && anywhere.Admits(request, out _)
             ? AnswerAsync(request, route, topic, way.IsCacheable && request.ReadOptions.Cached, forward)
             : forward(request);
+    }
 
     private async ValueTask AnswerAsync(ApiRequest request, Route route, ViewTopic topic, bool isCached, ApiHandler forward)
     {
         bool waits = request.ReadOptions.Index > 0;
-        if (views.Find(request.Token, topic, willRepeat: isCached, waits) is { } view)
+        string elsewhere = CommonParameters.OtherDatacenterOf(request);
+        if (elsewhere != AllDatacenters.Name
+            && views.Find(request.Token, topic, willRepeat: isCached, waits, elsewhere, out bool wasKnown) is { } view)
         {
             long begun = request.Services.Time.GetTimestamp();
             RouteRules forwarded = request.Rules;
@@ -43,8 +51,11 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
             {
                 if (await OpenAsync(request, view, isCached).ConfigureAwait(false) is { } state)
                 {
+                    state.IsHit &= wasKnown;
                     (request.State, request.Caller, request.Rules) = (state, state.Rights.Caller, route.Rules);
                     request.SetHeader(HeaderNames.DefaultAclPolicy, state.Rights.AllowsByDefault ? "allow" : "deny");
+                    if (elsewhere.Length > 0)
+                        ForeignAnswer.ForbidScripts(request.ResponseHeaders);
                     await route.Handler(request).ConfigureAwait(false);
                     views.CountHit();
                     return;
@@ -53,6 +64,8 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
             catch (Exception left) when (left is ViewUnavailableException or PermissionDeniedException && !request.HasResponseStarted)
             {
                 (request.Caller, request.Rules) = (Caller.Unrestricted, forwarded);
+                if (elsewhere.Length > 0)
+                    request.ResponseHeaders.ContentSecurityPolicy = default;
             }
             finally
             {

@@ -40,7 +40,13 @@ public sealed record ViewCall(ulong Stream)
     /// <summary>Most requests to follow in one call.</summary>
     public const int MaxFollows = 128;
 
+    /// <summary>Longer names of datacenters have no views.</summary>
+    public const int MaxDatacenterLength = 128;
+
     private const byte Version = 1;
+
+    /// <summary>The datacenter whose views the server relays; empty for its own.</summary>
+    public string Datacenter { get; init; } = "";
 
     /// <summary>For the first call of a stream, the index that the agent has reached, at any server; otherwise null.</summary>
     public long? ResumeIndex { get; init; }
@@ -65,6 +71,7 @@ public sealed record ViewCall(ulong Stream)
     {
         writer.Byte(Version);
         writer.UInt(Stream);
+        writer.Text(Datacenter);
         writer.OptionalInt(ResumeIndex);
         writer.Bool(Waits);
         writer.Byte((byte)Barrier);
@@ -81,6 +88,7 @@ public sealed record ViewCall(ulong Stream)
         reader.Version(Version);
         var call = new ViewCall(reader.UInt())
         {
+            Datacenter = reader.Text(),
             ResumeIndex = reader.OptionalInt(),
             Waits = reader.Bool(),
             Barrier = (BarrierKind)reader.Byte(),
@@ -89,7 +97,9 @@ public sealed record ViewCall(ulong Stream)
             Drops = reader.List(1, static (ref from) => from.Int32()) ?? [],
         };
         reader.End();
-        return call is { Barrier: <= BarrierKind.Consistent, Follows.Count: <= MaxFollows } ? call : throw BeyondLimits();
+        return call is { Barrier: <= BarrierKind.Consistent, Follows.Count: <= MaxFollows, Datacenter.Length: <= MaxDatacenterLength }
+            ? call
+            : throw BeyondLimits();
     }
 
     private static void Write(FieldWriter writer, FollowRequest follow)

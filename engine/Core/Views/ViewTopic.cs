@@ -98,4 +98,7 @@ public enum ViewEnd : byte
 
     /// <summary>Nothing has this name, and nobody waits for it.</summary>
     Unknown = 9,
+
+    /// <summary>Its datacenter is unknown, has no views, or does not answer.</summary>
+    Unreachable = 10,
 }

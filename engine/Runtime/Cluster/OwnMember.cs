@@ -59,7 +59,7 @@ public static class OwnMember
     /// <summary>Tag of a server in the LAN pool whose address for other datacenters is another one (datacenters 1.2). Consul has no such tag, and its clients ignore it.</summary>
     public const string WanAddressTag = "wan_addr";
 
-    /// <summary>Tag of a server that feeds views. Agents forward all questions to servers without it.</summary>
+    /// <summary>Tag of a server that feeds and relays views. Agents forward all questions to servers without it.</summary>
     public const string ViewsTag = "ft_vw";
 
     /// <summary>Tag with Praetor's own version and commit; <c>build</c> has the level of Consul's API.</summary>
@@ -101,7 +101,7 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release),
+        Tags = WithIfRoom(WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release), ViewsTag, "1"),
         Status = MemberStatus.Alive,
     };
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
@@ -33,6 +34,11 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly Dictionary<string, CancellationTokenSource> _alive = new(StringComparer.Ordinal);
     private long _balancedAt;
     private string _clusterId = "";
+    private volatile string? _feedingId;
+    private int _hasLoggedNoViews;
+
+    /// <summary>Is told once if a server has no views. Optional.</summary>
+    public ILogger? Log { get; init; }
 
     /// <summary>Round-trip times in seconds by member name. If set, near servers come first.</summary>
     public Func<IReadOnlyDictionary<string, double>>? RoundTrips { get; init; }
@@ -146,16 +152,17 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     /// <inheritdoc/>
-    public bool HasViews => Choose() is { } server && directory.Find(server.Id) is { HasViews: true };
+    public bool HasViews => ChooseForViews() is { } server && FeedsViews(server);
 
     /// <inheritdoc/>
     /// <remarks>These calls do not count for the rate: they follow changes and pulses, not the requests of programs.</remarks>
     public async ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
         ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
     {
-        ServerAddress server = Choose() ?? throw new NoServersException();
-        if (directory.Find(server.Id) is { HasViews: false })
+        ServerAddress server = ChooseForViews() ?? throw new NoServersException();
+        if (!FeedsViews(server))
             throw new NotSupportedException("the server has no views");
+        _feedingId = server.Datacenter.Length > 0 ? server.Id : null;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(WhileAlive(server.Id), cancellation);
         try
         {
@@ -166,6 +173,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             // Continue on another thread, because cancellation runs on the gossip loop.
             await Task.Yield();
             Failed(server.Id);
+            _feedingId = null;
             throw new IOException($"rpc error making call: {lost.Message}", lost);
         }
     }
@@ -196,6 +204,22 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             return;
         _exceeded?.Add(1);
         throw new CallRateException();
+    }
+
+    /// <summary>
+    /// The stream of a client agent moves with its other calls, so that a returning server gets its share. That of a relay stays while its
+    /// server is alive: there are few of them, and a move concerns all agents behind one.
+    /// </summary>
+    private ServerAddress? ChooseForViews() =>
+        _feedingId is { } id && directory.Find(id) is { Status: MemberStatus.Alive } feeding ? feeding.Target : Choose();
+
+    private bool FeedsViews(ServerAddress server)
+    {
+        if (directory.Find(server.Id) is not { HasViews: false } older)
+            return true;
+        if (Log is not null && Interlocked.Exchange(ref _hasLoggedNoViews, 1) == 0)
+            RouterLog.NoViews(Log, older.Name);
+        return false;
     }
 
     private CancellationToken WhileAlive(string id)
@@ -281,4 +305,11 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         double DistanceTo(string id) => roundTrips.GetValueOrDefault(known.First(server => server.Id == id).Name, double.PositiveInfinity);
         _order.Sort((one, other) => DistanceTo(one).CompareTo(DistanceTo(other)));
     }
+}
+
+internal static partial class RouterLog
+{
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "a server's release has no views, so reads are forwarded to it until it is upgraded: server={Server}")]
+    public static partial void NoViews(ILogger log, string server);
 }

@@ -5,6 +5,7 @@ using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Datacenters;
 
@@ -82,6 +83,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
         }
     }
 
+    /// <summary>Returns the way to the views of another datacenter; null if it is unknown, or has no living server.</summary>
+    public IViewServers? ViewsOf(string datacenter) => Find(datacenter) is { IsAlive: true } remote ? remote.Router : null;
+
     /// <summary>Handles a change of a member of the WAN pool.</summary>
     public void OnMember(MemberChange change)
     {
@@ -107,7 +111,7 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     {
         Remote remote = Find(datacenter) ?? throw new IOException("No path to datacenter");
         _crossed?.Add(1, KeyValuePair.Create<string, object?>("datacenter", datacenter));
-        if (remote.Servers.All.Any(static server => server.Status == MemberStatus.Alive))
+        if (remote.IsAlive)
             return remote.Router;
         if (_pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             DatacenterLog.Unreachable(log, datacenter, LogPace.More(leftOut));
@@ -122,9 +126,14 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
         if (datacenter.Length == 0 || datacenter == own)
             return null;
         var servers = new ServerDirectory(wan.Members, datacenter);
-        return servers.All.Count == 0 ? null
-            : _remotes.GetOrAdd(datacenter, new Remote(servers, new ServerRouter(servers, calls, holdTime, seed, time) { RoundTrips = wan.RoundTrips }));
+        if (servers.All.Count == 0)
+            return null;
+        var router = new ServerRouter(servers, calls, holdTime, seed, time) { RoundTrips = wan.RoundTrips, Log = log };
+        return _remotes.GetOrAdd(datacenter, new Remote(servers, router));
     }
 
-    private sealed record Remote(ServerDirectory Servers, ServerRouter Router);
+    private sealed record Remote(ServerDirectory Servers, ServerRouter Router)
+    {
+        public bool IsAlive => Servers.All.Any(static server => server.Status == MemberStatus.Alive);
+    }
 }

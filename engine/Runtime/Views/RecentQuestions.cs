@@ -3,6 +3,15 @@ using Praetor.Core.Views.Following;
 
 namespace Praetor.Runtime.Views;
 
+/// <summary>What tells the views of an agent apart.</summary>
+internal readonly record struct ViewKey(string Datacenter, string Token, ViewTopic Topic)
+{
+    public static ViewKey Of(View view) => new(view.Follower.Datacenter, view.Token, view.Topic);
+
+    /// <summary>Without the token.</summary>
+    public override string ToString() => $"{Topic} {Datacenter}";
+}
+
 /// <summary>
 /// Remembers which topics were asked for lately, and which have been refused, in a table of a fixed size. A question that another has
 /// replaced only counts as new. Not thread-safe.
@@ -17,9 +26,11 @@ internal sealed class RecentQuestions
     private Slot[]? _slots;
 
     /// <summary>Notes a question. True if it should have a view: it is not refused, and came before or will come again.</summary>
-    public bool Admits(string token, ViewTopic topic, bool willRepeat, bool waits, long nowMs)
+    public bool Admits(ViewKey question, bool willRepeat, bool waits, long nowMs)
     {
-        ref Slot slot = ref SlotOf(token, topic, out int hash);
+        if (question.Datacenter.Length > 0 && IsUnreachable(question.Datacenter, nowMs))
+            return false;
+        ref Slot slot = ref SlotOf(question, out int hash);
         Slot known = slot.Hash == hash ? slot : default;
         // What does not exist may still be waited for.
         if (nowMs < known.UntilMs && known.End != ViewEnd.None && !(waits && known.End == ViewEnd.Unknown))
@@ -34,16 +45,24 @@ internal sealed class RecentQuestions
         int pauseMs = view.End switch
         {
             ViewEnd.Idle or ViewEnd.Replaced => 0,
-            ViewEnd.Rights or ViewEnd.Unknown => 5_000,
+            ViewEnd.Rights or ViewEnd.Unknown or ViewEnd.Unreachable => 5_000,
             _ => 60_000,
         };
-        ref Slot slot = ref SlotOf(view.Token, view.Topic, out int hash);
+        ref Slot slot = ref SlotOf(view.End == ViewEnd.Unreachable ? AllOf(view.Follower.Datacenter) : ViewKey.Of(view), out int hash);
         slot = new Slot(hash, view.End, nowMs + pauseMs);
     }
 
-    private ref Slot SlotOf(string token, ViewTopic topic, out int hash)
+    private static ViewKey AllOf(string datacenter) => new(datacenter, "", default);
+
+    private bool IsUnreachable(string datacenter, long nowMs)
     {
-        hash = HashCode.Combine(token, topic);
+        Slot slot = SlotOf(AllOf(datacenter), out int hash);
+        return slot.Hash == hash && slot.End == ViewEnd.Unreachable && nowMs < slot.UntilMs;
+    }
+
+    private ref Slot SlotOf(ViewKey question, out int hash)
+    {
+        hash = HashCode.Combine(question.Datacenter, question.Token, question.Topic);
         return ref (_slots ??= new Slot[Slots])[(uint)hash % Slots];
     }
 

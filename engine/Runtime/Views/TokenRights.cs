@@ -25,13 +25,20 @@ public sealed class TokenRights(StateCallers? tokens, bool allowsByDefault, bool
 
     /// <summary>Decodes the rights on an agent.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
-    public static ViewRights Decode(byte[] encoded)
+    public static ViewRights Decode(byte[] encoded) => Decode(encoded, compiles: true);
+
+    /// <summary>Decodes the rights on a server that relays them. It decides nothing, so the result allows nothing.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public static ViewRights DecodeForRelay(byte[] encoded) => Decode(encoded, compiles: false);
+
+    private static ViewRights Decode(byte[] encoded, bool compiles)
     {
         bool allows = encoded[0] != 0;
         if (encoded.Length == 1)
             return new ViewRights(Caller.Unrestricted, encoded) { AllowsByDefault = allows };
         ResolvedToken token = TokenAnswer.Decode(encoded.AsSpan(1)).Token ?? throw new InvalidDataException("a view of a refused token");
-        var caller = new Caller(token.AccessorId, new Authorizer(token.Policies.Select(static policy => policy.Compile()), allows));
+        Authorizer rules = compiles ? new(token.Policies.Select(static policy => policy.Compile()), allows) : Caller.Unknown.Authorizer;
+        var caller = new Caller(token.AccessorId, rules);
         return new ViewRights(caller, encoded) { AllowsByDefault = allows, ExpirationTime = token.ExpirationTime };
     }
 }

@@ -1,66 +1,60 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
-using System.Security.Cryptography;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
-using Praetor.Core.Views.Publishing;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Views;
 
-/// <summary>The way from an agent's views to the servers.</summary>
-public interface IViewServers
-{
-    /// <summary>True if the server that would be asked now has views.</summary>
-    bool HasViews { get; }
-
-    /// <summary>Makes one call to that server, without a retry. After a failure, another server is next.</summary>
-    /// <exception cref="IOException">No answer arrived.</exception>
-    /// <exception cref="NotSupportedException">The server has no views.</exception>
-    ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation);
-}
-
-/// <summary>Runs an agent's <see cref="Follower"/>: decides which questions get views, makes calls, wakes readers. Thread-safe.</summary>
+/// <summary>
+/// Runs an agent's <see cref="Follower"/> for each datacenter: decides which questions get views, makes calls, wakes readers. Thread-safe.
+/// </summary>
 public sealed class ViewFollower : IDisposable
 {
-    private static readonly TimeSpan s_callLimit = TimeSpan.FromMilliseconds(2 * Publisher.PulseMs);
+    /// <summary>Each has a stream while it has views. An unknown one takes its place until a server has refused it.</summary>
+    private const int MaxOtherDatacenters = 64;
+
     private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<(string Token, ViewTopic Topic), View> _views = new();
+    private readonly ConcurrentDictionary<ViewKey, View> _views = new();
     private readonly RecentQuestions _recent = new();
     private readonly ChangeSignal _progress = new();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Follower _follower;
+    private readonly ViewBudget _budget;
+    private readonly Follower _own;
+    private readonly List<Follower> _followers;
     private readonly IViewServers _servers;
     private readonly TimeProvider _time;
     private readonly ViewMeters _meters;
     private readonly ITimer _ticks;
     private readonly ITimer _retry;
-    private long _writeBarrier;
+    private long _pastResets;
+    private long _pastStreams;
     private long _hits;
 
     /// <summary>Creates a follower without views. It makes no call until it has one.</summary>
     public ViewFollower(IViewServers servers, long maxBytes, TimeProvider time, Meter meter)
     {
-        (_servers, _time) = (servers, time);
-        _follower = new Follower(maxBytes, TokenRights.Decode, static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)));
-        _meters = new ViewMeters(meter, () => Figures, () => _follower.Streams);
+        (_servers, _time, _budget) = (servers, time, new ViewBudget(maxBytes));
+        _followers = [_own = new Follower(_budget, TokenRights.Decode, FollowerCalls.NewStream)];
+        _meters = new ViewMeters(meter, () => Figures, () => _pastStreams + Total(static each => each.Streams), () => _followers.Count - 1);
         Watches = new WatchHub(time);
-        _ticks = time.CreateTimer(_ => Run(() => _follower.Tick(NowMs)), null, s_tick, s_tick);
-        _retry = time.CreateTimer(_ => Run(static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _ticks = time.CreateTimer(_ => Run(_own, () => _followers.ForEach(each => each.Tick(NowMs))), null, s_tick, s_tick);
+        _retry = time.CreateTimer(_ => Run(_own, static () => { }), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Wakes the readers of a view when it changes, ends, or is no longer current.</summary>
     public WatchHub Watches { get; }
 
-    /// <summary>True while no server accepts a stream.</summary>
-    public bool IsDown => _follower.IsDown;
+    /// <summary>True while no server accepts a stream of this datacenter.</summary>
+    public bool IsDown => _own.IsDown;
 
     /// <summary>The present figures.</summary>
-    public ViewFigures Figures => new(_follower.Count, _follower.Bytes, Volatile.Read(ref _hits), _follower.Resets,
-        _follower.Count == 0 ? 0 : NowMs - _follower.Progress.ReceivedMs);
+    public ViewFigures Figures => new(_budget.Views, _budget.Bytes, Volatile.Read(ref _hits),
+        _pastResets + Total(static each => each.Resets), _own.Count == 0 ? 0 : NowMs - _own.Progress.ReceivedMs);
 
     private long NowMs => ViewMeters.NowMs(_time);
 
@@ -69,30 +63,45 @@ public sealed class ViewFollower : IDisposable
     /// <param name="topic">The topic.</param>
     /// <param name="willRepeat">The question deserves a view although it is the first of its kind.</param>
     /// <param name="waits">The reader waits for a change. It must call <see cref="View.RemoveWaiter"/> on the result.</param>
-    public View? Find(string token, ViewTopic topic, bool willRepeat, bool waits)
+    /// <param name="datacenter">Another datacenter; empty for the agent's own.</param>
+    public View? Find(string token, ViewTopic topic, bool willRepeat, bool waits, string datacenter = "") =>
+        Find(token, topic, willRepeat, waits, datacenter, out _);
+
+    /// <summary>The same, and tells whether the view was there before. The rows of a new one may arrive before this returns.</summary>
+    public View? Find(string token, ViewTopic topic, bool willRepeat, bool waits, string datacenter, out bool wasKnown)
     {
-        if (_views.TryGetValue((token, topic), out View? view))
+        var key = new ViewKey(datacenter, token, topic);
+        wasKnown = _views.TryGetValue(key, out View? view);
+        if (view is not null)
             return Use(view, waits);
-        if (token.Length > FollowRequest.MaxTokenLength || topic.Name.Length > ViewTopic.MaxNameLength)
+        if (token.Length > FollowRequest.MaxTokenLength || topic.Name.Length > ViewTopic.MaxNameLength
+            || datacenter.Length > ViewCall.MaxDatacenterLength)
             return null;
         lock (_gate)
         {
-            if (!_views.TryGetValue((token, topic), out view))
+            if (!_views.TryGetValue(key, out view))
             {
-                if (!_recent.Admits(token, topic, willRepeat, waits, NowMs) || _follower.IsDown || !_servers.HasViews)
+                if (!_recent.Admits(key, willRepeat, waits, NowMs) || _own.IsDown || !_servers.HasViews)
                     return null;
-                _views[(token, topic)] = view = _follower.Follow(token, topic, NowMs);
+                if (FollowerOf(datacenter) is not { } follower)
+                {
+                    _meters.Ended.Add(1, ViewMeters.Label(ViewEnd.TooMany));
+                    return null;
+                }
+
+                _views[key] = view = follower.Follow(token, topic, NowMs);
             }
 
             Use(view, waits);
         }
 
-        Run(static () => { });
+        Run(view.Follower, static () => { });
         return view;
     }
 
     /// <summary>Returns a view's content as it is; null before its first snapshot and after its end.</summary>
-    public ViewContent? Read(View view) => _follower.Read(view);
+    [SuppressMessage("Performance", "CA1822", Justification = "Readers need not know which follower has a view.")]
+    public ViewContent? Read(View view) => view.Follower.Read(view);
 
     /// <summary>Returns the time since a server has confirmed a content.</summary>
     public TimeSpan AgeOf(ViewContent content) => TimeSpan.FromMilliseconds(NowMs - content.Progress.ReceivedMs);
@@ -105,17 +114,24 @@ public sealed class ViewFollower : IDisposable
     }
 
     /// <summary>Notes that a write has passed this agent. Call it before the write is acknowledged.</summary>
-    public void NoteWrite()
+    /// <param name="isLocal">It is certain that no other datacenter has taken the write.</param>
+    public void NoteWrite(bool isLocal = false)
     {
         lock (_gate)
-            Volatile.Write(ref _writeBarrier, _follower.NextBarrier);
+        {
+            if (isLocal)
+                _own.NoteWrite();
+            else
+                _followers.ForEach(static each => each.NoteWrite());
+        }
+
         // The write shows that a server answers again. The next read must not be answered as if none did.
         if (IsDown)
         {
-            Run(() =>
+            Run(_own, () =>
             {
-                _follower.RetryNow();
-                Volatile.Write(ref _writeBarrier, _follower.NextBarrier);
+                _own.RetryNow();
+                _own.NoteWrite();
             });
         }
     }
@@ -127,7 +143,7 @@ public sealed class ViewFollower : IDisposable
         while (true)
         {
             Task next = _progress.Next;
-            if (Read(view) is not null || view.End != ViewEnd.None || _follower.IsDown || late.IsCompleted)
+            if (Read(view) is not null || view.End != ViewEnd.None || view.Follower.IsDown || late.IsCompleted)
                 return Read(view);
             await Task.WhenAny(next, late).ConfigureAwait(false);
         }
@@ -136,14 +152,14 @@ public sealed class ViewFollower : IDisposable
     /// <summary>Returns a content with all that was committed before the call; null if no server confirms one.</summary>
     public async ValueTask<ViewContent?> ReadAfterAsync(View view, BarrierKind barrier)
     {
-        long number = 0;
-        Run(() => number = _follower.IsDown ? 0 : _follower.AskBarrier(barrier));
+        (Follower follower, long number) = (view.Follower, 0);
+        Run(follower, () => number = follower.IsDown ? 0 : follower.AskBarrier(barrier));
         // Every call ends in time, with an answer or a failure.
         while (true)
         {
             Task next = _progress.Next;
             ViewContent? content = Read(view);
-            if (view.End != ViewEnd.None || _follower.FailedBarrier >= number)
+            if (view.End != ViewEnd.None || follower.FailedBarrier >= number)
                 return null;
             if (content is { IsCurrent: true } current && current.Progress.Barrier >= number)
                 return content;
@@ -153,18 +169,21 @@ public sealed class ViewFollower : IDisposable
 
     /// <summary>
     /// Returns a content that has the writes that passed this agent, unless no server confirms one within <paramref name="limit"/>. Without
-    /// such writes it returns at once. Null after the view's end.
+    /// such writes it returns at once. Null after the view's end, and if another datacenter does not confirm them.
     /// </summary>
-    public ValueTask<ViewContent?> ReadStaleAsync(View view, TimeSpan limit) =>
-        Read(view) is { } content && Math.Max(content.Progress.Barrier, _follower.FailedBarrier) < Volatile.Read(ref _writeBarrier)
+    public ValueTask<ViewContent?> ReadStaleAsync(View view, TimeSpan limit)
+    {
+        (Follower follower, ViewContent? content) = (view.Follower, Read(view));
+        return content is { } had && Math.Max(had.Progress.Barrier, follower == _own ? follower.FailedBarrier : 0) < follower.WriteBarrier
             ? ReadOwnWritesAsync(view, limit)
-            : new(Read(view));
+            : new(content);
+    }
 
     /// <summary>Ends all views and their calls.</summary>
     public void Dispose()
     {
         _stopping.Cancel();
-        Run(static () => { });
+        Run(_own, static () => { });
         _ticks.Dispose();
         _retry.Dispose();
         Watches.Dispose();
@@ -172,9 +191,9 @@ public sealed class ViewFollower : IDisposable
 
     private async ValueTask<ViewContent?> ReadOwnWritesAsync(View view, TimeSpan limit)
     {
-        await ((Task)ReadAfterAsync(view, BarrierKind.Default).AsTask()).WaitAsync(limit, _time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Read(view);
+        Task<ViewContent?> confirming = ReadAfterAsync(view, BarrierKind.Default).AsTask();
+        await ((Task)confirming).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return view.Follower == _own ? Read(view) : confirming.IsCompleted ? await confirming.ConfigureAwait(false) : null;
     }
 
     private View Use(View view, bool waits)
@@ -185,61 +204,88 @@ public sealed class ViewFollower : IDisposable
         return view;
     }
 
-    /// <summary>Gives the follower an event, and carries out what follows from it.</summary>
-    private void Run(Action step)
+    /// <summary>Returns the follower of a datacenter, or a new one; null if there is no room for that.</summary>
+    private Follower? FollowerOf(string datacenter)
     {
-        List<ViewCall>? calls = null;
-        View[] changed;
+        foreach (Follower known in _followers)
+        {
+            if (known.Datacenter == datacenter)
+                return known;
+        }
+
+        if (_followers.Count > MaxOtherDatacenters)
+            return null;
+        // Without a stream its requests are forwarded, and fail as the datacenter does.
+        var follower = new Follower(_budget, TokenRights.Decode, FollowerCalls.NewStream) { Datacenter = datacenter, PatienceMs = 0 };
+        follower.NoteWrite();
+        _followers.Add(follower);
+        return follower;
+    }
+
+    private long Total(Func<Follower, long> figure)
+    {
+        long total = 0;
+        lock (_gate)
+        {
+            foreach (Follower follower in _followers)
+                total += figure(follower);
+        }
+
+        return total;
+    }
+
+    /// <summary>Gives a follower an event, and carries out what follows from it. That may concern the views of the others.</summary>
+    private void Run(Follower target, Action step)
+    {
+        List<Tuple<Follower, ViewCall>>? calls = null;
+        List<View>? changed = null;
         bool hasMoved;
         lock (_gate)
         {
-            (Progress progress, long failed) = (_follower.Progress, _follower.FailedBarrier);
+            (Progress progress, long failed) = (target.Progress, target.FailedBarrier);
             step();
-            if (_stopping.IsCancellationRequested)
-                _follower.EndAll(ViewEnd.Unsupported);
             long now = NowMs;
-            while (_follower.NextCall(now) is { } call)
-                (calls ??= []).Add(call);
-            if (_follower.IsDown && _follower.RetryAtMs > now)
-                _retry.Change(TimeSpan.FromMilliseconds(_follower.RetryAtMs - now + 1), Timeout.InfiniteTimeSpan);
-            changed = _follower.TakeChanged();
-            foreach (View view in changed)
+            for (int i = _followers.Count - 1; i >= 0; i--)
             {
-                if (view.End == ViewEnd.None || !_views.TryRemove(KeyValuePair.Create((view.Token, view.Topic), view)))
+                Follower follower = _followers[i];
+                if (_stopping.IsCancellationRequested)
+                    follower.EndAll(ViewEnd.Unsupported);
+                while (follower.NextCall(now) is { } call)
+                    (calls ??= []).Add(Tuple.Create(follower, call));
+                if (follower.TakeChanged() is { Length: > 0 } views)
+                    (changed ??= []).AddRange(views);
+                if (follower == _own || follower.Count > 0)
                     continue;
-                _recent.Ended(view, now);
-                _meters.Ended.Add(1, ViewMeters.Label(view.End));
+                _followers.RemoveAt(i);
+                (_pastResets, _pastStreams) = (_pastResets + follower.Resets, _pastStreams + follower.Streams);
             }
 
-            hasMoved = changed.Length > 0 || !ReferenceEquals(progress, _follower.Progress) || failed != _follower.FailedBarrier;
+            if (_own.IsDown && _own.RetryAtMs > now)
+                _retry.Change(TimeSpan.FromMilliseconds(_own.RetryAtMs - now + 1), Timeout.InfiniteTimeSpan);
+            changed?.ForEach(ForgetIfEnded);
+            hasMoved = changed is not null || !ReferenceEquals(progress, target.Progress) || failed != target.FailedBarrier;
         }
 
-        foreach (ViewCall call in calls ?? [])
-            _ = CallAsync(call);
+        calls?.ForEach(Send);
         if (hasMoved)
             _progress.Raise();
-        foreach (View view in changed)
-        {
-            foreach (WatchTopic topic in view.WatchTopics)
-                Watches.Wake(topic);
-        }
+        changed?.ForEach(Wake);
     }
 
-    private async Task CallAsync(ViewCall call)
+    private void ForgetIfEnded(View view)
     {
-        try
-        {
-            ReadOnlyMemory<byte> answer = await _servers.CallViewsAsync(call.Encode(), s_callLimit, _stopping.Token).ConfigureAwait(false);
-            Run(() => _follower.OnAnswer(call, answer, NowMs));
-        }
-        catch (Exception lost) when (lost is IOException or OperationCanceledException or ObjectDisposedException)
-        {
-            Run(() => _follower.OnFailure(call, NowMs));
-        }
-        catch (Exception)
-        {
-            // The server has no views, or none that this agent understands. Forwarding gives the right answers.
-            Run(() => _follower.EndAll(ViewEnd.Unsupported));
-        }
+        if (view.End == ViewEnd.None || !_views.TryRemove(KeyValuePair.Create(ViewKey.Of(view), view)))
+            return;
+        _recent.Ended(view, NowMs);
+        _meters.Ended.Add(1, ViewMeters.Label(view.End));
     }
+
+    private void Wake(View view)
+    {
+        foreach (WatchTopic topic in view.WatchTopics)
+            Watches.Wake(topic);
+    }
+
+    private void Send(Tuple<Follower, ViewCall> call) =>
+        _ = FollowerCalls.MakeAsync(_servers, call.Item1, call.Item2, step => Run(call.Item1, step), _time, _stopping.Token);
 }

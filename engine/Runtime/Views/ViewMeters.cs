@@ -9,7 +9,7 @@ public readonly record struct ViewFigures(long Count, long Bytes, long Hits, lon
 /// <summary>The metrics of an agent's views. Thread-safe.</summary>
 internal sealed class ViewMeters
 {
-    public ViewMeters(Meter meter, Func<ViewFigures> figures, Func<long> streams)
+    public ViewMeters(Meter meter, Func<ViewFigures> figures, Func<long> streams, Func<long> datacenters)
     {
         Hits = meter.CreateCounter<long>("views.hits");
         Ended = meter.CreateCounter<long>("views.ended");
@@ -17,6 +17,7 @@ internal sealed class ViewMeters
         meter.CreateObservableGauge("views.bytes", () => figures().Bytes);
         meter.CreateObservableGauge("views.resets", () => figures().Resets);
         meter.CreateObservableGauge("views.streams", streams);
+        meter.CreateObservableGauge("views.datacenters", datacenters);
         meter.CreateObservableGauge("views.lag", () => figures().LagMs);
     }
 

@@ -49,12 +49,17 @@ public sealed class ViewPublisher
         meter.CreateObservableGauge("views.server.feeds", () => (long)_feeds);
     }
 
+    /// <summary>Takes the calls for other datacenters.</summary>
+    public required ViewRelays Relays { get; init; }
+
     /// <summary>Answers a <see cref="ViewCall"/>. One that waits is not cancelled: it ends with the next pulse.</summary>
     /// <exception cref="InvalidDataException">Malformed.</exception>
     /// <exception cref="ServerErrorException">Another server should be asked.</exception>
     public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(string agent, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         ViewCall call = ViewCall.Decode(request.Span);
+        if (call.Datacenter.Length > 0)
+            return new(Relays.AnswerAsync(agent, call));
         bool isConfirmed = call.Barrier == BarrierKind.Default && _server.IsFresh;
         return new(isConfirmed || call.Barrier == BarrierKind.None
             ? Admit(agent, call, isConfirmed)

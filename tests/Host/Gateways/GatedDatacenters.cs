@@ -42,6 +42,10 @@ public sealed class GatedDatacenters : IAsyncLifetime
         _authority.Dispose();
     }
 
+    /// <summary>Starts a client agent in the primary.</summary>
+    internal Task<HostedAgent> AddClientAsync(string settings) => _clusters[0].AddAsync(isServer: false, settings: settings,
+        more: """{"connect": {"enable_mesh_gateway_wan_federation": false}}""");
+
     /// <summary>The secondary is also given the next port of the primary, where no gateway is yet.</summary>
     internal async Task StartWithoutSecondGatewayAsync(int primaryServers)
     {

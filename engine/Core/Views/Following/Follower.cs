@@ -7,21 +7,33 @@ namespace Praetor.Core.Views.Following;
 /// An agent's end of its stream: which calls to make, and what their answers mean. After each event, send all of <see cref="NextCall"/>
 /// and wake the readers of <see cref="TakeChanged"/>. Pure. Only <see cref="Read"/> and the numbers of barriers are thread-safe.
 /// </summary>
-/// <param name="maxBytes">Budget for all views.</param>
+/// <param name="budget">Limits its views, together with those of other followers.</param>
 /// <param name="readRights">Decodes the rights that a server has sent.</param>
 /// <param name="newStream">Returns a number that others cannot guess.</param>
-public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
+public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
 {
     private const int FirstPauseMs = 50;
     private const int LongestPauseMs = 1000;
 
-    private readonly ViewTable _views = new(maxBytes, readRights);
+    private readonly ViewTable _views = new(budget, readRights);
     private OpenStream? _stream;
-    private ulong? _epoch;
     private BarrierKind _wanted;
     private long _nextBarrier = 1;
     private long _failedBarrier;
+    private long _writeBarrier;
     private volatile int _failures;
+
+    /// <summary>Creates a follower with a budget of its own.</summary>
+    public Follower(long maxBytes, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
+        : this(new ViewBudget(maxBytes), readRights, newStream)
+    {
+    }
+
+    /// <summary>The datacenter whose views the servers relay; empty for their own.</summary>
+    public string Datacenter { get; init; } = "";
+
+    /// <summary>If an attempt to begin a stream fails so long after the last delivery, all views end. Null keeps them.</summary>
+    public int? PatienceMs { get; init; }
 
     /// <summary>Number of views.</summary>
     public int Count => _views.Count;
@@ -38,8 +50,8 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     /// <summary>How far the stream has come.</summary>
     public Progress Progress => _views.Published.Progress;
 
-    /// <summary>The number of a barrier that has not been sent yet, and so follows all that has happened until now.</summary>
-    public long NextBarrier => Volatile.Read(ref _nextBarrier);
+    /// <summary>The number of the first barrier after the last <see cref="NoteWrite"/>.</summary>
+    public long WriteBarrier => Volatile.Read(ref _writeBarrier);
 
     /// <summary>Barriers up to this number must not be waited for any longer.</summary>
     public long FailedBarrier => Volatile.Read(ref _failedBarrier);
@@ -50,6 +62,12 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     /// <summary>When the next attempt is due while <see cref="IsDown"/>.</summary>
     public long RetryAtMs { get; private set; }
 
+    /// <summary>Its views keep their rows encoded, and note which have changed.</summary>
+    internal bool IsRelay { get; init; }
+
+    /// <summary>The epoch of the last stream; null before the first.</summary>
+    internal ulong? Epoch { get; private set; }
+
     /// <summary>Returns a view's content; null before its first snapshot and after its end.</summary>
     public ViewContent? Read(View view)
     {
@@ -58,7 +76,10 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     }
 
     /// <summary>Begins a view. It may have ended at once.</summary>
-    public View Follow(string token, ViewTopic topic, long nowMs) => _views.Add(token, topic, nowMs);
+    public View Follow(string token, ViewTopic topic, long nowMs) => _views.Add(this, token, topic, nowMs);
+
+    /// <summary>Notes a write that later reads must not miss.</summary>
+    public void NoteWrite() => Volatile.Write(ref _writeBarrier, _nextBarrier);
 
     /// <summary>Asks for a barrier. It holds for a view when that is current and its progress has the returned number.</summary>
     public long AskBarrier(BarrierKind barrier)
@@ -78,7 +99,7 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
             return null;
         if (stream.Asking is null && (_wanted != BarrierKind.None || _views.ToFollow.Count > 0 || _views.ToDrop.Count > 0))
             return Ask(stream, resumeIndex: null, nowMs);
-        return stream.Waiting is null ? stream.Waiting = new ViewCall(stream.Id) { Waits = true } : null;
+        return stream.Waiting is null ? stream.Waiting = new ViewCall(stream.Id) { Datacenter = Datacenter, Waits = true } : null;
     }
 
     /// <summary>Takes the answer to a call.</summary>
@@ -112,7 +133,7 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
             throw;
         }
 
-        _views.Evict();
+        budget.Evict();
         _views.Publish();
     }
 
@@ -134,6 +155,8 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
         RetryAtMs = nowMs + Math.Min(FirstPauseMs << Math.Min(_failures, 8), LongestPauseMs);
         _failures++;
         FailBarriers();
+        if (PatienceMs is { } patienceMs && (Progress.Index == 0 || nowMs - Progress.ReceivedMs >= patienceMs))
+            EndAll(ViewEnd.Unreachable);
     }
 
     /// <summary>A server has answered something else, so the next attempt need not wait.</summary>
@@ -163,6 +186,13 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
         return changed;
     }
 
+    /// <summary>Ends one view.</summary>
+    internal void End(View view, ViewEnd reason)
+    {
+        _views.End(view, reason);
+        _views.Publish();
+    }
+
     private static long NumberOf(ReadOnlyMemory<byte> answer) => new FieldReader(answer.Span).Index();
 
     private void Want(BarrierKind barrier) => _wanted = barrier > _wanted ? barrier : _wanted;
@@ -176,7 +206,9 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     /// <summary>Without views there is no stream. The server forgets it when the calls stop.</summary>
     private void Forget()
     {
-        (_stream, _wanted) = (null, BarrierKind.None);
+        if (_wanted != BarrierKind.None || _stream?.Asking?.Barrier > BarrierKind.None)
+            FailBarriers();
+        _stream = null;
         RetryNow();
         _views.LeaveAll();
     }
@@ -196,9 +228,10 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
             Want(BarrierKind.Default);
         stream.Asking = new ViewCall(stream.Id)
         {
+            Datacenter = Datacenter,
             ResumeIndex = resumeIndex,
             Barrier = _wanted,
-            MaxViewBytes = (int)Math.Min(maxBytes / 4, Publisher.MaxViewBytes),
+            MaxViewBytes = (int)Math.Min(budget.MaxBytes / 4, Publisher.MaxViewBytes),
             Follows = follows,
             Drops = [.. _views.ToDrop],
         };
@@ -233,8 +266,8 @@ public sealed class Follower(long maxBytes, Func<byte[], ViewRights> readRights,
     /// <summary>Returns false if the server has another history than the views. They end, and their indexes with them.</summary>
     private bool Open(OpenStream stream, in Delivery first, long nowMs)
     {
-        bool isReplaced = (_epoch is { } known && known != first.Epoch) || first.Index < Progress.Index;
-        (_epoch, _failures, stream.OpenedMs) = (first.Epoch, 0, nowMs);
+        bool isReplaced = (Epoch is { } known && known != first.Epoch) || first.Index < Progress.Index;
+        (Epoch, _failures, stream.OpenedMs) = (first.Epoch, 0, nowMs);
         Streams++;
         if (!isReplaced)
             return true;

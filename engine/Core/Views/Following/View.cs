@@ -10,7 +10,10 @@ public sealed class View
     private volatile ViewEnd _end;
     private int _waiters;
 
-    internal View(int id, string token, ViewTopic topic) => (Id, Token, Topic) = (id, token, topic);
+    internal View(Follower follower, int id, string token, ViewTopic topic) => (Follower, Id, Token, Topic) = (follower, id, token, topic);
+
+    /// <summary>The follower of its datacenter.</summary>
+    public Follower Follower { get; }
 
     /// <summary>The token. Secret.</summary>
     public string Token { get; }
@@ -28,6 +31,9 @@ public sealed class View
     public long LastUseMs { get; set; }
 
     internal int Id { get; }
+
+    /// <summary>For a relay, the keys of the rows that may have changed since it has last looked; otherwise null.</summary>
+    internal List<string>? ChangedKeys { get; set; }
 
     internal bool HasWaiters => Volatile.Read(ref _waiters) > 0;
 
@@ -66,6 +72,8 @@ public readonly struct ViewContent
 
     /// <summary>False while no stream brings its changes.</summary>
     public bool IsCurrent => _held.LeftAt is null;
+
+    internal ViewRows Rows => _held.Rows;
 
     /// <summary>Finds a row by its key without building <see cref="Root"/>, or returns null.</summary>
     public object? Find(string key) => _held.Rows.Find(key);

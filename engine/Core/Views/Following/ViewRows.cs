@@ -20,13 +20,13 @@ internal sealed class ViewRows
         ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
 
     private readonly Lock _gate = new();
-    private readonly TopicKind _kind;
+    private readonly TopicKind? _kind;
     private readonly string _name;
     private readonly ImmutableSortedDictionary<string, Row> _rows;
     private StateRoot? _built;
     private volatile Tuple<TableIndexes, StateRoot>? _last;
 
-    private ViewRows(TopicKind kind, string name, ViewHead head, ImmutableSortedDictionary<string, Row> rows, long bytes) =>
+    private ViewRows(TopicKind? kind, string name, ViewHead head, ImmutableSortedDictionary<string, Row> rows, long bytes) =>
         (_kind, _name, Head, _rows, Bytes) = (kind, name, head, rows, bytes);
 
     public ViewHead Head { get; }
@@ -35,6 +35,10 @@ internal sealed class ViewRows
     public long Bytes { get; }
 
     public static ViewRows Empty(ViewTopic topic) => new(TopicKind.Of(topic.Kind)!, topic.Name, new ViewHead(0), s_noRows, EmptyBytes);
+
+    /// <summary>Returns a view for a relay. Each row is its encoding, and there is no state for queries.</summary>
+    /// <param name="rights">They count as part of the view, since a relay has many tokens.</param>
+    public static ViewRows Encoded(ViewRights rights) => new(null, "", new ViewHead(0), s_noRows, EmptyBytes + rights.Encoded.Length);
 
     /// <summary>Finds a row by its key, or returns null.</summary>
     public object? Find(string key) => _rows.GetValueOrDefault(key)?.Value;
@@ -50,7 +54,8 @@ internal sealed class ViewRows
     /// <summary>Returns the view after the head and rows of a delivery.</summary>
     /// <param name="reader">Stands at the head.</param>
     /// <param name="replaced">The buckets of <see cref="ToDigest"/> whose rows are all replaced.</param>
-    public ViewRows Apply(ref FieldReader reader, int[] replaced)
+    /// <param name="changedKeys">Receives the key of each row that is set or removed. Optional.</param>
+    public ViewRows Apply(ref FieldReader reader, int[] replaced, List<string>? changedKeys)
     {
         ViewHead head = ViewHead.Read(ref reader).After(Head);
         int count = reader.Int32();
@@ -61,14 +66,17 @@ internal sealed class ViewRows
         int buckets = Digest.BucketsFor(_rows.Count);
         foreach ((string key, Row row) in replaced.Length > 0 ? _rows : s_noRows)
         {
-            if (replaced.Contains(Digest.BucketOf(row.KeyHash, buckets)) && rows.Remove(key))
-                bytes -= row.Bytes;
+            if (!replaced.Contains(Digest.BucketOf(row.KeyHash, buckets)) || !rows.Remove(key))
+                continue;
+            bytes -= row.Bytes;
+            changedKeys?.Add(key);
         }
 
         while (count-- > 0)
         {
             string key = reader.Text();
             ReadOnlySpan<byte> value = reader.Bytes();
+            changedKeys?.Add(key);
             bytes -= rows.GetValueOrDefault(key)?.Bytes ?? 0;
             if (value.IsEmpty)
                 rows.Remove(key);
@@ -86,14 +94,15 @@ internal sealed class ViewRows
             return last.Item2;
         lock (_gate)
         {
-            _built ??= _kind.Build(_name, Head, Values()) with { LacksHiddenRows = Head.HasHidden };
-            StateRoot root = _kind.WithTables(_built, Head, tables);
+            _built ??= _kind!.Build(_name, Head, Values()) with { LacksHiddenRows = Head.HasHidden };
+            StateRoot root = _kind!.WithTables(_built, Head, tables);
             _last = Tuple.Create(tables, root);
             return root;
         }
     }
 
-    private IEnumerable<KeyValuePair<string, object>> Values()
+    /// <summary>Returns all rows, sorted by key.</summary>
+    public IEnumerable<KeyValuePair<string, object>> Values()
     {
         foreach ((string key, Row row) in _rows)
             yield return KeyValuePair.Create(key, row.Value);
@@ -103,7 +112,8 @@ internal sealed class ViewRows
     {
         var reader = new FieldReader(value);
         ulong keyHash = Digest.HashOf(key);
-        return new Row(_kind.Read(key, ref reader), keyHash, Digest.HashOf(keyHash, value), RowBytes + (2 * (key.Length + value.Length)));
+        object row = _kind is null ? value.ToArray() : _kind.Read(key, ref reader);
+        return new Row(row, keyHash, Digest.HashOf(keyHash, value), RowBytes + (2 * (key.Length + value.Length)));
     }
 
     private sealed record Row(object Value, ulong KeyHash, ulong Hash, int Bytes);

@@ -3,14 +3,11 @@ using Praetor.Core.Views.Publishing;
 
 namespace Praetor.Core.Views.Following;
 
-/// <summary>The views of an agent with their content, within its budget. Changes are visible after <see cref="Publish"/>.</summary>
-/// <param name="maxBytes">The budget.</param>
+/// <summary>The views of a follower with their content, within a budget. Changes are visible after <see cref="Publish"/>.</summary>
+/// <param name="budget">The budget.</param>
 /// <param name="readRights">Decodes the rights that a server has sent.</param>
-internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRights)
+internal sealed class ViewTable(ViewBudget budget, Func<byte[], ViewRights> readRights)
 {
-    /// <summary>Each token has compiled rules, and copies of the rows.</summary>
-    private const int MaxTokens = 256;
-
     private const int IdleMs = 600_000;
     private const int ShortIdleMs = 20_000;
 
@@ -33,6 +30,8 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
 
     public Progress Progress { get => _next.Progress; set => _next = _next with { Progress = value }; }
 
+    public IEnumerable<View> All => _byId.Values;
+
     public int Count => _byId.Count;
 
     public long Bytes { get; private set; }
@@ -40,20 +39,28 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
     /// <summary>Number of times that a server has told a view to ask again.</summary>
     public long Resets { get; private set; }
 
+    private bool HasRoomForView => Count < Publisher.MaxViewsOfAgent && budget.Views < budget.MaxViews;
+
+    private bool HasRoomForToken => budget.Tokens < budget.MaxTokens;
+
     public void Publish() => _published = _next;
 
     /// <summary>Adds a view without content. It has ended already if there is no room.</summary>
-    public View Add(string token, ViewTopic topic, long nowMs)
+    public View Add(Follower follower, string token, ViewTopic topic, long nowMs)
     {
-        var view = new View(unchecked(++_lastId), token, topic) { LastUseMs = nowMs };
-        if (Count >= Publisher.MaxViewsOfAgent || (_tokens.Count >= MaxTokens && !_tokens.ContainsKey(token)))
+        var view = new View(follower, unchecked(++_lastId), token, topic) { LastUseMs = nowMs, ChangedKeys = follower.IsRelay ? [] : null };
+        if (!HasRoomForView || !(HasRoomForToken || _tokens.ContainsKey(token)))
         {
             view.End = ViewEnd.TooMany;
             Changed.Add(view);
             return view;
         }
 
-        _tokens.TryAdd(token, new TokenUse());
+        if (Count == 0)
+            budget.Tables.Add(this);
+        if (_tokens.TryAdd(token, new TokenUse()))
+            budget.Tokens++;
+        budget.Views++;
         _tokens[token].Views++;
         ToFollow.Enqueue(_byId[view.Id] = view);
         return view;
@@ -80,7 +87,7 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
             if (view is not null && reason == ViewEnd.Lagged)
                 Lag(view, before);
             else if (view is not null)
-                End(view, reason is > ViewEnd.None and <= ViewEnd.Unknown ? reason : ViewEnd.Unsupported);
+                End(view, reason is > ViewEnd.None and <= ViewEnd.Unreachable ? reason : ViewEnd.Unsupported);
             return;
         }
 
@@ -98,9 +105,10 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
             DeliveryItem.Changes when held is { LeftAt: null } => held.Rights,
             _ => throw new InvalidDataException("changes of a view that has not begun"),
         };
-        ViewRows rows = (held?.Rows ?? ViewRows.Empty(view.Topic)).Apply(ref reader, replaced);
+        ViewRows rows = held?.Rows ?? (view.Follower.IsRelay ? ViewRows.Encoded(rights) : ViewRows.Empty(view.Topic));
+        rows = rows.Apply(ref reader, replaced, view.ChangedKeys);
         Put(view, new HeldView(rows, rights));
-        if (rows.Bytes > maxBytes / 2)
+        if (rows.Bytes > budget.MaxBytes / 2)
             End(view, ViewEnd.TooLarge);
         else if (held is null && rows.Head.Index == 0 && !view.HasWaiters)
             End(view, ViewEnd.Unknown);
@@ -115,25 +123,10 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
             Leave(view, Progress);
     }
 
-    /// <summary>Ends the views that were read longest ago until the rest fits. Those that a reader waits for go last.</summary>
-    public void Evict()
-    {
-        if (Bytes <= maxBytes)
-            return;
-        // Readers may change a view's last use while this sorts.
-        List<Tuple<long, View>> order = [];
-        foreach (View view in _byId.Values)
-            order.Add(Tuple.Create(view.HasWaiters ? long.MaxValue : view.LastUseMs, view));
-        order.Sort(static (one, other) => (one.Item1, other.Item2.Id).CompareTo((other.Item1, one.Item2.Id)));
-        // With a tenth to spare, not each further view sorts all.
-        for (int i = 0; i < order.Count && Bytes > maxBytes - (maxBytes / 10); i++)
-            End(order[i].Item2, ViewEnd.Evicted);
-    }
-
     /// <summary>Views of names that do not exist end sooner, and so do all while new ones find no room.</summary>
     public void EndIdle(long nowMs)
     {
-        bool isFull = Count >= Publisher.MaxViewsOfAgent || _tokens.Count >= MaxTokens;
+        bool isFull = !HasRoomForView || !HasRoomForToken;
         foreach (View view in _byId.Values)
         {
             bool endsSooner = isFull || _next.ByView.GetValueOrDefault(view) is { Rows.Head.Index: 0 };
@@ -160,18 +153,21 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
             End(view, reason);
     }
 
-    private void End(View view, ViewEnd reason)
+    public void End(View view, ViewEnd reason)
     {
         view.End = reason;
         _byId.Remove(view.Id);
+        budget.Views--;
+        if (Count == 0)
+            budget.Tables.Remove(this);
         Put(view, null);
         ToDrop.Add(view.Id);
         TokenUse token = _tokens[view.Token];
         token.Asked.Remove(view);
         if (reason == ViewEnd.Rights)
             token.Rights = null;
-        if (--token.Views == 0)
-            _tokens.Remove(view.Token);
+        if (--token.Views == 0 && _tokens.Remove(view.Token))
+            budget.Tokens--;
     }
 
     private void Lag(View view, Progress at)
@@ -189,7 +185,9 @@ internal sealed class ViewTable(long maxBytes, Func<byte[], ViewRights> readRigh
 
     private void Put(View view, HeldView? held)
     {
-        Bytes += (held?.Rows.Bytes ?? 0) - (_next.ByView.GetValueOrDefault(view)?.Rows.Bytes ?? 0);
+        long growth = (held?.Rows.Bytes ?? 0) - (_next.ByView.GetValueOrDefault(view)?.Rows.Bytes ?? 0);
+        Bytes += growth;
+        budget.Bytes += growth;
         _next = _next with { ByView = held is null ? _next.ByView.Remove(view) : _next.ByView.SetItem(view, held) };
         Changed.Add(view);
     }

@@ -1,14 +1,13 @@
 using Praetor.Core.Acl;
-using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views.Topics;
 
 namespace Praetor.Core.Views.Publishing;
 
 /// <summary>The feeds of one kind, by name and rights. Not thread-safe.</summary>
-internal sealed class KindFeeds(TopicKind kind, IRecordHeap values) : IChangedTopics
+internal sealed class KindFeeds(TopicKind kind, StateFeeds source) : IChangedTopics
 {
-    private readonly Dictionary<string, Dictionary<Authorizer, Feed>> _byName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Dictionary<Authorizer, StateFeed>> _byName = new(StringComparer.Ordinal);
 
     /// <summary>How many names have each length.</summary>
     private readonly int[] _lengths = new int[ViewTopic.MaxNameLength + 1];
@@ -20,26 +19,26 @@ internal sealed class KindFeeds(TopicKind kind, IRecordHeap values) : IChangedTo
     public int Count { get; private set; }
 
     /// <summary>Returns the feed, or a new one without subscriptions.</summary>
-    public Feed Open(ViewTopic topic, Authorizer rights)
+    public StateFeed Open(ViewTopic topic, Authorizer rights)
     {
-        if (!_byName.TryGetValue(topic.Name, out Dictionary<Authorizer, Feed>? feeds))
+        if (!_byName.TryGetValue(topic.Name, out Dictionary<Authorizer, StateFeed>? feeds))
         {
             _byName[topic.Name] = feeds = [];
             _lengths[topic.Name.Length]++;
         }
 
-        if (feeds.TryGetValue(rights, out Feed? feed))
+        if (feeds.TryGetValue(rights, out StateFeed? feed))
             return feed;
         Count++;
-        return feeds[rights] = new Feed(kind, topic, rights, values);
+        return feeds[rights] = new StateFeed(kind, topic, rights, source);
     }
 
     /// <summary>Removes a feed if it has no subscriptions.</summary>
-    public void Release(Feed feed)
+    public void Release(StateFeed feed)
     {
         if (feed.Subscriptions.Count > 0)
             return;
-        Dictionary<Authorizer, Feed> feeds = _byName[feed.Topic.Name];
+        Dictionary<Authorizer, StateFeed> feeds = _byName[feed.Topic.Name];
         feeds.Remove(feed.Rights);
         Count--;
         if (feeds.Count == 0 && _byName.Remove(feed.Topic.Name))
@@ -56,7 +55,7 @@ internal sealed class KindFeeds(TopicKind kind, IRecordHeap values) : IChangedTo
             return;
         foreach ((string name, HashSet<string?> parts) in _changed)
         {
-            foreach (Feed feed in _byName[name].Values)
+            foreach (StateFeed feed in _byName[name].Values)
             {
                 long version = feed.Version;
                 ViewEnd end = feed.Advance(before, after, parts.Contains(null) ? [null] : parts);

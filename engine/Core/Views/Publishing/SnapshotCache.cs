@@ -4,7 +4,10 @@ namespace Praetor.Core.Views.Publishing;
 /// <param name="Version">The version of the feed that they belong to.</param>
 /// <param name="Count">Number of rows.</param>
 /// <param name="Rows">Key and value of each.</param>
-internal sealed record Snapshot(long Version, int Count, byte[] Rows);
+internal sealed record Snapshot(long Version, int Count, byte[] Rows)
+{
+    public static Snapshot Empty { get; } = new(0, 0, []);
+}
 
 /// <summary>
 /// Lets agents that arrive at about the same time share their snapshots. It is emptied when it is full, and once a minute. Not thread-safe.

@@ -43,6 +43,9 @@ internal sealed class SubscriberToken(Subscriber owner, string secret, ViewRight
 
     public DateTimeOffset? ExpirationTime { get; } = rights.ExpirationTime;
 
+    /// <summary>A relay has replaced it by the anonymous token, because it is valid in this datacenter only.</summary>
+    public bool IsReplaced { get; set; }
+
     /// <summary>Number of its views that have not ended.</summary>
     public int Views { get; set; }
 }

@@ -1,0 +1,43 @@
+using System.Buffers;
+using Praetor.Core.Codec;
+using Praetor.Core.Views.Following;
+using Praetor.Core.Views.Publishing;
+
+namespace Praetor.Core.Views.Relaying;
+
+/// <summary>A feed whose head and encoded rows are those of a view of another datacenter. Not thread-safe.</summary>
+internal sealed class RelayedFeed(View view) : Feed
+{
+    private ViewRows? _rows;
+
+    public View View => view;
+
+    /// <summary>Takes the step to the view's next rows.</summary>
+    public void Advance(ViewRows rows)
+    {
+        long next = BeginStep();
+        // A snapshot replaces whole buckets, so most of its rows may be as they were.
+        foreach (string key in _rows is null ? [] : view.ChangedKeys!)
+        {
+            byte[] was = (byte[]?)_rows!.Find(key) ?? [], now = (byte[]?)rows.Find(key) ?? [];
+            if (!was.AsSpan().SequenceEqual(now))
+                Keep(next, new EncodedRow(key, now));
+        }
+
+        (_rows, view.ChangedKeys) = (rows, []);
+        EndStep(next, rows.Head);
+    }
+
+    protected override ViewEnd ReadAll(int maxBytes, ref long work, out Snapshot snapshot)
+    {
+        (var rows, int count) = (new ArrayBufferWriter<byte>(), 0);
+        foreach ((string key, object value) in _rows!.Values())
+        {
+            new EncodedRow(key, (byte[])value).Write(new FieldWriter(rows));
+            count++;
+        }
+
+        snapshot = new Snapshot(Version, count, rows.WrittenSpan.ToArray());
+        return ViewEnd.None;
+    }
+}
