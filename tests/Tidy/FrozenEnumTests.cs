@@ -18,7 +18,15 @@ public class FrozenEnumTests
 
     [Fact]
     public void Command_kinds_keep_their_values() => Assert.Equal(
-        "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16 CatalogDeregister=17 VirtualIpsSet=18 CoordinateUpdate=24 AutopilotSet=25 Forwarded=32 ClientWrite=33 SessionCreate=40 SessionDestroy=41 LockDelaysEnd=42 Txn=48 QuerySet=56 QueryDelete=57 RestoreBegin=64 RestorePiece=65 RestoreCommit=66 RestoreAbandon=67 RestoreCommitIf=68 FeatureLevelSet=72 AclBootstrap=80 AclTokenSet=81 AclTokensDelete=82 AclPolicySet=83 AclPolicyDelete=84 AclRoleSet=85 AclRoleDelete=86 AuthMethodSet=87 AuthMethodDelete=88 BindingRuleSet=89 BindingRuleDelete=90 ConfigEntrySet=96 ConfigEntryDelete=97 CertificateAuthoritySet=104 SerialNumbersTake=105 HistoryLimit=112 ReplicaSourceSet=120 KeyRulesSet=121 KeysCopy=122 FederationStateSet=123 FederationStateDelete=124 PeeringSet=128 PeeringRemove=129 PeeringImport=130 KvSetLeased=140 CatalogRegisterLeased=141 LeasesExpire=142 Fenced=143 UploadPiece=150 UploadCommit=151 UploadAbandon=152", Values<CommandKind>());
+        "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16"
+        + " CatalogDeregister=17 VirtualIpsSet=18 CoordinateUpdate=24 AutopilotSet=25 Forwarded=32 ClientWrite=33 SessionCreate=40"
+        + " SessionDestroy=41 LockDelaysEnd=42 Txn=48 QuerySet=56 QueryDelete=57 RestoreBegin=64 RestorePiece=65 RestoreCommit=66"
+        + " RestoreAbandon=67 RestoreCommitIf=68 FeatureLevelSet=72 AclBootstrap=80 AclTokenSet=81 AclTokensDelete=82 AclPolicySet=83"
+        + " AclPolicyDelete=84 AclRoleSet=85 AclRoleDelete=86 AuthMethodSet=87 AuthMethodDelete=88 BindingRuleSet=89"
+        + " BindingRuleDelete=90 ConfigEntrySet=96 ConfigEntryDelete=97 IntentionSet=98 CertificateAuthoritySet=104"
+        + " SerialNumbersTake=105 HistoryLimit=112 ReplicaSourceSet=120 KeyRulesSet=121 KeysCopy=122 FederationStateSet=123"
+        + " FederationStateDelete=124 PeeringSet=128 PeeringRemove=129 PeeringImport=130 KvSetLeased=140 CatalogRegisterLeased=141"
+        + " LeasesExpire=142 Fenced=143 UploadPiece=150 UploadCommit=151 UploadAbandon=152", Values<CommandKind>());
 
     [Fact]
     public void Snapshot_tags_keep_their_values() => Assert.Equal(

@@ -103,7 +103,7 @@ internal sealed class IntentionEndpoints(IntentionDecision otherwise, Func<Guid>
 
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, destination.Name));
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
-        IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(root.ConfigEntries, destination.Name), source.Name, otherwise);
+        IntentionDecision decision = IntentionMatches.Decide(root.ConfigEntries, source.Name, destination.Name, otherwise);
         await request.RespondJsonAsync(json =>
         {
             json.BeginObject();

@@ -21,7 +21,7 @@ internal static class IntentionWrites
             || await BodyAsync(request).ConfigureAwait(false) is not { } body
             || !await MayWriteAsync(request, destination).ConfigureAwait(false))
             return;
-        if (await ApplyAsync(request, root => IntentionEdits.Put(root.ConfigEntries, body.Named(source, destination))).ConfigureAwait(false))
+        if (await ApplyAsync(request, root => IntentionEdits.Put(root, body.Named(source, destination))).ConfigureAwait(false))
             await request.RespondTrueAsync().ConfigureAwait(false);
     }
 
@@ -30,7 +30,7 @@ internal static class IntentionWrites
     {
         if (await NamesAsync(request).ConfigureAwait(false) is var (source, destination)
             && await MayWriteAsync(request, destination).ConfigureAwait(false)
-            && await ApplyAsync(request, root => IntentionEdits.Remove(root.ConfigEntries, source, destination)).ConfigureAwait(false))
+            && await ApplyAsync(request, root => IntentionEdits.Remove(root, source, destination)).ConfigureAwait(false))
             await request.RespondTrueAsync().ConfigureAwait(false);
     }
 
@@ -82,6 +82,7 @@ internal static class IntentionWrites
     private static EntryChange ChangeOf(IntentionEdit edit) => edit switch
     {
         { Refusal: { } refusal } => EntryChange.Refuse(refusal),
+        { Command: { } command } => EntryChange.Set(command),
         { Entry: null } => EntryChange.None,
         { Entry.Sources: null } => EntryChange.Delete(ServiceIntentions.Description, edit.Entry.Name),
         _ => EntryChange.Set(edit.Entry),

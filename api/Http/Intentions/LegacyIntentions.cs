@@ -54,7 +54,7 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
     {
         string id = request.Tail;
         if (await MayChangeAsync(request, id).ConfigureAwait(false)
-            && await IntentionWrites.ApplyAsync(request, root => IntentionEdits.Remove(root.ConfigEntries, id)).ConfigureAwait(false))
+            && await IntentionWrites.ApplyAsync(request, root => IntentionEdits.Remove(root, id)).ConfigureAwait(false))
             await request.RespondTrueAsync().ConfigureAwait(false);
     }
 
@@ -65,7 +65,7 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
         return IntentionMatches.Find(root.ConfigEntries, id) is not { } stored || await IntentionWrites.MayWriteAsync(request, stored.DestinationName).ConfigureAwait(false);
     }
 
-    private static async ValueTask SetAsync(ApiRequest request, Intention body, string id, Func<Core.Mesh.Entries.IConfigEntries, Intention, IntentionEdit> edit)
+    private static async ValueTask SetAsync(ApiRequest request, Intention body, string id, Func<StateRoot, Intention, IntentionEdit> edit)
     {
         Refusal refusal = !IntentionName.IsDefault(body.SourceNamespace) ? NoScope("SourceNS", body.SourceNamespace, "Namespaces")
             : !IntentionName.IsDefault(body.DestinationNamespace) ? NoScope("DestinationNS", body.DestinationNamespace, "Namespaces")
@@ -87,7 +87,7 @@ internal sealed class LegacyIntentions(Func<Guid> newId)
         }
 
         Intention wanted = body.Identified(id, GoTime.Format(request.Services.Time.GetUtcNow()));
-        if (!await IntentionWrites.ApplyAsync(request, root => edit(root.ConfigEntries, wanted)).ConfigureAwait(false))
+        if (!await IntentionWrites.ApplyAsync(request, root => edit(root, wanted)).ConfigureAwait(false))
             return;
         await request.RespondJsonAsync(json =>
         {

@@ -2,7 +2,6 @@ using System.Globalization;
 using Praetor.Api.Http.Intentions;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
-using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
@@ -42,9 +41,9 @@ internal sealed class UiGatewayIntentionsQuery(string gateway) : UiMeshRead
     {
         var services = GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false).Select(static row => row.Service).ToHashSet(StringComparer.OrdinalIgnoreCase);
         json.BeginArray();
-        foreach (Intention intention in services.Count == 0 ? [] : IntentionMatches.All(root.ConfigEntries))
+        foreach (Intention intention in services.Count == 0 ? [] : IntentionMatches.OfDestinations(root.ConfigEntries, services))
         {
-            if ((intention.DestinationName == ServiceIntentions.Wildcard || services.Contains(intention.DestinationName)) && root.Viewer?.Sees(intention) != false)
+            if (root.Viewer?.Sees(intention) != false)
                 IntentionQuery.Write(json, intention, root);
         }
 

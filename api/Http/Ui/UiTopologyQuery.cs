@@ -36,11 +36,11 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         return ReadOutcome.Found;
     }
 
-    private SortedList<string, string> Upstreams(StateRoot root)
+    private SortedDictionary<string, string> Upstreams(StateRoot root)
     {
         CatalogTables catalog = root.Catalog;
         EntryTable entries = root.ConfigEntries;
-        var found = new SortedList<string, string>(StringComparer.Ordinal);
+        var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string behind in GatewayServices.BehindEntrance(root, service))
             found.TryAdd(behind, SourceOf(entries, service));
         foreach (ServiceInstance proxy in ProxiesOf(catalog, service))
@@ -54,13 +54,12 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
         return found;
     }
 
-    private SortedList<string, string> Downstreams(StateRoot root)
+    private SortedDictionary<string, string> Downstreams(StateRoot root)
     {
         CatalogTables catalog = root.Catalog;
         EntryTable entries = root.ConfigEntries;
-        var found = new SortedList<string, string>(StringComparer.Ordinal);
-        IEnumerable<string> entrances = entries.All(IngressGateway.Description.Name).Concat(entries.All(BoundApiGateway.Description.Name)).Select(static entry => entry.Name);
-        foreach (string gateway in entrances.Where(gateway => GatewayServices.BehindEntrance(root, gateway).Contains(service, StringComparer.OrdinalIgnoreCase)))
+        var found = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (string gateway in GatewayServices.EntrancesTo(root, service))
             found.TryAdd(gateway, SourceOf(entries, gateway));
         foreach (ServiceRecord proxy in catalog.Services())
         {
@@ -76,9 +75,10 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
     /// <summary>The routes of an API gateway are entries of their own.</summary>
     private static string SourceOf(EntryTable entries, string gateway) => entries.Find(BoundApiGateway.Description.Name, gateway) is null ? Registered : "routing-config";
 
-    private IntentionDecision Decide(EntryTable entries, string source, string destination) => IntentionMatches.Decide(IntentionMatches.OfDestination(entries, destination), source, otherwise);
+    private IntentionDecision Decide(EntryTable entries, string source, string destination) =>
+        IntentionMatches.Decide(entries, source, destination, otherwise);
 
-    private void AddAll(SortedList<string, string> found, CatalogTables catalog, Func<string, IntentionDecision?> decide)
+    private void AddAll(SortedDictionary<string, string> found, CatalogTables catalog, Func<string, IntentionDecision?> decide)
     {
         foreach (string name in catalog.ServiceNames())
         {
@@ -104,7 +104,8 @@ internal sealed class UiTopologyQuery(string service, string kind, IntentionDeci
     private static IEnumerable<string> UpstreamsOf(ServiceRecord proxy) =>
         (proxy.Proxy?.Upstreams ?? []).Where(static upstream => upstream.DestinationType is "" or "service" && upstream.DestinationPeer.Length == 0).Select(static upstream => upstream.DestinationName);
 
-    private void Write(GoJsonWriter json, CatalogTables catalog, SortedList<string, string> found, Func<string, IntentionDecision> decide)
+    private void Write(
+        GoJsonWriter json, CatalogTables catalog, SortedDictionary<string, string> found, Func<string, IntentionDecision> decide)
     {
         json.BeginArray();
         foreach ((string name, string source) in found)

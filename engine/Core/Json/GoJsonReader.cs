@@ -33,6 +33,9 @@ public ref partial struct GoJsonReader
         _position = 0;
     }
 
+    /// <summary>Number of bytes consumed.</summary>
+    internal readonly int Position => _position;
+
     /// <summary>Name of the field just entered, as the client wrote it.</summary>
     public readonly string FieldName =>
         _fieldNameIsEscaped ? GoJsonStrings.Unescape(_fieldName) : GoJsonStrings.Decode(_fieldName);

@@ -12,7 +12,7 @@ public static class FeatureLevel
     /// <summary>
     /// The highest level that this release supports. Raise it with the first command, record or field that the release before cannot read.
     /// </summary>
-    public const int Supported = Leases;
+    public const int Supported = SingleIntentions;
 
     /// <summary>The level that access control needs.</summary>
     public const int AccessControl = 2;
@@ -28,6 +28,11 @@ public static class FeatureLevel
 
     /// <summary>The level that leases, fenced writes, commands in pieces, rate limits and the JWTs of gateways need.</summary>
     public const int Leases = 6;
+
+    /// <summary>
+    /// The level that writing one intention without its entry needs. Servers that support it also read single instances of a node.
+    /// </summary>
+    public const int SingleIntentions = 7;
 
     /// <summary>Gossip tag of a server with the level it supports. Releases before level 1 have no such tag.</summary>
     public const string Tag = "feature_level";

@@ -91,6 +91,7 @@ internal static class StateRegistry
         new CommandType<DeleteBindingRule>(),
         new CommandType<SetEntry>(),
         new CommandType<DeleteEntry>(),
+        new CommandType<SetIntention>(),
         new CommandType<SetCertificateAuthority>(),
         new CommandType<TakeSerialNumbers>(),
         new CommandType<LimitHistory>(),
@@ -284,6 +285,9 @@ public enum CommandKind : byte
 
     /// <summary>Config entry delete.</summary>
     ConfigEntryDelete = 97,
+
+    /// <summary>One source of a service-intentions entry.</summary>
+    IntentionSet = 98,
 
     /// <summary>Settings, roots and key of the certificate authority.</summary>
     CertificateAuthoritySet = 104,

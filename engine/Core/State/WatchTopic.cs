@@ -53,6 +53,9 @@ public enum WatchKind : byte
 
     /// <summary>The registration of one proxy or gateway, by <c>node/id</c>, or those of all mesh gateways, by their kind.</summary>
     Proxy,
+
+    /// <summary>A service name: the peers that it is exported to, and the routers, splitters and resolvers that lead to it.</summary>
+    Links,
 }
 
 /// <summary>The topic of a watch. Two topics are equal if their kind and bytes are equal.</summary>

@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.State.ConfigEntries;
 
 namespace Praetor.Runtime.Mesh;
 
@@ -23,12 +24,19 @@ public sealed class EntryChange
     /// <summary>The new entry; null to delete it.</summary>
     internal ConfigEntry? Entry { get; private init; }
 
+    /// <summary>Changes one source, in place of <see cref="Entry"/>. Optional.</summary>
+    internal SetIntention? Intention { get; private init; }
+
     internal long? Expected { get; private init; }
 
     /// <summary>Creates or replaces an entry.</summary>
     /// <param name="entry">The normalized entry. It is validated before it is written.</param>
     /// <param name="expected">ModifyIndex that the stored entry must have, 0 if it must not exist. Null for any.</param>
     public static EntryChange Set(ConfigEntry entry, long? expected = null) => new() { Kind = entry.Kind, Name = entry.Name, Entry = entry, Expected = expected };
+
+    /// <summary>Changes one source of a service-intentions entry. The caller has validated it with the current entries.</summary>
+    public static EntryChange Set(SetIntention command) =>
+        new() { Kind = ServiceIntentions.Description, Name = command.Destination, Intention = command };
 
     /// <summary>Deletes an entry. A missing one is no error.</summary>
     /// <param name="kind">Its kind.</param>

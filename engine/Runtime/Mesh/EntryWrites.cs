@@ -22,10 +22,6 @@ public sealed class EntryWrites(ServerRuntime runtime)
     private readonly SemaphoreSlim _turn = new(1);
     private readonly SemaphoreSlim _checking = new(1);
 
-    // Guarded by _checking.
-    private readonly EntryFollower _linked = new();
-    private readonly ServiceLinks _links = new();
-
     /// <summary>Makes and writes a change.</summary>
     /// <param name="change">Makes the change from the state. It is called again for each attempt.</param>
     /// <param name="caller">The client that wants it; null for a duty of the servers, which needs no right.</param>
@@ -105,6 +101,8 @@ public sealed class EntryWrites(ServerRuntime runtime)
         if (caller is not null && kind.Rights == EntryRights.ServersOnly)
             throw new PermissionDeniedException("Permission denied: only writeable by controller");
         caller?.RefuseIfMissing(missing);
+        if (change.Intention is { } intention)
+            return (intention.Changes(root.ConfigEntries) ? Encode(intention, caller, root) : null, done);
 
         EntryRecord? stored = root.ConfigEntries.Find(kind.Name, change.Name);
         if (caller is not null && change.Entry is not null)
@@ -115,25 +113,14 @@ public sealed class EntryWrites(ServerRuntime runtime)
             return (null, done with { Outcome = CommandOutcome.NotApplied });
         if (change.Entry?.Level > root.FeatureLevel)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = FeatureLevel.Refusal(change.Entry.Level, root.FeatureLevel) });
-        if (EntryGraph.Refusal(root.ConfigEntries, kind, change.Name, change.Entry, runtime.Datacenter, LinksOf(root)) is { } conflict)
+        EntryTable entries = root.ConfigEntries;
+        if (EntryGraph.Refusal(entries, kind, change.Name, change.Entry, runtime.Datacenter, entries.Links) is { } conflict)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = conflict });
 
-        long checkedAt = root.ConfigEntries.Index;
+        long checkedAt = entries.Index;
         return (change.Entry is null
             ? Encode(new DeleteEntry(kind.Name, change.Name, checkedAt), caller, root)
             : Encode(new SetEntry(EntryRecord.Of(change.Entry), checkedAt), caller, root), done);
-    }
-
-    /// <summary>Brings the links between services to the entries of a root.</summary>
-    private ServiceLinks LinksOf(StateRoot root)
-    {
-        foreach ((_, EntryRecord? before, EntryRecord? after) in _linked.MoveTo(root.ConfigEntries))
-        {
-            if (ServiceLinks.HasLinks((after ?? before)!.Kind))
-                _links.Replace(before?.Entry, after?.Entry);
-        }
-
-        return _links;
     }
 
     /// <summary>An entry with the same name in another case is replaced, so the caller needs the right to that name, too.</summary>

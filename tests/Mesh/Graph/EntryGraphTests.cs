@@ -67,14 +67,13 @@ public class EntryGraphTests
     [Fact]
     public void Kept_links_follow_an_entry_that_leads_elsewhere()
     {
-        ConfigEntry router = TestEntries.Read(Router);
-        var links = new ServiceLinks();
-        links.Replace(null, router);
-        Assert.Equal(["API", "web"], links.Reaching("API"));
+        var state = new State.StateHarness();
+        state.Write(Router);
+        Assert.Equal(["API", "web"], state.Root.ConfigEntries.Links.Reaching("API"));
 
-        links.Replace(router, TestEntries.Read(Router.Replace("api", "db", StringComparison.Ordinal)));
-        Assert.Equal(["api"], links.Reaching("api"));
-        Assert.Equal(["db", "web"], links.Reaching("db"));
+        state.Write(Router.Replace("api", "db", StringComparison.Ordinal));
+        Assert.Equal(["api"], state.Root.ConfigEntries.Links.Reaching("api"));
+        Assert.Equal(["db", "web"], state.Root.ConfigEntries.Links.Reaching("db"));
     }
 
     /// <summary>The deleted entry comes last.</summary>

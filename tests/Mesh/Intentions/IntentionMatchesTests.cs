@@ -1,6 +1,8 @@
 using System.Text;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Tests.State;
 
 namespace Praetor.Tests.Mesh.Intentions;
 
@@ -9,10 +11,18 @@ public class IntentionMatchesTests
 {
     private static readonly IntentionDecision s_default = IntentionDecision.Default("", aclAllows: false);
 
-    private static readonly TestEntries s_entries = new(
+    private static readonly EntryTable s_entries = Stored(
         """{"Kind":"service-intentions","Name":"db","Meta":{"team":"data"},"Sources":[{"Name":"*","Action":"deny"},{"Name":"web","Action":"allow"},{"Name":"web","Peer":"east","Action":"deny"}]}""",
         """{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"*","Action":"allow"},{"Name":"cron","Action":"deny"}]}""",
         """{"Kind":"service-intentions","Name":"api","Sources":[{"Name":"web","Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"}}]},{"Name":"old","Action":"allow","LegacyID":"7e6d6e7a-1111-2222-3333-444455556666"}]}""");
+
+    private static EntryTable Stored(params string[] documents)
+    {
+        var state = new StateHarness();
+        foreach (string document in documents)
+            state.Write(document);
+        return state.Root.ConfigEntries;
+    }
 
     private static string Names(IEnumerable<Intention> intentions) => string.Join(", ", intentions.Select(static i => $"{i.SourcePeer}{(i.SourcePeer.Length > 0 ? ":" : "")}{i.SourceName}>{i.DestinationName} {i.Precedence}"));
 
@@ -46,6 +56,7 @@ public class IntentionMatchesTests
     {
         IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(s_entries, destination), source, s_default);
         Assert.Equal((isAllowed, reason), (decision.IsAllowed, decision.Reason));
+        Assert.Equal(reason, IntentionMatches.Decide(s_entries, source, destination, s_default).Reason);
     }
 
     [Theory]
@@ -64,6 +75,8 @@ public class IntentionMatchesTests
     {
         var entries = new TestEntries("""{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"web","Peer":"east","Action":"allow"}]}""");
         Assert.Same(s_default, IntentionMatches.Decide(IntentionMatches.OfDestination(entries, "db"), "web", s_default));
+        Assert.Same(s_default, IntentionMatches.Decide(entries, "web", "db", s_default));
+        Assert.True(IntentionMatches.Decide(entries, "web", "db", s_default, peer: "east").IsAllowed);
     }
 
     [Fact]

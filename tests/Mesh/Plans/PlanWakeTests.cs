@@ -2,6 +2,8 @@ using System.Text;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Plans;
 
@@ -32,6 +34,42 @@ public sealed class PlanWakeTests
         Assert.False(Wakes(() => _mesh.RegisterSidecar(service, 21002)));
 
     [Fact]
+    public void Another_sidecar_on_its_node_does_not_wake_a_proxy()
+    {
+        var proxy = new ServiceProxy { DestinationServiceName = "job" };
+        var other = new ServiceRecord { Id = "job", Name = "job-proxy", Kind = ServiceKinds.ConnectProxy, Port = 1, Proxy = proxy };
+
+        Assert.False(Wakes(() => _mesh.Apply((State.StateHarness.Node("node-web-21000") with { Service = other }).Encode())));
+    }
+
+    [Theory]
+    [InlineData("""{"Kind":"service-router","Name":"db","Routes":[{"Destination":{"Service":"job"}}]}""", false)]
+    [InlineData("""{"Kind":"service-splitter","Name":"job","Splits":[{"Weight":100,"Service":"db"}]}""", false)]
+    [InlineData("""{"Kind":"exported-services","Name":"default","Services":[{"Name":"job","Consumers":[{"Peer":"east"}]}]}""", false)]
+    [InlineData("""{"Kind":"exported-services","Name":"default","Services":[{"Name":"WEB","Consumers":[{"Peer":"east"}]}]}""", true)]
+    [InlineData("""{"Kind":"service-resolver","Name":"db","Redirect":{"Service":"web"}}""", true)]
+    public void Beside_exports_only_an_entry_that_leads_to_its_service_wakes_a_proxy(string entry, bool wakes)
+    {
+        _mesh.Write(Export("db", "east"));
+
+        Assert.Equal(wakes, Wakes(() => _mesh.Write(entry)));
+    }
+
+    [Fact]
+    public void A_protocol_that_mends_an_exported_chain_wakes_the_service_at_its_end()
+    {
+        // A secondary datacenter copies entries in any order.
+        _mesh.Apply(TestPeer.Create());
+        _mesh.Write(Export("db", "east"));
+        _mesh.Write("""{"Kind":"service-defaults","Name":"web","Protocol":"http"}""");
+        _mesh.Write("""{"Kind":"service-router","Name":"db","Routes":[{"Destination":{"Service":"web"}}]}""");
+        Assert.Empty(_mesh.Plan("web-21000").Peers);
+
+        Assert.True(Wakes(() => _mesh.Write("""{"Kind":"service-defaults","Name":"db","Protocol":"http"}""")));
+        Assert.Single(_mesh.Plan("web-21000").Peers);
+    }
+
+    [Fact]
     public void A_plan_asks_as_much_in_a_large_mesh_as_in_a_small_one()
     {
         int asked = _mesh.Make("web-21000").AnswerCount;
@@ -59,12 +97,13 @@ public sealed class PlanWakeTests
     {
         var random = new Random(seed);
         string[] names = ["web", "pay", "db", "job", "*"];
+        _mesh.Apply(TestPeer.Create());
         PlannedProxy followed = _mesh.Make("web-21000");
         IReadOnlySet<WatchTopic> topics = followed.Topics;
-        for (int step = 0; step < 600; step++)
+        for (int step = 0; step < 900; step++)
         {
             (string service, string any, bool flag) = (names[random.Next(4)], names[random.Next(5)], random.Next(2) == 0);
-            string other = flag ? "db" : "x";
+            (string other, string target) = flag ? ("db", "web") : ("x", "db");
             Action[] writes =
             [
                 () => _mesh.Write(Intention(any, names[random.Next(5)], flag ? "allow" : "deny")),
@@ -80,6 +119,12 @@ public sealed class PlanWakeTests
                     $$"""{"Kind":"service-defaults","Name":"{{service}}","Destination":{"Addresses":["a.test"],"Port":1} }"""),
                 () => _mesh.Apply(new DeregisterRequest($"node-{service}-21001", "", "").Encode()),
                 () => _mesh.SetAddress(flag ? "web" : "pay", "10.9.9.9"),
+                () => _mesh.Write(Export(any, flag ? "east" : "north")),
+                () => _mesh.Apply(new DeleteEntry(flag ? "exported-services" : "service-router", flag ? "default" : service,
+                    _mesh.Root.ConfigEntries.Index).Encode()),
+                () => _mesh.Write($$"""{"Kind":"service-resolver","Name":"{{service}}","Redirect":{"Service":"web"} }"""),
+                () => _mesh.Write(
+                    $$"""{"Kind":"service-router","Name":"{{service}}","Routes":[{"Destination":{"Service":"{{target}}"} }]}"""),
             ];
             writes[random.Next(writes.Length)]();
             if (IsWoken(topics))
@@ -94,6 +139,9 @@ public sealed class PlanWakeTests
 
     private static string Intention(string source, string destination, string action) =>
         $$"""{"Kind":"service-intentions","Name":"{{destination}}","Sources":[{"Name":"{{source}}","Action":"{{action}}"}]}""";
+
+    private static string Export(string service, string peer) =>
+        $$"""{"Kind":"exported-services","Name":"default","Services":[{"Name":"{{service}}","Consumers":[{"Peer":"{{peer}}"}]}]}""";
 
     private bool Wakes(Action write)
     {

@@ -62,6 +62,9 @@ public sealed class EntryProblems(bool compiles = true)
     /// <summary>All problems.</summary>
     public IReadOnlyList<string> Texts => _texts;
 
+    /// <summary>True if a regular expression was checked. Their limit is that of the whole entry.</summary>
+    internal bool HasRegexes => _regexCount > 0;
+
     /// <summary>Adds a problem.</summary>
     public void Add(string text) => _texts.Add(text);
 

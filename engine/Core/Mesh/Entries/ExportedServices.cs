@@ -18,6 +18,14 @@ public sealed class ExportedServices : ConfigEntry
     /// <summary>The services; null if there are none.</summary>
     public IReadOnlyList<ExportedService>? Services { get; internal set; }
 
+    /// <summary>The consumers by the name of their service in lower case, or by <c>*</c>.</summary>
+    internal ILookup<string, ServiceConsumer> Consumers => field ??= (Services ?? [])
+        .SelectMany(static service => (service.Consumers ?? []).Select(consumer => Tuple.Create(service.Name, consumer)))
+        .ToLookup(static pair => pair.Item1.ToLowerInvariant(), static pair => pair.Item2, StringComparer.Ordinal);
+
+    /// <summary>The peers that are listed for a name itself.</summary>
+    internal IEnumerable<string> PeersOf(string name) => Consumers[name.ToLowerInvariant()].Select(static consumer => consumer.Peer);
+
     internal override void Validate(EntryProblems problems)
     {
         problems.AddIf(Name != Default, $"exported-services Name must be \"{Default}\"");

@@ -28,17 +28,14 @@ public sealed class ServiceIntentions : ConfigEntry
         .SelectMany(static source => source.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(Jwt)
         .SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name).Distinct(StringComparer.Ordinal);
 
+    /// <summary>Returns the entry with other sources, as they are given.</summary>
+    internal ServiceIntentions With(IReadOnlyList<IntentionSource>? sources) =>
+        new() { Name = Name, Meta = Meta, Jwt = Jwt, Sources = sources };
+
     internal override void Normalize()
     {
         foreach (IntentionSource source in Sources ?? [])
-        {
-            source.Precedence = PrecedenceOf(source.Name, Name);
-            if (source.Type.Length == 0)
-                source.Type = IntentionSource.ConsulType;
-            foreach (IntentionPermission permission in source.Permissions ?? [])
-                permission.Http?.Normalize();
-        }
-
+            source.Normalize(Name);
         Sources = Sources?.OrderByDescending(static source => source.Precedence).ToArray();
     }
 
@@ -134,6 +131,15 @@ public sealed class IntentionSource
     public string SamenessGroup { get; internal set; } = "";
 
     internal IntentionSource Copy() => (IntentionSource)MemberwiseClone();
+
+    internal void Normalize(string destination)
+    {
+        Precedence = ServiceIntentions.PrecedenceOf(Name, destination);
+        if (Type.Length == 0)
+            Type = ConsulType;
+        foreach (IntentionPermission permission in Permissions ?? [])
+            permission.Http?.Normalize();
+    }
 
     internal void Validate(string path, bool isForAll, EntryProblems problems)
     {

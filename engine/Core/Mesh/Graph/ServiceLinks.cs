@@ -1,43 +1,52 @@
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mvcc;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Graph;
 
-/// <summary>Which services lead to which others by their routers, splitters and resolvers. Names ignore case. Not thread-safe.</summary>
+/// <summary>Which services lead to which others by their routers, splitters and resolvers. Names ignore case. Immutable.</summary>
 public sealed class ServiceLinks
 {
+    internal static readonly ServiceLinks Empty = new(OrderedIndex<string>.Empty);
+
     private static readonly EntryKind[] s_kinds = [ServiceRouter.Description, ServiceSplitter.Description, ServiceResolver.Description];
 
-    private readonly Dictionary<string, HashSet<ConfigEntry>> _entriesByTarget = new(StringComparer.OrdinalIgnoreCase);
+    internal ServiceLinks(OrderedIndex<string> byTarget) => ByTarget = byTarget;
+
+    /// <summary>The names of entries. Key: (target, name, kind).</summary>
+    internal OrderedIndex<string> ByTarget { get; }
 
     /// <summary>True for the kinds whose entries lead to other services.</summary>
-    public static bool HasLinks(string kind) => Array.Exists(s_kinds, each => each.Name == kind);
+    internal static bool HasLinks(string kind) => Array.Exists(s_kinds, each => each.Name == kind);
 
-    /// <summary>Follows a change of one entry of such a kind.</summary>
-    /// <param name="before">The entry that was given last; null if it is new.</param>
-    /// <param name="after">The new entry; null if it is deleted.</param>
-    public void Replace(ConfigEntry? before, ConfigEntry? after)
+    /// <summary>Follows a new, changed or deleted entry of such a kind, and wakes the targets that it gains or loses.</summary>
+    internal static void Replace(OrderedIndexBatch<string> index, ConfigEntry? before, ConfigEntry? after, ChangeSet? changes)
     {
-        foreach (string service in before?.ReferencedServices ?? [])
-        {
-            if (_entriesByTarget.TryGetValue(service, out HashSet<ConfigEntry>? known) && known.Remove(before!) && known.Count == 0)
-                _entriesByTarget.Remove(service);
-        }
-
-        foreach (string service in after?.ReferencedServices ?? [])
-        {
-            if (!_entriesByTarget.TryGetValue(service, out HashSet<ConfigEntry>? known))
-                _entriesByTarget.Add(service, known = []);
-            known.Add(after!);
-        }
+        HashSet<string> targets = [.. (before?.ReferencedServices ?? []).Select(CatalogKey.Lower)];
+        foreach (string target in targets)
+            index.Remove(CatalogKey.Of(target, before!.Name, before.Kind.Name));
+        foreach (string target in after?.ReferencedServices ?? [])
+            index.Set(CatalogKey.Of(target, after!.Name, after.Kind.Name), after.Name);
+        targets.SymmetricExceptWith((after?.ReferencedServices ?? []).Select(CatalogKey.Lower));
+        foreach (string target in targets)
+            changes?.NameChanged(WatchKind.Links, target);
     }
 
     /// <summary>Reads the links of all entries.</summary>
     internal static ServiceLinks Of(IConfigEntries entries)
     {
-        var links = new ServiceLinks();
+        OrderedIndexBatch<string> index = Empty.ByTarget.Begin();
         foreach (ConfigEntry entry in s_kinds.SelectMany(entries.AllOf))
-            links.Replace(null, entry);
-        return links;
+            Replace(index, null, entry, changes: null);
+        return new ServiceLinks(index.Commit());
+    }
+
+    /// <summary>Returns the services whose entries name this one.</summary>
+    internal IEnumerable<string> To(string service)
+    {
+        foreach ((_, string name) in ByTarget.Scan(CatalogKey.Below(service)))
+            yield return name;
     }
 
     /// <summary>Returns a service and all that its calls can reach, sorted by name.</summary>
@@ -45,10 +54,10 @@ public sealed class ServiceLinks
         Reach(service, from => s_kinds.SelectMany(kind => entries.FindAny(kind, from)?.ReferencedServices ?? []));
 
     /// <summary>Returns a service and all whose calls can reach it, sorted by name. Its own entries do not change the result.</summary>
-    internal SortedSet<string> Reaching(string service) =>
-        Reach(service, to => _entriesByTarget.GetValueOrDefault(to)?.Select(static entry => entry.Name) ?? []);
+    internal SortedSet<string> Reaching(string service) => Reach(service, To);
 
-    private static SortedSet<string> Reach(string service, Func<string, IEnumerable<string>> nextOf)
+    /// <summary>Returns a service and all that follow from it, sorted by name. Each is asked for once.</summary>
+    internal static SortedSet<string> Reach(string service, Func<string, IEnumerable<string>> nextOf)
     {
         var reached = new SortedSet<string>(StringComparer.OrdinalIgnoreCase) { service };
         var open = new Queue<string>([service]);

@@ -1,13 +1,20 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Mesh.Graph;
+using Praetor.Core.State;
+using Praetor.Core.State.ConfigEntries;
 
 namespace Praetor.Core.Mesh.Intentions;
 
 /// <summary>Result of an edit.</summary>
 /// <param name="Entry">The new version of an entry. Without sources, the entry is to be deleted. Null if there is nothing to write.</param>
 /// <param name="Refusal">A text for the client; null if the edit is possible.</param>
-public sealed record IntentionEdit(ServiceIntentions? Entry, string? Refusal = null);
+public sealed record IntentionEdit(ServiceIntentions? Entry, string? Refusal = null)
+{
+    /// <summary>Takes the place of <see cref="Entry"/> if one source of a long entry changes. It is validated already. Optional.</summary>
+    public SetIntention? Command { get; init; }
+}
 
 /// <summary>
 /// Makes new versions of entries from changes to single intentions (mesh 2.2). Intentions that the deprecated endpoints create have an id. Those endpoints only edit
@@ -17,18 +24,25 @@ public static class IntentionEdits
 {
     private const int MaxDescription = 512;
 
+    /// <summary>Other datacenters copy an entry with one command. Near that limit it is written whole, which enforces it.</summary>
+    private const int MaxEditedBytes = CommandEncoding.MaxBytes - (64 * 1024);
+
     /// <summary>
     /// Creates or replaces the intention of a source and a destination. All ids and times of this destination are removed. Without a source of this cluster, one of a peer
     /// with the same name is replaced (mesh 2.2).
     /// </summary>
-    public static IntentionEdit Put(IConfigEntries entries, Intention wanted)
+    public static IntentionEdit Put(StateRoot root, Intention wanted)
     {
-        ServiceIntentions? stored = entries.Find(ServiceIntentions.Description, wanted.DestinationName);
+        ServiceIntentions? stored = root.ConfigEntries.Find(ServiceIntentions.Description, wanted.DestinationName);
         if (wanted.Meta is { } meta && !IsSame(meta, stored?.Meta))
             return Refuse(stored is null ? "Meta must not be specified" : "Meta must not be specified, or should be unchanged during an update.");
         // The tokens are those of all sources, so a single intention cannot change them.
         if (wanted.Jwt is { } jwt && !IsSame(jwt, stored?.Jwt))
             return Refuse("JWT must not be specified, or should be unchanged during an update. Use config entries instead");
+        bool changesOnlyOwn = stored?.Sources is SourceList { LegacyCount: 0 } list
+            && (list.Find(wanted.SourceName, "") is not null || !list.HasName(wanted.SourceName));
+        if (changesOnlyOwn && Alone(root, stored, wanted.SourceName, SourceOf(wanted)) is { } alone)
+            return alone;
         List<IntentionSource> sources = [.. (stored?.Sources ?? []).Select(WithoutId)];
         bool hasOwn = sources.Exists(source => source.Name == wanted.SourceName && source.Peer.Length == 0);
         Replace(sources, source => source.Name == wanted.SourceName && (source.Peer.Length == 0 || !hasOwn), SourceOf(wanted));
@@ -36,37 +50,45 @@ public static class IntentionEdits
     }
 
     /// <summary>Deletes the intention of a source of this cluster.</summary>
-    public static IntentionEdit Remove(IConfigEntries entries, string source, string destination) =>
-        Remove(entries.Find(ServiceIntentions.Description, destination), each => each.Name == source && each.Peer.Length == 0);
+    public static IntentionEdit Remove(StateRoot root, string source, string destination) =>
+        Remove(root, root.ConfigEntries.Find(ServiceIntentions.Description, destination), source, peer: "");
 
     /// <summary>Creates an intention with an id, for the deprecated endpoints.</summary>
-    public static IntentionEdit Create(IConfigEntries entries, Intention wanted)
+    public static IntentionEdit Create(StateRoot root, Intention wanted)
     {
-        ServiceIntentions? stored = entries.Find(ServiceIntentions.Description, wanted.DestinationName);
-        return LegacyRefusal(stored) ?? Write(stored, wanted.DestinationName, [.. stored?.Sources ?? [], LegacySourceOf(wanted)]);
+        ServiceIntentions? stored = root.ConfigEntries.Find(ServiceIntentions.Description, wanted.DestinationName);
+        bool isNew = IntentionMatches.SourceOf(stored, wanted.SourceName) is null;
+        return LegacyRefusal(stored)
+            ?? (isNew ? Alone(root, stored, wanted.SourceName, LegacySourceOf(wanted)) : null)
+            ?? Write(stored, wanted.DestinationName, [.. stored?.Sources ?? [], LegacySourceOf(wanted)]);
     }
 
     /// <summary>Replaces an intention with an id, for the deprecated endpoints.</summary>
-    public static IntentionEdit Update(IConfigEntries entries, Intention wanted)
+    public static IntentionEdit Update(StateRoot root, Intention wanted)
     {
-        if (IntentionMatches.EntryOf(entries, wanted.Id) is not { } stored)
+        if (IntentionMatches.Find(root.ConfigEntries, wanted.Id) is not { } old)
             return Refuse($"Cannot modify non-existent intention: '{wanted.Id}'");
+        ServiceIntentions stored = root.ConfigEntries.Find(ServiceIntentions.Description, old.DestinationName)!;
         if (wanted.DestinationName != stored.Name)
             return Refuse("Cannot modify Destination partition/namespace/name for an intention once it exists.");
         if (LegacyRefusal(stored) is { } refusal)
             return refusal;
-        List<IntentionSource> sources = [.. stored.Sources!];
         IntentionSource updated = LegacySourceOf(wanted);
-        updated.LegacyCreateTime = sources.First(source => source.LegacyId == wanted.Id).LegacyCreateTime;
+        updated.LegacyCreateTime = old.CreatedAt;
+        if (old.SourceName == updated.Name && old.SourcePeer.Length == 0 && Alone(root, stored, updated.Name, updated) is { } alone)
+            return alone;
+        List<IntentionSource> sources = [.. stored.Sources!];
         Replace(sources, source => source.LegacyId == wanted.Id, updated);
         return Write(stored, stored.Name, sources);
     }
 
     /// <summary>Deletes an intention with an id, for the deprecated endpoints.</summary>
-    public static IntentionEdit Remove(IConfigEntries entries, string id)
+    public static IntentionEdit Remove(StateRoot root, string id)
     {
-        ServiceIntentions? stored = IntentionMatches.EntryOf(entries, id);
-        return stored is null ? Refuse($"Cannot delete non-existent intention: '{id}'") : LegacyRefusal(stored) ?? Remove(stored, source => source.LegacyId == id);
+        if (IntentionMatches.Find(root.ConfigEntries, id) is not { } old)
+            return Refuse($"Cannot delete non-existent intention: '{id}'");
+        ServiceIntentions? stored = root.ConfigEntries.Find(ServiceIntentions.Description, old.DestinationName);
+        return LegacyRefusal(stored) ?? Remove(root, stored, old.SourceName, old.SourcePeer);
     }
 
     /// <summary>Returns all that is wrong with a body for the deprecated endpoints, or null.</summary>
@@ -87,9 +109,37 @@ public static class IntentionEdits
 
     private static IntentionEdit Refuse(string text) => new(null, text);
 
-    private static IntentionEdit? LegacyRefusal(ServiceIntentions? stored) => stored?.Sources?.Any(static source => source.LegacyId.Length == 0) == true
+    private static IntentionEdit? LegacyRefusal(ServiceIntentions? stored) => stored is not null && !HasOnlyIds(stored)
         ? Refuse($"cannot use legacy intention API to edit intentions with a destination of {GoQuote.Quote(stored.Name)} after editing them via a service-intentions config entry")
         : null;
+
+    private static bool HasOnlyIds(ServiceIntentions entry) => entry.Sources is SourceList list
+        ? list.LegacyCount == list.Count
+        : (entry.Sources ?? []).All(static source => source.LegacyId.Length > 0);
+
+    /// <summary>
+    /// Sets or removes one source of this cluster without the rest of its entry. Returns null if the whole entry must be written.
+    /// That includes all refusals, whose texts name a position in the entry.
+    /// </summary>
+    private static IntentionEdit? Alone(StateRoot root, ServiceIntentions? stored, string name, IntentionSource? source)
+    {
+        if (root.FeatureLevel < SetIntention.Level || stored?.Sources is not SourceList { Count: > 1 } list)
+            return null;
+        byte[] text = [];
+        if (source is not null)
+        {
+            source.Normalize(stored.Name);
+            ServiceIntentions part = stored.With([source]);
+            var problems = new EntryProblems(compiles: false);
+            part.Validate(problems);
+            text = SourceList.TextOf(source);
+            if (problems.Texts.Count > 0 || problems.HasRegexes || list.DocumentLength + text.Length > MaxEditedBytes
+                || EntryGraph.Refusal(root.ConfigEntries, part.Kind, part.Name, part, datacenter: "") is not null)
+                return null;
+        }
+
+        return new IntentionEdit(null) { Command = new SetIntention(stored.Name, name, text, root.ConfigEntries.Index) };
+    }
 
     private static void Replace(List<IntentionSource> sources, Predicate<IntentionSource> isReplaced, IntentionSource by)
     {
@@ -100,10 +150,12 @@ public static class IntentionEdits
             sources[at] = by;
     }
 
-    private static IntentionEdit Remove(ServiceIntentions? stored, Predicate<IntentionSource> isRemoved)
+    private static IntentionEdit Remove(StateRoot root, ServiceIntentions? stored, string name, string peer)
     {
-        List<IntentionSource> sources = [.. stored?.Sources ?? []];
-        return sources.RemoveAll(isRemoved) == 0 ? new IntentionEdit(null) : Write(stored, stored!.Name, sources);
+        if (stored is null || IntentionMatches.SourceOf(stored, name, peer) is null)
+            return new IntentionEdit(null);
+        return (peer.Length == 0 ? Alone(root, stored, name, null) : null)
+            ?? Write(stored, stored.Name, [.. stored.Sources!.Where(source => source.Name != name || source.Peer != peer)]);
     }
 
     private static IntentionEdit Write(ServiceIntentions? stored, string name, List<IntentionSource> sources)

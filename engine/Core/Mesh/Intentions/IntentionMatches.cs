@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.State.ConfigEntries;
 
 namespace Praetor.Core.Mesh.Intentions;
 
@@ -7,31 +8,51 @@ namespace Praetor.Core.Mesh.Intentions;
 /// </summary>
 public static class IntentionMatches
 {
+    private const string Any = ServiceIntentions.Wildcard;
+
     /// <summary>Returns all intentions.</summary>
     public static IReadOnlyList<Intention> All(IConfigEntries entries) => Sorted(entries.All(ServiceIntentions.Description).SelectMany(static entry => Of(entry)));
 
     /// <summary>Returns the intentions for callers of a service. Those for all destinations are included.</summary>
-    public static IReadOnlyList<Intention> OfDestination(IConfigEntries entries, string service)
-    {
-        IEnumerable<Intention> exact = Of(entries.Find(ServiceIntentions.Description, service));
-        return Sorted(service == ServiceIntentions.Wildcard ? exact : exact.Concat(Of(entries.Find(ServiceIntentions.Description, ServiceIntentions.Wildcard))));
-    }
+    public static IReadOnlyList<Intention> OfDestination(IConfigEntries entries, string service) => OfDestinations(entries, [service]);
+
+    /// <summary>The same for several services together.</summary>
+    public static IReadOnlyList<Intention> OfDestinations(IConfigEntries entries, IEnumerable<string> services) =>
+        Sorted(services.Append(Any).Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(service => Of(EntryTo(entries, service))));
 
     /// <summary>Returns the intentions for calls that a service of this cluster makes. Those for all sources are included.</summary>
-    public static IReadOnlyList<Intention> OfSource(IConfigEntries entries, string service) =>
-        Sorted(entries.All(ServiceIntentions.Description).SelectMany(entry => Of(entry, source => IsFrom(source.Name, source.Peer, service))));
+    public static IReadOnlyList<Intention> OfSource(EntryTable entries, string service)
+    {
+        IEnumerable<Intention> From(string source) =>
+            entries.Sources.Of(source, passes: true).Concat(entries.Sources.Of(source, passes: false))
+                .Select(destination => Find(entries, source, destination)).OfType<Intention>();
+
+        return Sorted(service == Any ? From(Any) : From(service).Concat(From(Any)));
+    }
 
     /// <summary>Finds the intention of exactly these names, or null.</summary>
     public static Intention? Find(IConfigEntries entries, string source, string destination, string peer = "") =>
-        Of(entries.Find(ServiceIntentions.Description, destination), each => each.Name == source && each.Peer == peer).FirstOrDefault();
+        EntryTo(entries, destination) is { } entry && SourceOf(entry, source, peer) is { } found ? Intention.Of(entry, found) : null;
 
     /// <summary>Finds an intention by the id that the deprecated endpoints gave it, or null.</summary>
-    public static Intention? Find(IConfigEntries entries, string id) => Of(EntryOf(entries, id), source => source.LegacyId == id).FirstOrDefault();
+    public static Intention? Find(EntryTable entries, string id) =>
+        entries.Sources.EndsOf(id) is { } ends ? Find(entries, ends.Source, ends.Destination, ends.Peer) : null;
 
-    internal static ServiceIntentions? EntryOf(IConfigEntries entries, string id) =>
-        entries.All(ServiceIntentions.Description).FirstOrDefault(entry => entry.Sources?.Any(source => source.LegacyId == id) == true);
+    /// <summary>Finds the source with exactly these names, or null.</summary>
+    internal static IntentionSource? SourceOf(ServiceIntentions? entry, string name, string peer = "") => entry?.Sources is SourceList list
+        ? list.Find(name, peer)
+        : entry?.Sources?.FirstOrDefault(source => source.Name == name && source.Peer == peer);
 
-    /// <summary>Decides whether a service may call one of this cluster.</summary>
+    /// <summary>Decides whether a service may call one of this cluster. Costs the same however many intentions there are.</summary>
+    public static IntentionDecision Decide(
+        IConfigEntries entries, string source, string destination, IntentionDecision otherwise, string peer = "")
+    {
+        Intention? first = Find(entries, source, destination, peer) ?? Find(entries, Any, destination, peer)
+            ?? Find(entries, source, Any, peer) ?? Find(entries, Any, Any, peer);
+        return first is null ? otherwise : IntentionDecision.By(first);
+    }
+
+    /// <summary>The same from a list, as an agent has it.</summary>
     /// <param name="ofDestination">The intentions of the called service, from <see cref="OfDestination"/>.</param>
     /// <param name="source">The calling service.</param>
     /// <param name="otherwise">The decision without a matching intention.</param>
@@ -41,8 +62,10 @@ public static class IntentionMatches
 
     private static bool IsFrom(string name, string peer, string service, string ofPeer = "") => peer == ofPeer && (name == service || name == ServiceIntentions.Wildcard);
 
-    private static IEnumerable<Intention> Of(ServiceIntentions? entry, Func<IntentionSource, bool>? isWanted = null) =>
-        entry?.Sources?.Where(source => isWanted?.Invoke(source) != false).Select(source => Intention.Of(entry, source)) ?? [];
+    private static ServiceIntentions? EntryTo(IConfigEntries entries, string name) => entries.Find(ServiceIntentions.Description, name);
+
+    private static IEnumerable<Intention> Of(ServiceIntentions? entry) =>
+        entry?.Sources?.Select(source => Intention.Of(entry, source)) ?? [];
 
     private static Intention[] Sorted(IEnumerable<Intention> intentions) =>
         [.. intentions.OrderByDescending(static i => i.Precedence).ThenBy(static i => i.SourcePeer, StringComparer.Ordinal)

@@ -231,7 +231,7 @@ public sealed class CallExplainer
     {
         if (_root.Viewer?.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, service)) == false)
             return (false, "");
-        IntentionDecision decision = IntentionMatches.Decide(IntentionMatches.OfDestination(_root.ConfigEntries, service), _call.Source, _call.Otherwise, _call.SourcePeer);
+        IntentionDecision decision = IntentionMatches.Decide(_root.ConfigEntries, _call.Source, service, _call.Otherwise, _call.SourcePeer);
         if (decision.Intention is { } intention)
             _entries.Add($"{ServiceIntentions.Description.Name}/{intention.DestinationName}");
         if (decision.Intention?.Jwt?.Providers is { Count: > 0 } && (DiscoveryChain.HasRequests(protocol) || !_call.Otherwise.IsAllowed))

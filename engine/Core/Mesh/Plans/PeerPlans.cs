@@ -1,6 +1,6 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Exports;
+using Praetor.Core.Mesh.Graph;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
@@ -26,10 +26,17 @@ internal sealed class PeerPlans(PlanBuilder builder)
     {
         if (_importers.TryGetValue(service, out string[]? known))
             return known;
-        bool hasExports = builder.Find(ExportedServices.Description, ExportedServices.Default) is not null;
-        var chain = new ChainRequest(service, builder.Request.Datacenter, builder.TrustDomain);
-        var importers = (Importers)builder.Ask(new ImportersRead(chain, hasExports))!;
-        return _importers[service] = Recognized(importers.Peers);
+        if (builder.Ask(new HasExportsRead()) is false)
+            return _importers[service] = [];
+        var peers = new SortedSet<string>(((Links)builder.Ask(new LinksRead(HostNames.Wildcard))!).Peers.Items, StringComparer.Ordinal);
+        ServiceLinks.Reach(service, from =>
+        {
+            var links = (Links)builder.Ask(new LinksRead(from))!;
+            if (links.Peers.Items.Length > 0 && Leads(from, service))
+                peers.UnionWith(links.Peers.Items);
+            return links.Services.Items;
+        });
+        return _importers[service] = Recognized(peers);
     }
 
     /// <summary>
@@ -74,6 +81,18 @@ internal sealed class PeerPlans(PlanBuilder builder)
             Source = new ImportedEndpoints(service.Name.Service, service.Name.Peer, UsesLocalGateways: gatewayMode == "local"),
             Tls = builder.TlsIntoMesh(meta.Sni, caller, meta.SpiffeIds) with { Peer = service.Name.Peer },
         };
+    }
+
+    /// <summary>A link alone is not enough: the chain may leave it unused, or follow it to another datacenter.</summary>
+    private bool Leads(string from, string service)
+    {
+        if (IsService(from))
+            return true;
+        string datacenter = builder.Request.Datacenter;
+        var compiled = (CompiledChain)builder.Ask(new ChainRead(new ChainRequest(from, datacenter, builder.TrustDomain)))!;
+        return compiled.Chain?.Targets.Values.Any(target => target.Name.Datacenter == datacenter && IsService(target.Name.Service)) == true;
+
+        bool IsService(string name) => string.Equals(name, service, StringComparison.OrdinalIgnoreCase);
     }
 
     private PeerFacts? TrustIn(string peer) => (PeerFacts?)builder.Ask(new PeerTrustRead(peer));

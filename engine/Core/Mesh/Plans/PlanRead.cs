@@ -1,7 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Exports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
@@ -224,20 +223,32 @@ internal sealed class CallsRead(string service, bool allowsByDefault) : EntriesR
         WatchTopic.Named(WatchKind.IntentionSource, IntentionSources.TopicOf(source, passes));
 }
 
-/// <summary>The peers whose calls can arrive at a service.</summary>
-internal sealed class ImportersRead(ChainRequest service, bool hasExports) : EntriesRead
+/// <summary>Whether there is an exported-services entry. Once there is, <see cref="LinksRead"/> notices all changes that matter.</summary>
+internal sealed class HasExportsRead : EntriesRead
 {
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics)
     {
-        if (!hasExports)
-            return;
-        // The chain of any exported service may come to lead here.
-        topics.Add(Entries(ServiceRouter.Description));
-        topics.Add(Entries(ServiceSplitter.Description));
-        topics.Add(Entries(ServiceResolver.Description));
+        if (answer is false)
+            topics.Add(Entry(ExportedServices.Description, ExportedServices.Default));
     }
 
-    public override object Ask(StateRoot root) => Importers.Reaching(root.ConfigEntries, service);
+    public override object Ask(StateRoot root) =>
+        root.ConfigEntries.Find(ExportedServices.Description, ExportedServices.Default) is not null;
+}
+
+/// <summary>What leads directly to a name.</summary>
+/// <param name="Peers">The peers that it is exported to.</param>
+/// <param name="Services">The services whose routers, splitters or resolvers name it.</param>
+internal sealed record Links(Sequence<string> Peers, Sequence<string> Services);
+
+/// <summary>The <see cref="Links"/> of a service, or of <c>*</c>.</summary>
+internal sealed class LinksRead(string name) : EntriesRead
+{
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Named(WatchKind.Links, name));
+
+    public override object Ask(StateRoot root) => new Links(
+        new([.. root.ConfigEntries.Find(ExportedServices.Description, ExportedServices.Default)?.PeersOf(name) ?? []]),
+        new([.. root.ConfigEntries.Links.To(name)]));
 }
 
 /// <summary>What has the topic of one table.</summary>

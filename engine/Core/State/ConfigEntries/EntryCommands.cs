@@ -1,6 +1,7 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.State.ConfigEntries;
@@ -77,4 +78,50 @@ public sealed record DeleteEntry(string EntryKind, string Name, long CheckedAt) 
             state.Catalog.Link(index, Name, []);
         return result;
     }
+}
+
+/// <summary>
+/// Sets or removes one source of this cluster in a stored service-intentions entry, under the same condition as <see cref="SetEntry"/>.
+/// The entry becomes what that command would have stored.
+/// </summary>
+/// <param name="Destination">Name of the entry.</param>
+/// <param name="Source">Name of the source.</param>
+/// <param name="Text">The source as its entry stores it; empty to remove it.</param>
+/// <param name="CheckedAt"><see cref="EntryTable.Index"/> of the entries that it was validated with.</param>
+public sealed record SetIntention(string Destination, string Source, ReadOnlyMemory<byte> Text, long CheckedAt)
+    : IClientCommand<SetIntention>
+{
+    public static CommandKind Kind => CommandKind.IntentionSet;
+
+    public static int Level => FeatureLevel.SingleIntentions;
+
+    public static CommandTimers Timers => SetEntry.Timers;
+
+    public void Write(FieldWriter to)
+    {
+        to.Int(CheckedAt);
+        to.Text(Destination);
+        to.Text(Source);
+        to.Bytes(Text.Span);
+    }
+
+    public static SetIntention Read(ref FieldReader from)
+    {
+        long checkedAt = from.Int();
+        return new SetIntention(from.Text(), from.Text(), from.Bytes().ToArray(), checkedAt);
+    }
+
+    public AclRight? MissingRight(Authorizer rights, StateRoot root) =>
+        EntryAccess.MissingWrite(rights, ServiceIntentions.Description.Name, Destination, null);
+
+    public CommandResult Apply(long index, StateBatch state) => state.ConfigEntries.Set(index, this);
+
+    /// <summary>False if the source is stored like this already.</summary>
+    public bool Changes(EntryTable entries) => !Text.Span.SequenceEqual(StoredText(entries));
+
+    /// <summary>The source before this command; empty if there is none.</summary>
+    internal byte[] StoredText(EntryTable entries) =>
+        IntentionMatches.SourceOf(entries.Find(ServiceIntentions.Description, Destination), Source) is { } stored
+            ? SourceList.TextOf(stored)
+            : [];
 }

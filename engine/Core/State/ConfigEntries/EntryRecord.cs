@@ -3,6 +3,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Mesh.Intentions;
 
 namespace Praetor.Core.State.ConfigEntries;
 
@@ -19,6 +20,15 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
     private ConfigEntry? _entry;
     private ulong _hash;
 
+    // After a SetIntention, the document exists only in these parts. Successive versions share nearly all of them.
+    private SourceList? _parts;
+
+    /// <summary>The entry as compact JSON.</summary>
+    public ReadOnlyMemory<byte> Document { get => _parts is null ? field : _parts.ToDocument(); } = Document;
+
+    /// <summary>Length of <see cref="Document"/>, without building it.</summary>
+    internal int DocumentLength => _parts?.DocumentLength ?? Document.Length;
+
     /// <summary>The entry; null if this release cannot read it. It is read on first use.</summary>
     public ConfigEntry? Entry => _entry ??= Read();
 
@@ -33,6 +43,16 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
 
     /// <summary>The record of an entry.</summary>
     public static EntryRecord Of(ConfigEntry entry) => new(entry.Kind.Name, entry.Name, entry.Kind.Encode(entry)) { _entry = entry, LinkedServices = LinksOf(entry) };
+
+    /// <summary>Returns the record with one source changed; null if the command does not fit it.</summary>
+    internal EntryRecord? With(SetIntention change, long index)
+    {
+        // The form in memory differs between servers, and must not decide the result.
+        ServiceIntentions? entry = _entry is ServiceIntentions { Sources: SourceList } split ? split : SourceList.Read(Document);
+        return (entry?.Sources as SourceList)?.With(entry!.Name, change.Source, change.Text) is { } sources
+            ? new EntryRecord(Kind, Name, default, CreateIndex, index) { _entry = entry.With(sources), _parts = sources }
+            : null;
+    }
 
     /// <summary>Writes the entry as clients see it (mesh 3.1). Only if this release can read it.</summary>
     public void Show(GoJsonWriter json)
@@ -69,6 +89,9 @@ public sealed record EntryRecord(string Kind, string Name, ReadOnlyMemory<byte> 
 
     private ConfigEntry? Read()
     {
+        bool hasManySources = Kind == ServiceIntentions.Description.Name && Document.Length >= SourceList.LeastBytes;
+        if (hasManySources && SourceList.Read(Document) is { } entry)
+            return entry;
         try
         {
             var json = new GoJsonReader(Document.Span);

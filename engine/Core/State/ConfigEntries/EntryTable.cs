@@ -1,6 +1,8 @@
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Graph;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
@@ -29,9 +31,12 @@ public sealed class EntryTable : IConfigEntries
 
     internal ChainCache Chains { get; init; } = new();
 
-    internal GatewayLinks TerminatingGateways => field ??= GatewayLinks.OfTerminating(this);
+    internal GatewayLinks TerminatingGateways { get; init; } = GatewayLinks.Empty;
 
-    internal GatewayLinks IngressGateways => field ??= GatewayLinks.OfIngress(this);
+    internal GatewayLinks IngressGateways { get; init; } = GatewayLinks.Empty;
+
+    /// <summary>Which services lead to which others.</summary>
+    public ServiceLinks Links { get; internal init; } = ServiceLinks.Empty;
 
     /// <summary>Log index of the last change to any entry of a kind; 0 if there was none.</summary>
     public long IndexOf(string kind) => KindIndexes.TryGet(CatalogKey.Of(kind), out long index) ? index : 0;
@@ -64,14 +69,20 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
 {
     private readonly OrderedIndexBatch<EntryRecord> _byKey = table.ByKey.Begin();
     private readonly OrderedIndexBatch<long> _kindIndexes = table.KindIndexes.Begin();
-    private readonly OrderedIndexBatch<string> _sources = table.Sources.Destinations.Begin();
+    private readonly IntentionSourcesBatch _sources = new(table.Sources);
+    private readonly OrderedIndexBatch<string> _links = table.Links.ByTarget.Begin();
+    private readonly OrderedIndexBatch<GatewayLink[]> _terminating = table.TerminatingGateways.ByService.Begin();
+    private readonly OrderedIndexBatch<GatewayLink[]> _ingress = table.IngressGateways.ByService.Begin();
     private long _index = table.Index;
 
     public EntryTable Commit() => new()
     {
         ByKey = _byKey.Commit(),
         KindIndexes = _kindIndexes.Commit(),
-        Sources = new IntentionSources(_sources.Commit()),
+        Sources = _sources.Commit(),
+        Links = new ServiceLinks(_links.Commit()),
+        TerminatingGateways = new GatewayLinks(_terminating.Commit(), IndexOf(TerminatingGateway.Description)),
+        IngressGateways = new GatewayLinks(_ingress.Commit(), IndexOf(IngressGateway.Description)),
         Index = _index,
         // The empty table is shared by all states of the process.
         Chains = ReferenceEquals(table, EntryTable.Empty) ? new ChainCache() : table.Chains,
@@ -88,8 +99,24 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
         long created = existing?.CreateIndex ?? index;
         record = record with { CreateIndex = created, ModifyIndex = index };
         _byKey.Set(key, record);
-        FollowContent(record.Kind, existing, record);
+        FollowContent(existing, record, changes);
         return Changed(index, record.Kind, record.Name);
+    }
+
+    /// <summary>Changes one source of an entry, under the same condition.</summary>
+    public CommandResult Set(long index, SetIntention change)
+    {
+        if (change.CheckedAt != _index)
+            return new CommandResult(index, CommandOutcome.NotApplied);
+        byte[] key = CatalogKey.Of(ServiceIntentions.Description.Name, change.Destination);
+        if (!_byKey.TryGet(key, out EntryRecord? existing) || existing.With(change, index) is not { } record)
+            return new CommandResult(index, CommandOutcome.Refused) { Refusal = "the intention does not fit the stored entry" };
+        _byKey.Set(key, record);
+        _sources.Replace(record.Entry!.Name, Edited(existing), Edited(record), changes);
+        return Changed(index, record.Kind, record.Name);
+
+        IntentionSource[] Edited(EntryRecord of) =>
+            IntentionMatches.SourceOf(of.Entry as ServiceIntentions, change.Source) is { } source ? [source] : [];
     }
 
     /// <summary>Deletes an entry, if no entry has changed since <paramref name="checkedAt"/>.</summary>
@@ -100,7 +127,7 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
             return new CommandResult(index, CommandOutcome.NotApplied);
         byte[] key = CatalogKey.Of(kind, name);
         if (_byKey.TryGet(key, out EntryRecord? existing))
-            FollowContent(existing.Kind, existing, null);
+            FollowContent(existing, null, changes);
         isRemoved = _byKey.Remove(key);
         return isRemoved ? Changed(index, kind, name) : new CommandResult(index, CommandOutcome.Applied);
     }
@@ -109,8 +136,7 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
     {
         _byKey.Set(CatalogKey.Of(record.Kind, record.Name), record);
         // A copy is read, so that entries which no client asks for stay small.
-        if (record.Kind == ServiceIntentions.Description.Name)
-            IntentionSources.Replace(_sources, null, (record with { }).Entry as ServiceIntentions, changes: null);
+        FollowContent(null, record with { }, wakes: null);
     }
 
     public void RestoreIndex(string kind, long index)
@@ -120,20 +146,33 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
     }
 
     /// <summary>Updates what depends on the content of an entry. None of it is stored, or decides a result.</summary>
-    private void FollowContent(string kind, EntryRecord? before, EntryRecord? after)
+    private void FollowContent(EntryRecord? before, EntryRecord? after, ChangeSet? wakes)
     {
-        if (kind == ServiceIntentions.Description.Name)
-            IntentionSources.Replace(_sources, before?.Entry as ServiceIntentions, after?.Entry as ServiceIntentions, changes);
-        if (kind != ServiceKinds.TerminatingGateway)
-            return;
-        HashSet<string> relinked = [.. LinksOf(before)];
-        relinked.SymmetricExceptWith(LinksOf(after));
-        foreach (string service in relinked)
-            changes.NameChanged(WatchKind.Upstream, service);
+        EntryRecord record = (after ?? before)!;
+        if (record.Kind == ServiceIntentions.Description.Name)
+            _sources.Replace(record.Name, SourcesOf(before), SourcesOf(after), wakes);
+        else if (record.Kind == TerminatingGateway.Description.Name)
+            GatewayLinks.Replace(_terminating, record.Name, before?.Entry, after?.Entry, wakes);
+        else if (record.Kind == IngressGateway.Description.Name)
+            GatewayLinks.Replace(_ingress, record.Name, before?.Entry, after?.Entry, changes: null);
+        else if (ServiceLinks.HasLinks(record.Kind))
+            ServiceLinks.Replace(_links, before?.Entry, after?.Entry, wakes);
+        else if (record.Kind == ExportedServices.Description.Name && wakes is not null)
+            WakeExported(before?.Entry as ExportedServices ?? new(), after?.Entry as ExportedServices ?? new(), wakes);
     }
 
-    private static IEnumerable<string> LinksOf(EntryRecord? gateway) =>
-        ((gateway?.Entry as TerminatingGateway)?.Services ?? []).Select(static service => CatalogKey.Lower(service.Name));
+    private static IReadOnlyList<IntentionSource> SourcesOf(EntryRecord? record) => (record?.Entry as ServiceIntentions)?.Sources ?? [];
+
+    private static void WakeExported(ExportedServices before, ExportedServices after, ChangeSet wakes)
+    {
+        foreach (string name in before.Consumers.Concat(after.Consumers).Select(static consumers => consumers.Key))
+        {
+            if (!before.PeersOf(name).SequenceEqual(after.PeersOf(name)))
+                wakes.NameChanged(WatchKind.Links, name);
+        }
+    }
+
+    private long IndexOf(EntryKind kind) => _kindIndexes.TryGet(CatalogKey.Of(kind.Name), out long index) ? index : 0;
 
     private CommandResult Changed(long index, string kind, string name)
     {

@@ -6,11 +6,20 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.State.ConfigEntries;
 
-/// <summary>The intentions by their local source. Sources are compared exactly, and destinations ignore case. Immutable.</summary>
+/// <summary>The intentions by local source and by id. Sources are compared exactly, and destinations ignore case. Immutable.</summary>
 /// <param name="Destinations">Key: (source, whether calls pass, destination).</param>
-internal sealed record IntentionSources(OrderedIndex<string> Destinations)
+/// <param name="Ids">Those of the deprecated endpoints. Key: (id, destination).</param>
+internal sealed record IntentionSources(OrderedIndex<string> Destinations, OrderedIndex<IntentionEnds> Ids)
 {
-    public static readonly IntentionSources Empty = new(OrderedIndex<string>.Empty);
+    public static readonly IntentionSources Empty = new(OrderedIndex<string>.Empty, OrderedIndex<IntentionEnds>.Empty);
+
+    /// <summary>Finds the intention with an id, or null.</summary>
+    public IntentionEnds? EndsOf(string id)
+    {
+        foreach ((_, IntentionEnds ends) in Ids.Scan(KeyOfId(id, "")))
+            return ends;
+        return null;
+    }
 
     /// <summary>Returns the destinations that a source may call, or may not. Rules for single requests let calls pass.</summary>
     public IEnumerable<string> Of(string source, bool passes)
@@ -27,9 +36,38 @@ internal sealed record IntentionSources(OrderedIndex<string> Destinations)
     /// <summary>The name of the topic that changes with the result of <see cref="Of"/>.</summary>
     public static string TopicOf(string source, bool passes) => CatalogKey.Lower($"{(passes ? "allow" : "deny")}/{source}");
 
-    /// <summary>Updates the index for a new, changed or deleted entry. Only sources with another decision are woken.</summary>
-    public static void Replace(OrderedIndexBatch<string> index, ServiceIntentions? before, ServiceIntentions? after, ChangeSet? changes)
+    /// <summary>An id is compared exactly, as a source is.</summary>
+    public static byte[] KeyOfId(string id, string destination) => KeyOf(id, passes: false, destination);
+
+    // length of the source (4 bytes) | source | passes (1 byte) | destination in lower case
+    public static byte[] KeyOf(string source, bool passes, string destination)
     {
+        byte[] name = Encoding.UTF8.GetBytes(source);
+        byte[] key = [0, 0, 0, 0, .. name, passes ? (byte)1 : (byte)0, .. CatalogKey.Of(destination)];
+        BinaryPrimitives.WriteInt32BigEndian(key, name.Length);
+        return key;
+    }
+}
+
+/// <summary>The names that identify an intention.</summary>
+internal sealed record IntentionEnds(string Source, string Peer, string Destination);
+
+/// <summary>The changes of one apply batch to <see cref="IntentionSources"/>.</summary>
+internal sealed class IntentionSourcesBatch(IntentionSources start)
+{
+    private readonly OrderedIndexBatch<string> _destinations = start.Destinations.Begin();
+    private readonly OrderedIndexBatch<IntentionEnds> _ids = start.Ids.Begin();
+
+    public IntentionSources Commit() => new(_destinations.Commit(), _ids.Commit());
+
+    /// <summary>Replaces some or all sources of a destination. Only sources with another decision are woken.</summary>
+    public void Replace(string destination, IEnumerable<IntentionSource> before, IEnumerable<IntentionSource> after, ChangeSet? changes)
+    {
+        foreach (IntentionSource source in before.Where(HasId))
+            _ids.Remove(IntentionSources.KeyOfId(source.LegacyId, destination));
+        foreach (IntentionSource source in after.Where(HasId))
+            _ids.Set(IntentionSources.KeyOfId(source.LegacyId, destination), new(source.Name, source.Peer, destination));
+
         Dictionary<string, bool> old = DecisionsOf(before);
         foreach ((string source, bool passes) in DecisionsOf(after))
         {
@@ -39,35 +77,28 @@ internal sealed record IntentionSources(OrderedIndex<string> Destinations)
                 continue;
             }
 
-            index.Set(KeyOf(source, passes, after!.Name), after.Name);
-            changes?.NameChanged(WatchKind.IntentionSource, TopicOf(source, passes));
+            _destinations.Set(IntentionSources.KeyOf(source, passes, destination), destination);
+            changes?.NameChanged(WatchKind.IntentionSource, IntentionSources.TopicOf(source, passes));
         }
 
         foreach ((string source, bool passed) in old)
         {
-            index.Remove(KeyOf(source, passed, before!.Name));
-            changes?.NameChanged(WatchKind.IntentionSource, TopicOf(source, passed));
+            _destinations.Remove(IntentionSources.KeyOf(source, passed, destination));
+            changes?.NameChanged(WatchKind.IntentionSource, IntentionSources.TopicOf(source, passed));
         }
     }
 
-    private static Dictionary<string, bool> DecisionsOf(ServiceIntentions? entry)
+    private static bool HasId(IntentionSource source) => source.LegacyId.Length > 0;
+
+    private static Dictionary<string, bool> DecisionsOf(IEnumerable<IntentionSource> sources)
     {
-        var decisions = new Dictionary<string, bool>(entry?.Sources?.Count ?? 0, StringComparer.Ordinal);
-        foreach (IntentionSource source in entry?.Sources ?? [])
+        var decisions = new Dictionary<string, bool>(StringComparer.Ordinal);
+        foreach (IntentionSource source in sources)
         {
             if (source.Peer.Length == 0)
                 decisions.TryAdd(source.Name, source.Permissions is not null || source.Action == "allow");
         }
 
         return decisions;
-    }
-
-    // length of the source (4 bytes) | source | passes (1 byte) | destination in lower case
-    private static byte[] KeyOf(string source, bool passes, string destination)
-    {
-        byte[] name = Encoding.UTF8.GetBytes(source);
-        byte[] key = [0, 0, 0, 0, .. name, passes ? (byte)1 : (byte)0, .. CatalogKey.Of(destination)];
-        BinaryPrimitives.WriteInt32BigEndian(key, name.Length);
-        return key;
     }
 }

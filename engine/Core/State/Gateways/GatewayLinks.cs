@@ -1,64 +1,72 @@
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
-using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.Mvcc;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.State.Gateways;
 
 /// <summary>A gateway that leads to a service.</summary>
 /// <param name="Gateway">Name of the gateway.</param>
+/// <param name="Service">Name of the service, or <c>*</c>.</param>
 /// <param name="Protocol">Protocol of the listener; empty for terminating gateways.</param>
-internal readonly record struct GatewayLink(string Gateway, string Protocol);
+internal sealed record GatewayLink(string Gateway, string Service, string Protocol);
 
-/// <summary>The entries of all gateways of one kind, by the services that they lead to. Made once for each version of the entries. Immutable.</summary>
+/// <summary>The entries of all gateways of one kind, by the services that they lead to. Immutable.</summary>
 internal sealed class GatewayLinks
 {
-    private readonly Dictionary<string, List<GatewayLink>> _byService = new(StringComparer.OrdinalIgnoreCase);
+    public static readonly GatewayLinks Empty = new(OrderedIndex<GatewayLink[]>.Empty, 0);
 
-    private GatewayLinks(long index) => Index = index;
+    public GatewayLinks(OrderedIndex<GatewayLink[]> byService, long index)
+    {
+        (ByService, Index) = (byService, index);
+        ToAll = To(HostNames.Wildcard);
+    }
+
+    /// <summary>The links of each service, sorted by gateway.</summary>
+    public OrderedIndex<GatewayLink[]> ByService { get; }
 
     /// <summary>Log index of the last change of these entries.</summary>
     public long Index { get; }
 
     /// <summary>True if there are no links.</summary>
-    public bool IsEmpty => _byService.Count == 0;
+    public bool IsEmpty => ByService.Count == 0;
 
     /// <summary>Gateways that lead to all services.</summary>
-    public IReadOnlyList<GatewayLink> ToAll => To(HostNames.Wildcard);
+    public IReadOnlyList<GatewayLink> ToAll { get; }
 
     /// <summary>Gateways whose entry names the service.</summary>
-    public IReadOnlyList<GatewayLink> To(string service) => _byService.GetValueOrDefault(service) ?? [];
+    public IReadOnlyList<GatewayLink> To(string service) =>
+        !IsEmpty && ByService.TryGet(CatalogKey.Of(service), out GatewayLink[]? links) ? links : [];
 
-    public static GatewayLinks OfTerminating(EntryTable entries)
+    /// <summary>Follows a new, changed or deleted entry, and wakes the callers of services that gain or lose the gateway.</summary>
+    public static void Replace(
+        OrderedIndexBatch<GatewayLink[]> index, string gateway, ConfigEntry? before, ConfigEntry? after, ChangeSet? changes)
     {
-        var links = new GatewayLinks(entries.IndexOf(TerminatingGateway.Description.Name));
-        foreach (TerminatingGateway gateway in entries.All(TerminatingGateway.Description))
+        (ILookup<string, GatewayLink> old, ILookup<string, GatewayLink> next) = (LinksOf(gateway, before), LinksOf(gateway, after));
+        foreach (string service in old.Concat(next).Select(static links => links.Key).Distinct())
         {
-            foreach (LinkedService service in gateway.Services ?? [])
-                links.Add(service.Name, new GatewayLink(gateway.Name, ""));
+            byte[] key = CatalogKey.Of(service);
+            GatewayLink[] links = [.. (index.TryGet(key, out GatewayLink[]? known) ? known : [])
+                .Where(link => CatalogKey.Lower(link.Gateway) != CatalogKey.Lower(gateway))
+                .Concat(next[service]).OrderBy(static link => CatalogKey.Lower(link.Gateway), StringComparer.Ordinal)];
+            if (links.Length > 0)
+                index.Set(key, links);
+            else
+                index.Remove(key);
+            if (old.Contains(service) != next.Contains(service))
+                changes?.NameChanged(WatchKind.Upstream, service);
         }
-
-        return links;
     }
 
-    public static GatewayLinks OfIngress(EntryTable entries)
+    private static ILookup<string, GatewayLink> LinksOf(string gateway, ConfigEntry? entry)
     {
-        var links = new GatewayLinks(entries.IndexOf(IngressGateway.Description.Name));
-        foreach (IngressGateway gateway in entries.All(IngressGateway.Description))
+        IEnumerable<GatewayLink> links = entry switch
         {
-            foreach (IngressListener listener in gateway.Listeners ?? [])
-            {
-                foreach (IngressService service in listener.Services ?? [])
-                    links.Add(service.Name, new GatewayLink(gateway.Name, listener.Protocol));
-            }
-        }
-
-        return links;
-    }
-
-    private void Add(string service, GatewayLink link)
-    {
-        if (!_byService.TryGetValue(service, out List<GatewayLink>? links))
-            _byService.Add(service, links = []);
-        links.Add(link);
+            TerminatingGateway { Services: { } services } => services.Select(service => new GatewayLink(gateway, service.Name, "")),
+            IngressGateway { Listeners: { } listeners } => listeners.SelectMany(listener =>
+                (listener.Services ?? []).Select(service => new GatewayLink(gateway, service.Name, listener.Protocol))),
+            _ => [],
+        };
+        return links.ToLookup(static link => CatalogKey.Lower(link.Service));
     }
 }

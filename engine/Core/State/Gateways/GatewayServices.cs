@@ -51,6 +51,21 @@ public static class GatewayServices
         ? [.. (bound.Services?.Keys ?? []).Order(StringComparer.Ordinal)]
         : [.. Of(root, gateway).Where(static row => row.GatewayKind == IngressGateway.Description.Name).Select(static row => row.Service).Distinct(StringComparer.OrdinalIgnoreCase)];
 
+    /// <summary>Returns the ingress and API gateways that send requests from outside the mesh to a service.</summary>
+    public static IEnumerable<string> EntrancesTo(StateRoot root, string service)
+    {
+        EntryTable entries = root.ConfigEntries;
+        GatewayLinks links = entries.IngressGateways;
+        bool isBehindWildcard = links.ToAll.Count > 0 && service != ServiceRecord.OfServers
+            && root.Catalog.Service(service).Instances.Length > 0 && root.Catalog.EndpointsOf(service).Instances.Length > 0;
+        string protocol = ChainCompiler.ProtocolOf(entries, service);
+        return links.To(service).Concat(links.ToAll.Where(link => isBehindWildcard && link.Protocol == protocol))
+            .Select(static link => link.Gateway).Where(gateway => entries.Find(BoundApiGateway.Description, gateway) is null)
+            .Concat(entries.All(BoundApiGateway.Description)
+                .Where(bound => bound.Services?.Keys.Contains(service, StringComparer.OrdinalIgnoreCase) == true)
+                .Select(static bound => bound.Name));
+    }
+
     /// <summary>The services that have fixed addresses in place of instances.</summary>
     internal static IEnumerable<string> Destinations(IConfigEntries entries) =>
         entries.All(ServiceDefaults.Description).Where(static entry => entry.Destination is not null).Select(static entry => entry.Name);

@@ -136,6 +136,9 @@ public sealed class Growth
             case CommandKind.ConfigEntrySet when isOfClient:
                 Entry(SetEntry.Read(ref from).Record);
                 break;
+            case CommandKind.IntentionSet:
+                Intention(SetIntention.Read(ref from));
+                break;
             case CommandKind.PeeringSet when _root.Peerings.Find(SetPeering.Read(ref from).Peering.Name) is null:
                 Add(StateLimit.Peerings, _root.Peerings.Count);
                 break;
@@ -263,7 +266,7 @@ public sealed class Growth
         if (stored is null)
             Add(StateLimit.ConfigEntries, entries.ByKey.Count);
         else
-            Resize(stored.Document.Length, record.Document.Length);
+            Resize(stored.DocumentLength, record.Document.Length);
 
         // A short document is not parsed, and few entries are not searched.
         bool isLong = record.Document.Length / LeastSourceBytes > _limits[StateLimit.Intentions];
@@ -278,6 +281,16 @@ public sealed class Growth
             int routes = entries.All(http).Concat(entries.All(tcp)).Count(route => GatewaysOf(route.Entry).Contains(gateway, names));
             Holds(StateLimit.Routes, routes, routes + 1);
         }
+    }
+
+    private void Intention(SetIntention change)
+    {
+        if (change.Text.IsEmpty || _root.ConfigEntries.Find(ServiceIntentions.Description.Name, change.Destination) is not { } stored)
+            return;
+        int replacedBytes = change.StoredText(_root.ConfigEntries).Length;
+        Resize(stored.DocumentLength, stored.DocumentLength + change.Text.Length - replacedBytes);
+        if (replacedBytes == 0)
+            Holds(StateLimit.Intentions, SourcesOf(stored), SourcesOf(stored) + 1);
     }
 
     private void Add(StateLimit limit, int stored, MemoryNeed need = MemoryNeed.Ordinary)
