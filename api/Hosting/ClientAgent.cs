@@ -39,7 +39,11 @@ internal sealed class ClientAgent : IDatacenter
         _servers = new ServerRouter(pools.Servers, calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter);
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
-        Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled) { OnWritten = NoteWrite };
+        Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
+        {
+            OnWritten = NoteWrite,
+            Directory = pools.Servers,
+        };
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
         _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync) : null;
         _callers = _tokens is not null ? new AgentCallers(_tokens, context.Tokens, context.Config.NodeName) : null;

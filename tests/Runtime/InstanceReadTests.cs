@@ -39,6 +39,16 @@ public sealed class InstanceReadTests
         Assert.Equal(CheckStatus.Warning, (await wait).View!.Checks[0].Status);
     }
 
+    [Theory]
+    [InlineData(null, "016e0200")]
+    [InlineData("", "016e020000")]
+    [InlineData("a", "016e02000161")]
+    public void A_request_names_its_instance_behind_what_older_servers_read(string? id, string bytes)
+    {
+        Assert.Equal(bytes, Convert.ToHexStringLower(NodeReadingCodec.EncodeRequest("n", 1, TimeSpan.Zero, id)));
+        Assert.Equal(("n", 1, TimeSpan.Zero, id), NodeReadingCodec.DecodeRequest(Convert.FromHexString(bytes)));
+    }
+
     private static async Task<ServerCatalogAccess> FillAsync(TestServer server)
     {
         var catalog = new ServerCatalogAccess(server.Runtime);

@@ -154,8 +154,10 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
 
     private async ValueTask<ReadOnlyMemory<byte>> ReadNodeAsync(TokenCall call, CancellationToken cancellation)
     {
-        (string node, long afterIndex, TimeSpan limit) = NodeReadingCodec.DecodeRequest(call.Request.Span);
-        return NodeReadingCodec.Encode(await _catalog.ReadNodeAsync(node, afterIndex, limit, call.Token, cancellation).ConfigureAwait(false));
+        (string node, long afterIndex, TimeSpan limit, string? serviceId) = NodeReadingCodec.DecodeRequest(call.Request.Span);
+        return NodeReadingCodec.Encode(serviceId is null
+            ? await _catalog.ReadNodeAsync(node, afterIndex, limit, call.Token, cancellation).ConfigureAwait(false)
+            : await _catalog.ReadInstanceAsync(node, serviceId, afterIndex, limit, call.Token, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Registers or deregisters. For all other writes, client agents use the HTTP API.</summary>

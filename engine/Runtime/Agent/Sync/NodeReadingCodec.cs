@@ -12,22 +12,27 @@ internal static class NodeReadingCodec
     /// <summary>Longest wait that an agent may ask for.</summary>
     private static readonly TimeSpan s_maxLimit = TimeSpan.FromMinutes(11);
 
-    public static byte[] EncodeRequest(string node, long afterIndex, TimeSpan limit)
+    /// <summary>Servers of 0.1.0 refuse a request with a service id.</summary>
+    public static byte[] EncodeRequest(string node, long afterIndex, TimeSpan limit, string? serviceId = null)
     {
         var bytes = new ArrayBufferWriter<byte>(64);
         var writer = new FieldWriter(bytes);
         writer.Text(node);
         writer.Int(afterIndex);
         writer.Int((long)limit.TotalMilliseconds);
+        if (serviceId is not null)
+            writer.Text(serviceId);
         return bytes.WrittenSpan.ToArray();
     }
 
-    public static (string Node, long AfterIndex, TimeSpan Limit) DecodeRequest(ReadOnlySpan<byte> request)
+    public static (string Node, long AfterIndex, TimeSpan Limit, string? ServiceId) DecodeRequest(ReadOnlySpan<byte> request)
     {
         var reader = new FieldReader(request);
-        var decoded = (reader.Text(), reader.Int(), TimeSpan.FromMilliseconds(Math.Clamp(reader.Int(), 0, (long)s_maxLimit.TotalMilliseconds)));
+        (string node, long afterIndex) = (reader.Text(), reader.Int());
+        var limit = TimeSpan.FromMilliseconds(Math.Clamp(reader.Int(), 0, (long)s_maxLimit.TotalMilliseconds));
+        string? serviceId = reader.AtEnd ? null : reader.Text();
         reader.End();
-        return decoded;
+        return (node, afterIndex, limit, serviceId);
     }
 
     public static byte[] Encode(in NodeReading reading)

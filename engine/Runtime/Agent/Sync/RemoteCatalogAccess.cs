@@ -1,3 +1,4 @@
+using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -16,13 +17,21 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     /// <summary>Called when a server has answered a write. Optional.</summary>
     public Action? OnWritten { get; init; }
 
+    /// <summary>Tells whether all servers can read a single instance. Without it, whole nodes are read.</summary>
+    public ServerDirectory? Directory { get; init; }
+
+    private bool ReadsInstances => Directory?.All is { Count: > 0 } all
+        && all.All(static server => server.Status == MemberStatus.Left || server.FeatureLevel >= FeatureLevel.SingleIntentions);
+
     /// <inheritdoc/>
-    public async ValueTask<NodeReading> ReadNodeAsync(string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation)
-    {
-        byte[] request = NodeReadingCodec.EncodeRequest(node, afterIndex, limit);
-        ReadOnlyMemory<byte> answer = await AskAsync(ServerMethod.ReadNode, request, limit, token, cancellation).ConfigureAwait(false);
-        return NodeReadingCodec.Decode(answer.Span);
-    }
+    public ValueTask<NodeReading> ReadNodeAsync(
+        string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
+        ReadAsync(NodeReadingCodec.EncodeRequest(node, afterIndex, limit), limit, token, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask<NodeReading> ReadInstanceAsync(
+        string node, string serviceId, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
+        ReadAsync(NodeReadingCodec.EncodeRequest(node, afterIndex, limit, ReadsInstances ? serviceId : null), limit, token, cancellation);
 
     /// <inheritdoc/>
     public async ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
@@ -37,6 +46,9 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
     }
+
+    private async ValueTask<NodeReading> ReadAsync(byte[] request, TimeSpan limit, string token, CancellationToken cancellation) =>
+        NodeReadingCodec.Decode((await AskAsync(ServerMethod.ReadNode, request, limit, token, cancellation).ConfigureAwait(false)).Span);
 
     /// <summary>Registering or deregistering twice is the same as once: it may be sent again whatever became of it.</summary>
     private async ValueTask<string?> WriteAsync(CommandBuffer command, string token, CancellationToken cancellation)
