@@ -36,12 +36,15 @@ internal sealed class ClientAgent : IDatacenter
         Pools = pools;
         IRpcClient calls = NodeCalls.Open(context, NodeCalls.IdentityOf(context.Config, static () => ""), certificates);
         int seed = context.Config.NodeId.GetHashCode(StringComparison.Ordinal);
-        _servers = new ServerRouter(pools.Servers, calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter);
+        _servers = new ServerRouter(pools.Servers, calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter)
+        {
+            Log = context.LogOf("agent.client"),
+        };
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
-            OnWritten = NoteWrite,
+            OnWritten = () => _views?.NoteWrite(isLocal: true),
             Directory = pools.Servers,
         };
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
@@ -136,9 +139,7 @@ internal sealed class ClientAgent : IDatacenter
         ReadOnlyMemory<byte> answer =
             await _servers.AskAsync(ServerMethod.Http, request, isRead, wait, _context.CallTimeout, cancellation).ConfigureAwait(false);
         if (!isRead)
-            NoteWrite();
+            _views?.NoteWrite();
         return answer;
     }
-
-    private void NoteWrite() => _views?.NoteWrite();
 }

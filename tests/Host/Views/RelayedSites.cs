@@ -32,8 +32,8 @@ public sealed class RelayedSites : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await (_near?.DisposeAsync() ?? default);
-        await (_far?.DisposeAsync() ?? default);
+        foreach (AgentCluster cluster in new[] { _near, _far }.OfType<AgentCluster>())
+            await cluster.DisposeAsync();
     }
 
     /// <summary>Returns a metric of an agent; 0 if it has none of the name.</summary>
