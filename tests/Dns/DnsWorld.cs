@@ -21,19 +21,20 @@ namespace Praetor.Tests.Dns;
 internal sealed class DnsWorld
 {
     private readonly StateMachine _machine = new(new MemoryRecordHeap());
-    private readonly Responder _responder;
     private long _index;
 
     public DnsWorld(DnsOptions? options = null, string altDomain = "", string domain = "consul", ulong seed = 1, RuledCallers? callers = null, ILogger? log = null)
     {
         Callers = callers;
         Backend = new DnsBackend(new DnsZone(domain, altDomain, "dc1", options?.WanAddressesOutside ?? ""), "n1", State(), options ?? new DnsOptions(), Time, log ?? NullLogger.Instance) { Token = () => Token };
-        _responder = new Responder(Backend, seed);
+        Responder = new Responder(Backend, seed);
     }
 
     public ManualTime Time { get; } = new();
 
     public DnsBackend Backend { get; }
+
+    public Responder Responder { get; }
 
     public bool HasLeader { get; set; } = true;
 
@@ -135,7 +136,7 @@ internal sealed class DnsWorld
     public byte[] AskRaw(ReadOnlySpan<byte> packet, DnsTransport transport = DnsTransport.Udp)
     {
         byte[] reply = new byte[DnsLimits.MessageBytes];
-        return reply[.._responder.Answer(packet, new DnsClientInfo(transport, Client), reply)];
+        return reply[..Responder.Answer(packet, new DnsClientInfo(transport, Client), reply)];
     }
 
     private static NodeRecord NodeOf(string name, string address, string id, (string Key, string Value)[]? meta, (string Tag, string Address)[]? tagged) => new()

@@ -1,4 +1,5 @@
 using Praetor.Api.Dns;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Dns;
 
@@ -21,6 +22,21 @@ public class NodeAnswerTests
         Assert.Equal(["n1.node.consul. 12 A 10.0.0.1"], reply.Answers.Select(r => r.ToString()));
         Assert.Equal(["n1.node.consul. 12 TXT \"rack=r1\"", "n1.node.consul. 12 TXT \"zone=z\""], reply.Additional.Select(r => r.ToString()));
         Assert.Empty(reply.Authority);
+    }
+
+    [Fact]
+    public void A_responder_that_has_emptied_its_caches_keeps_no_record_in_memory()
+    {
+        const int Large = 1_000_000;
+        _world.Node("large", "10.0.0.9", meta: [("text", new string('a', Large))]).Service("large", "web");
+        _world.Ask("web.service.consul");
+        _world.Ask("n1.node.consul");
+        Assert.InRange(ReachableBytes.Of(_world.Responder), Large, long.MaxValue);
+
+        _world.Responder.ForgetState();
+
+        Assert.InRange(ReachableBytes.Of(_world.Responder), 0, Large);
+        Assert.Equal(["10.0.0.9"], _world.Ask("web.service.consul").AnswerData);
     }
 
     [Fact]

@@ -1,8 +1,10 @@
 using System.Text;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Storage.Heap;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.State;
 
@@ -70,6 +72,17 @@ public sealed class KvHistoryTests
         epochs.Add(new KvEpoch(state.Root, state.Changes.KvChanges));
 
         Assert.Equal(5001, new KvHistory(epochs).Oldest);
+    }
+
+    [Fact]
+    public void The_history_keeps_no_old_catalog_in_memory()
+    {
+        var batch = new CatalogBatch(CatalogTables.Empty, new ChangeSet());
+        batch.RestoreNode(new NodeRecord { Name = "n", Address = new string('a', 100_000) }, 1);
+
+        var epoch = new KvEpoch(StateRoot.Empty with { Catalog = batch.Commit() }, []);
+
+        Assert.InRange(ReachableBytes.Of(epoch), 1, 100_000);
     }
 
     private static ReadOnlyMemory<byte> Command(Random random, string key, long index, SortedDictionary<string, long> model)

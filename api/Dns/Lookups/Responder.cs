@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
@@ -38,16 +39,22 @@ public sealed class Responder
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
+    /// <summary>The caches keep a whole state in memory, also what was deleted since. An idle responder would do so for ever.</summary>
+    private static readonly TimeSpan s_cacheTime = TimeSpan.FromSeconds(10);
+
     private static readonly Authorizer s_noRights = new([], allowsByDefault: false);
 
     private readonly DnsBackend _backend;
-    private readonly CatalogLookup _catalog;
-    private readonly AuthorityLookup _authority;
-    private readonly ReverseLookup _reverse;
+    private readonly Shuffler _shuffler;
     private readonly ReplyEncoder _encoder = new();
     private readonly Reply _reply = new();
     private readonly Question _question = new();
+    private readonly Lock _gate = new();
+    private CatalogLookup _catalog;
+    private AuthorityLookup _authority;
+    private ReverseLookup _reverse;
     private LookupScope? _scope;
+    private bool _keepsState;
     private int _missing;
     private bool _isLastKnown;
 
@@ -57,10 +64,8 @@ public sealed class Responder
     public Responder(DnsBackend backend, ulong seed)
     {
         _backend = backend;
-        Shuffler shuffler = new(seed);
-        _catalog = new CatalogLookup(backend, shuffler);
-        _authority = new AuthorityLookup(backend.Zone, _catalog.Hosts, shuffler, backend.Time, backend.Logger);
-        _reverse = new ReverseLookup(backend.Zone);
+        _shuffler = new Shuffler(seed);
+        CreateLookups();
     }
 
     /// <summary>Hosts that the last answer needed: wire format, lower case.</summary>
@@ -118,7 +123,12 @@ public sealed class Responder
         _scope?.FailedQuery = null;
         try
         {
-            Fill(request, asker, settings, gathered);
+            lock (_gate)
+            {
+                if (!_keepsState)
+                    _ = ForgetLaterAsync();
+                Fill(request, asker, settings, gathered);
+            }
         }
 #pragma warning disable CA1031 // A packet must never stop the loop. The exception is logged and reported to the client.
         catch (Exception fault)
@@ -227,6 +237,33 @@ public sealed class Responder
         _reply.EchoesEdns = false;
         length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, transport, reply);
         return true;
+    }
+
+    /// <summary>Empties the caches. Any thread.</summary>
+    internal void ForgetState()
+    {
+        lock (_gate)
+        {
+            CreateLookups();
+            _scope?.See(StateRoot.Empty, Authorizer.Everything);
+            _keepsState = false;
+        }
+    }
+
+    /// <summary>No answer depends on it, so it runs in real time, whatever clock the agent has.</summary>
+    private async Task ForgetLaterAsync()
+    {
+        _keepsState = true;
+        await Task.Delay(s_cacheTime, TimeProvider.System).ConfigureAwait(false);
+        ForgetState();
+    }
+
+    [MemberNotNull(nameof(_catalog), nameof(_authority), nameof(_reverse))]
+    private void CreateLookups()
+    {
+        _catalog = new CatalogLookup(_backend, _shuffler);
+        _authority = new AuthorityLookup(_backend.Zone, _catalog.Hosts, _shuffler, _backend.Time, _backend.Logger);
+        _reverse = new ReverseLookup(_backend.Zone);
     }
 
     private void Fill(in DnsRequest request, in DnsClientInfo asker, AnswerSettings settings, in ResolvedInputs gathered)

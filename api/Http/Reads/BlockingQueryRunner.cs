@@ -36,7 +36,7 @@ internal static class BlockingQueryRunner
         if (query.KeepsRights)
             return await ReadAsync(request, query, options).ConfigureAwait(false);
         // Requests without a token are those of the anonymous one, which is never deleted.
-        WatchableQuery read = request.Token.Length == 0 ? query : new TokenBoundRead(query, request.Caller, request.State.Root);
+        WatchableQuery read = request.Token.Length == 0 ? query : new TokenBoundRead(query, request.Caller, request.State.Root.Acl);
         StateRoot root = await ReadAsync(request, read, options).ConfigureAwait(false);
         request.Caller = await callers.ResolveAsync(request.Token, request.Aborted).ConfigureAwait(false);
         return root;
@@ -71,17 +71,18 @@ internal static class BlockingQueryRunner
         using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
         while (true)
         {
+            // Not used after an await, or each wait would keep a whole old state in memory.
             StateRoot root = state.Root;
             bool missing = query.IsMissing(root);
             if (query.IndexOf(root) > options.Index && !(missing && wasMissing) && content?.Equals(query.ContentOf(root)) != true)
                 return root;
             wasMissing = missing;
+            if (services.Time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
+                continue;
             // A view may have lost its stream before this wait was registered.
             if (options.Consistency == ReadConsistency.Default && state.NeedsConfirmation(options.Consistency))
                 await state.ReadAsync(options.Consistency, aborted).ConfigureAwait(false);
             TimeSpan remaining = limit - services.Time.GetElapsedTime(started);
-            if (remaining > TimeSpan.Zero && watched.Renew(state.Watches, query, root))
-                continue;
             WakeReason reason = remaining > TimeSpan.Zero
                 ? await watched.WaitAsync(remaining, aborted).ConfigureAwait(false)
                 : WakeReason.TimedOut;

@@ -7,10 +7,11 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>A read whose wait also ends when the caller's token is deleted (acl 7).</summary>
 /// <param name="read">The read.</param>
 /// <param name="caller">Who waits.</param>
-/// <param name="begun">The state when the caller's rights were resolved.</param>
-internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, StateRoot begun) : WatchableQuery
+/// <param name="begun">The tables when the caller's rights were resolved. They are not kept.</param>
+internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, AclTables begun) : WatchableQuery
 {
-    private readonly AclToken? _token = begun.Acl.FindToken(caller.AccessorId);
+    private readonly AclToken? _token = begun.FindToken(caller.AccessorId);
+    private readonly (long Policies, long Roles) _indexes = (begun.Policies.Index, begun.Roles.Index);
 
     /// <summary>Whether any change of the caller's rights ends the wait, not only the token's end.</summary>
     public bool FollowsRights { get; init; }
@@ -34,7 +35,7 @@ internal sealed class TokenBoundRead(WatchableQuery read, Caller caller, StateRo
     {
         AclToken? token = tables.FindToken(caller.AccessorId);
         return FollowsRights
-            ? token?.ModifyIndex != _token?.ModifyIndex || tables.Policies.Index != begun.Acl.Policies.Index || tables.Roles.Index != begun.Acl.Roles.Index
+            ? token?.ModifyIndex != _token?.ModifyIndex || (tables.Policies.Index, tables.Roles.Index) != _indexes
             : _token is not null && token is null;
     }
 }

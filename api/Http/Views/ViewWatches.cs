@@ -83,7 +83,8 @@ internal sealed class ViewWatches(ViewFollower views, ViewAnswers answers, Route
                 await events.StartAsync().ConfigureAwait(false);
             }
 
-            await loop.RunAsync(root).ConfigureAwait(false);
+            await loop.BeginAsync(root).ConfigureAwait(false);
+            await loop.RunAsync().ConfigureAwait(false);
         }
         catch (ViewUnavailableException)
         {

@@ -36,18 +36,26 @@ public static class WatchEndpoints
             return;
         }
 
-        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
-        await target.AuthorizeAsync(request, root).ConfigureAwait(false);
         using var events = new WatchEvents(request);
-        await events.StartAsync().ConfigureAwait(false);
+        var loop = new WatchLoop(events, target) { Last = last, Callers = request.Services.Callers };
         try
         {
-            await new WatchLoop(events, target) { Last = last, Callers = request.Services.Callers }.RunAsync(root).ConfigureAwait(false);
+            await BeginAsync(events, target, loop).ConfigureAwait(false);
+            await loop.RunAsync().ConfigureAwait(false);
         }
-        catch (PermissionDeniedException)
+        catch (PermissionDeniedException) when (request.HasResponseStarted)
         {
             // The token has gone, or has lost the right to watch this. The next connection gets the refusal.
         }
+    }
+
+    /// <summary>A method of its own, so that a stream does not keep its first state in memory.</summary>
+    private static async ValueTask BeginAsync(WatchEvents events, WatchTarget target, WatchLoop loop)
+    {
+        StateRoot root = await events.Request.ReadStateAsync().ConfigureAwait(false);
+        await target.AuthorizeAsync(events.Request, root).ConfigureAwait(false);
+        await events.StartAsync().ConfigureAwait(false);
+        await loop.BeginAsync(root).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -13,6 +13,8 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
     /// <summary>Silence after which a comment is sent, so that both ends and all proxies know that the connection is alive.</summary>
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(15);
 
+    private WatchableQuery _awaited = target.Read;
+
     /// <summary>The index up to which the client knows everything; null before the first event.</summary>
     public long? Last { get; set; }
 
@@ -25,25 +27,34 @@ internal sealed class WatchLoop(WatchEvents events, WatchTarget target)
     /// </summary>
     public Func<long, long, ValueTask<long?>>? SendChanges { get; set; }
 
-    /// <summary>Sends the state, or what came after <see cref="Last"/>; then each change until the client disconnects.</summary>
-    /// <exception cref="PermissionDeniedException">The token is deleted, or has lost the right to watch this.</exception>
-    public async Task RunAsync(StateRoot root)
+    /// <summary>Sends the state, unless the client has an index.</summary>
+    public async ValueTask BeginAsync(StateRoot root)
     {
-        ApiRequest request = events.Request;
-        long last = Last ?? await SendStateAsync(root, "state").ConfigureAwait(false);
-        while (!events.HasEnded)
-        {
-            Last = last;
-            WatchableQuery read =
-                Callers is null ? target.Read : new TokenBoundRead(target.Read, request.Caller, root) { FollowsRights = true };
-            QueryOptions options = request.ReadOptions with { Index = last, Wait = s_heartbeat };
-            root = await BlockingQueryRunner.WaitAsync(request, read, options, wasMissing: false).ConfigureAwait(false);
-            bool hasOtherRights = await HaveRightsChangedAsync().ConfigureAwait(false);
-            long? reached = hasOtherRights ? null : await SendNewsAsync(root, last).ConfigureAwait(false);
-            // What lies between is no longer kept, or was replaced: the client must begin anew.
-            last = reached ?? await SendStateAsync(root, "resync").ConfigureAwait(false);
-        }
+        Last ??= await SendStateAsync(root, "state").ConfigureAwait(false);
+        _awaited = AwaitedAfter(root);
     }
+
+    /// <summary>Then sends each change until the client disconnects. While it waits, it keeps no state in memory.</summary>
+    /// <exception cref="PermissionDeniedException">The token is deleted, or has lost the right to watch this.</exception>
+    public async Task RunAsync()
+    {
+        while (!events.HasEnded)
+            await SendNextAsync(Last!.Value).ConfigureAwait(false);
+    }
+
+    private async ValueTask SendNextAsync(long last)
+    {
+        QueryOptions options = events.Request.ReadOptions with { Index = last, Wait = s_heartbeat };
+        StateRoot root = await BlockingQueryRunner.WaitAsync(events.Request, _awaited, options, wasMissing: false).ConfigureAwait(false);
+        bool hasOtherRights = await HaveRightsChangedAsync().ConfigureAwait(false);
+        long? reached = hasOtherRights ? null : await SendNewsAsync(root, last).ConfigureAwait(false);
+        // What lies between is no longer kept, or was replaced: the client must begin anew.
+        Last = reached ?? await SendStateAsync(root, "resync").ConfigureAwait(false);
+        _awaited = AwaitedAfter(root);
+    }
+
+    private WatchableQuery AwaitedAfter(StateRoot root) =>
+        Callers is null ? target.Read : new TokenBoundRead(target.Read, events.Request.Caller, root.Acl) { FollowsRights = true };
 
     private async ValueTask<long> SendStateAsync(StateRoot root, string kind)
     {

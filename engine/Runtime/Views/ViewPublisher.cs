@@ -165,11 +165,11 @@ public sealed class ViewPublisher
             arrival.Answer.SetException(new ServerErrorException((byte)ServerError.NotLeader, "the server does not publish"));
     }
 
+    /// <summary>Also without agents: the publisher keeps the state of its last turn in memory, and its snapshots.</summary>
     private void OnTick()
     {
         _isTickDue = true;
-        if (_agents > 0)
-            _work.Raise();
+        _work.Raise();
     }
 
     /// <summary>Answers some agents, and takes all cheap calls and one with snapshots. True if there may be more to do.</summary>

@@ -14,12 +14,18 @@ public readonly record struct KvPurge(byte[] Key, bool IsPrefix, long Index)
     internal bool Hides(ReadOnlySpan<byte> key, long index) => index < Index && (IsPrefix ? key.StartsWith(Key) : key.SequenceEqual(Key));
 }
 
-/// <summary>A root, and the KV writes since the previous one.</summary>
-/// <param name="Root">The root.</param>
-/// <param name="Changes">The writes, in order; null if unknown, in which case older roots cannot be used.</param>
-public sealed record KvEpoch(StateRoot Root, IReadOnlyList<KvChange>? Changes)
+/// <summary>The keys of a root, and the writes since the previous one. It keeps no other table, so their deletes free memory.</summary>
+/// <param name="root">The root.</param>
+/// <param name="changes">The writes, in order; null if unknown, in which case older roots cannot be used.</param>
+public sealed class KvEpoch(StateRoot root, IReadOnlyList<KvChange>? changes)
 {
-    /// <summary>The purges among them.</summary>
+    internal long Index { get; } = root.ClientIndex;
+
+    internal KvTable Kv { get; } = root.Kv;
+
+    internal IReadOnlyList<KvChange>? Changes => changes;
+
+    /// <summary>The purges among the writes.</summary>
     public IReadOnlyList<KvPurge> Purges { get; init; } = [];
 }
 
@@ -45,10 +51,10 @@ public sealed class KvHistory
     }
 
     /// <summary>The oldest available index.</summary>
-    public long Oldest => _epochs[0].Root.ClientIndex;
+    public long Oldest => _epochs[0].Index;
 
     /// <summary>The newest available index.</summary>
-    public long Newest => _epochs[^1].Root.ClientIndex;
+    public long Newest => _epochs[^1].Index;
 
     /// <summary>True if an index is available.</summary>
     public bool Holds(long index) => index >= Oldest && index <= Newest;
@@ -56,8 +62,8 @@ public sealed class KvHistory
     /// <summary>Finds a key at an available index; false if it did not exist.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, long index, [NotNullWhen(true)] out KvEntry? entry)
     {
-        (StateRoot root, IReadOnlyList<KvChange> after) = At(index);
-        root.Kv.TryGet(key, out entry);
+        (KvTable keys, IReadOnlyList<KvChange> after) = At(index);
+        keys.TryGet(key, out entry);
         foreach (KvChange change in after)
         {
             if (key.SequenceEqual(change.Key))
@@ -75,7 +81,7 @@ public sealed class KvHistory
 
     private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, KvEntry>> ScanAll(byte[] prefix, byte[] from, long index)
     {
-        (StateRoot root, IReadOnlyList<KvChange> after) = At(index);
+        (KvTable keys, IReadOnlyList<KvChange> after) = At(index);
         var changed = new SortedDictionary<byte[], KvEntry?>(ByteOrder.Instance);
         foreach (KvChange change in after)
         {
@@ -85,7 +91,7 @@ public sealed class KvHistory
 
         using IEnumerator<KeyValuePair<byte[], KvEntry?>> next = changed.GetEnumerator();
         bool more = next.MoveNext();
-        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> kept in root.Kv.ScanFrom(prefix, from))
+        foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> kept in keys.ScanFrom(prefix, from))
         {
             int order = 1;
             for (; more && (order = next.Current.Key.AsSpan().SequenceCompareTo(kept.Key.Span)) < 0; more = next.MoveNext())
@@ -111,7 +117,7 @@ public sealed class KvHistory
     {
         foreach (KvEpoch epoch in _epochs.Skip(1))
         {
-            if (epoch.Root.ClientIndex <= index)
+            if (epoch.Index <= index)
                 continue;
             foreach (KvChange change in epoch.Changes!)
             {
@@ -132,15 +138,15 @@ public sealed class KvHistory
         return false;
     }
 
-    /// <summary>Returns the newest root up to an index, and the writes between that root and the index.</summary>
-    private (StateRoot Root, IReadOnlyList<KvChange> After) At(long index)
+    /// <summary>Returns the keys of the newest root up to an index, and the writes between that root and the index.</summary>
+    private (KvTable Keys, IReadOnlyList<KvChange> After) At(long index)
     {
         int low = 0;
         int high = _epochs.Count - 1;
         while (low < high)
         {
             int middle = (low + high + 1) / 2;
-            if (_epochs[middle].Root.ClientIndex <= index)
+            if (_epochs[middle].Index <= index)
                 low = middle;
             else
                 high = middle - 1;
@@ -149,7 +155,7 @@ public sealed class KvHistory
         var after = new List<KvChange>();
         for (int i = 0; low + 1 < _epochs.Count && i < _epochs[low + 1].Changes!.Count && _epochs[low + 1].Changes![i].Index <= index; i++)
             after.Add(_epochs[low + 1].Changes![i]);
-        return (_epochs[low].Root, after);
+        return (_epochs[low].Kv, after);
     }
 
     private sealed class ByteOrder : IComparer<byte[]>
