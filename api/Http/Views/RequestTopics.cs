@@ -39,7 +39,7 @@ internal static class RequestTopics
         "/v1/health/checks/" => new(Service, ["node-meta", "filter"]),
         "/v1/health/connect/" => new(Endpoints, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
         "/v1/health/ingress/" => new(Ingress, ["passing", "tag", "node-meta", "filter"], IsCacheable: true),
-        "/v1/catalog/connect/" => new(Endpoints, ["tag", "node-meta", "filter"], IsCacheable: true),
+        "/v1/catalog/connect/" => new(EndpointsInCatalog, ["tag", "node-meta", "filter"], IsCacheable: true),
         "/v1/catalog/nodes" => new(static _ => new ViewTopic(ViewKind.Nodes, ""), ["node-meta"]),
         "/v1/catalog/services" => new(static _ => new ViewTopic(ViewKind.ServiceTags, ""), [], IsCacheable: true),
         "/v1/health/node/" => new(static request => Named(ViewKind.NodeChecks, request), ["filter"]),
@@ -56,6 +56,10 @@ internal static class RequestTopics
     private static ViewTopic? Service(ApiRequest request) => Named(ViewKind.Service, request);
 
     private static ViewTopic? Endpoints(ApiRequest request) => InMesh(ViewKind.Endpoints, request);
+
+    /// <summary>Rights depend on the spelling, and a view knows its hidden rows only for the name in lower case.</summary>
+    private static ViewTopic? EndpointsInCatalog(ApiRequest request) =>
+        request.Tail.AsSpan().ContainsAnyInRange('A', 'Z') ? null : Endpoints(request);
 
     /// <summary>With a tag this is health/service (http-agent 6).</summary>
     private static ViewTopic? Ingress(ApiRequest request) =>

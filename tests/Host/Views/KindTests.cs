@@ -114,6 +114,19 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
     }
 
     [Fact]
+    public async Task A_spelling_that_the_token_may_not_read_has_no_hidden_rows()
+    {
+        string token = (await Cluster.TokenAsync("""service "k12" { policy = "read" }""")).Secret;
+        await Cluster.PutAsync(Register, Json(
+            "{'Node':'k12','Address':'h','Service':{'Service':'p','Kind':'connect-proxy','Port':1,"
+            + "'Proxy':{'DestinationServiceName':'k12'}}}"));
+        await Cluster.FollowAsync("/v1/catalog/connect/k12", token);
+
+        await AssertSameAsync("/v1/catalog/connect/K12", token);
+        await AssertSameAsync("/v1/health/connect/K12", token);
+    }
+
+    [Fact]
     public async Task A_node_is_found_by_a_prefix_of_its_id_every_time()
     {
         await Cluster.PutAsync(Register, Json("{'Node':'k10','Address':'h','ID':'abcdef01-2345-0000-0000-000000000000'}"));
