@@ -1,6 +1,7 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Limits;
@@ -53,6 +54,20 @@ public sealed class WriteAdmissionTests
         Assert.Null(await RefusalAsync((StateHarness.Node("n") with { Checks = [failed] }).Encode()));
         Assert.Null(await RefusalAsync(new DestroySession("s").Encode()));
         Assert.Null(await RefusalAsync(new ReapTombstones(1).Encode()));
+    }
+
+    [Theory]
+    [InlineData(80, false)]
+    [InlineData(89, true)]
+    public async Task A_prefix_whose_delete_would_exhaust_the_heap_can_only_be_deleted_in_parts(int live, bool isRefused)
+    {
+        for (int i = 0; i < 1000; i++)
+            _state.Put($"a/{i}/{new string('k', 2000)}", "1");
+        _heap.Fill(used: 95, live);
+
+        Assert.Equal(isRefused, await RefusalAsync(new DeleteTree("a/"u8).Encode()) is not null);
+        Assert.Equal(isRefused, await RefusalAsync(new PurgeKeys("a/"u8, isPrefix: true).Encode()) is not null);
+        Assert.Null(await RefusalAsync(new DeleteTree("a/1"u8).Encode()));
     }
 
     [Theory]

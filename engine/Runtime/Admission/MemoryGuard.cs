@@ -46,6 +46,18 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
 
+    /// <summary>False for a delete that is small, or that fits beside all garbage.</summary>
+    public bool MayLackRoom(long deletingBytes) => deletingBytes > heap.LimitBytes / 100 && heap.UsedBytes >= MarkBefore(deletingBytes);
+
+    /// <summary>Returns why a large delete is refused, or null. One that does not fit would end every server that applies it.</summary>
+    public async ValueTask<string?> DeleteRefusalAsync(long deletingBytes) =>
+        await LiveBytesAsync(MarkBefore(deletingBytes), isUrgent: true).ConfigureAwait(false) < MarkBefore(deletingBytes)
+            ? null
+            : "the server is low on memory for so many deletes at once; delete longer prefixes first (limits.state.memory_percent)";
+
+    /// <summary>A tenth stays free for the collector and for other requests.</summary>
+    private long MarkBefore(long deletingBytes) => (heap.LimitBytes / 10 * 9) - deletingBytes;
+
     /// <summary>The reserve is a third of what lies above the setting.</summary>
     private long MarkOf(MemoryNeed need, int percent)
     {

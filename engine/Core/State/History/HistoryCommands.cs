@@ -29,6 +29,10 @@ public readonly ref struct PurgeKeys(ReadOnlySpan<byte> key, bool isPrefix) : IC
 {
     private readonly ReadOnlySpan<byte> _key = key;
 
+    internal ReadOnlySpan<byte> Key => _key;
+
+    internal bool IsPrefix => isPrefix;
+
     public static CommandKind Kind => CommandKind.KvPurge;
 
     public static int Level => FeatureLevel.History;

@@ -165,6 +165,8 @@ public readonly ref struct DeleteTree(ReadOnlySpan<byte> prefix) : IClientComman
 {
     private readonly ReadOnlySpan<byte> _prefix = prefix;
 
+    internal ReadOnlySpan<byte> Prefix => _prefix;
+
     public static CommandKind Kind => CommandKind.KvDeleteTree;
 
     public static CommandTimers Timers => new("kvs.apply", "fsm.kvs", "delete-tree");

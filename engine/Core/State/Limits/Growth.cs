@@ -5,6 +5,7 @@ using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Peering;
@@ -38,6 +39,9 @@ public sealed class Growth
     /// <summary>No source of an intention has a shorter text.</summary>
     private const int LeastSourceBytes = 10;
 
+    /// <summary>Estimates of what a deleted key takes besides its name: among the changes of its batch, and in the history.</summary>
+    private const int ChangeBytes = 80, PastBytes = 300;
+
     private readonly StateRoot _root;
     private readonly StateLimits _limits;
     private readonly Dictionary<StateLimit, int> _added = new(ReferenceEqualityComparer.Instance);
@@ -58,6 +62,9 @@ public sealed class Growth
 
     /// <summary>The memory that it needs.</summary>
     public MemoryNeed Need { get; private set; }
+
+    /// <summary>An estimate of the memory that its deletes of prefixes take before they free any.</summary>
+    public long DeletingBytes { get; private set; }
 
     /// <summary>False if a command certainly exceeds no limit. Decodes and allocates nothing: each new object takes a byte.</summary>
     public static bool MayExceed(CommandKind kind, int lengthBytes, StateRoot root, StateLimits limits) => kind switch
@@ -116,6 +123,12 @@ public sealed class Growth
             case CommandKind.KvAcquire:
                 LockFields fields = LockFields.Read(ref from);
                 Key(fields.Key, fields.Value.Length + uploadBytes);
+                break;
+            case CommandKind.KvDeleteTree:
+                Tree(DeleteTree.Read(ref from).Prefix);
+                break;
+            case CommandKind.KvPurge when PurgeKeys.Read(ref from) is { IsPrefix: true } purge:
+                Tree(purge.Key);
                 break;
             case CommandKind.CatalogRegister:
                 Register(RegisterRequest.Read(ref from));
@@ -195,12 +208,22 @@ public sealed class Growth
             Add(StateLimit.Keys, _root.Kv.Count);
     }
 
+    private void Tree(ReadOnlySpan<byte> prefix)
+    {
+        (long keys, long bytes) = (0, 0);
+        foreach ((ReadOnlyMemory<byte> key, _) in _root.Kv.Scan(prefix.ToArray()))
+            (keys, bytes) = (keys + 1, bytes + key.Length);
+        DeletingBytes += bytes + (keys * ChangeBytes) + Math.Min((2 * bytes) + (keys * PastBytes), 2 * _root.History.MaxBytes);
+    }
+
     private void Transaction(RunTxn txn)
     {
         foreach (TxnOp op in txn.Ops)
         {
             if (op.Verb is TxnVerb.KvSet or TxnVerb.KvCas or TxnVerb.KvLock)
                 Key(op.Key, op.ValueIn(txn.Encoded).Length);
+            else if (op.Verb == TxnVerb.KvDeleteTree)
+                Tree(op.Key);
             else if (op is { IsCatalogSet: true, Node: { } node })
                 Node(node);
             else if (op is { IsCatalogSet: true, Service: { } service })
