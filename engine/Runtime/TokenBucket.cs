@@ -25,14 +25,14 @@ public sealed class TokenBucket
     /// <summary>True if there is no limit.</summary>
     public bool IsUnlimited => Volatile.Read(ref _ratePerSecond) is < 0 or double.PositiveInfinity;
 
-    /// <summary>Changes rate and burst. Saved capacity is kept up to the new burst.</summary>
+    /// <summary>Changes rate and burst. Saved capacity is kept up to the new burst; a bucket that had no limit is full.</summary>
     public void Configure(double ratePerSecond, double burst)
     {
         lock (_gate)
         {
+            _tokens = IsUnlimited ? burst : Math.Min(_tokens, burst);
             _ratePerSecond = ratePerSecond;
             _burst = burst;
-            _tokens = Math.Min(_tokens, burst);
         }
     }
 

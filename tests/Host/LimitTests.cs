@@ -29,12 +29,12 @@ public sealed class LimitTests
     public void Without_a_rate_there_is_no_limit(double rate) => Assert.Equal(1000, Taken(new TokenBucket(rate, 0, new ManualTime())));
 
     [Fact]
-    public void A_changed_rate_applies_immediately()
+    public void A_new_limit_begins_with_its_whole_burst()
     {
         var bucket = new TokenBucket(-1, 0, new ManualTime());
         bucket.Configure(1, 3);
 
-        Assert.InRange(Taken(bucket), 0, 3);
+        Assert.Equal(3, Taken(bucket));
     }
 
     [Fact]
