@@ -12,7 +12,7 @@ namespace Praetor.Core.Views.Following;
 internal sealed class ViewRows
 {
     /// <summary>Memory of a row besides its bytes: its objects, and its places in the indexes. Texts take twice their encoding.</summary>
-    private const int RowBytes = 400;
+    private const int RowBytes = 600;
 
     private const int EmptyBytes = 2048;
 
