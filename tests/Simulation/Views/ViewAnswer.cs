@@ -48,7 +48,8 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
             ViewKind.Nodes => OfRows(catalog.Nodes().Select(TextOf), catalog.NodesIndex),
             ViewKind.NodeServices => OfRows(
                 catalog.ServicesOfNode(name).Select(TextOf).Prepend(TextOf(catalog.FindNode(name))), catalog.NodeIndexWithoutChecks(name))
-                with { HasLocalIndex = true },
+                with
+            { HasLocalIndex = true },
             ViewKind.NodeChecks => OfRows(catalog.ChecksOfNode(name).Select(TextOf), catalog.NodeIndex(name)),
             ViewKind.ConfigEntry when name.Split('/') is [var kind, var entry] && root.ConfigEntries.Find(kind, entry) is var record =>
                 OfRows([TextOf(record)], record?.ModifyIndex ?? 0),
