@@ -134,7 +134,7 @@ public sealed class CallExplainer
     {
         if (PeerService.TrustIn(_root, _call.SourcePeer) is null)
             Hinder(PeerService.NoTrust(_call.SourcePeer));
-        if (Importers.Of(_root.ConfigEntries, _call.Destination).Peers.Contains(_call.SourcePeer))
+        if (Importers.Of(_root.ConfigEntries, _call.Destination).Contains(_call.SourcePeer))
             _entries.Add($"{ExportedServices.Description.Name}/{ExportedServices.Default}");
         else
             Hinder($"{_call.Destination} is not exported to peer {_call.SourcePeer}");

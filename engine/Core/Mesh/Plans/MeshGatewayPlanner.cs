@@ -74,7 +74,7 @@ internal sealed class MeshGatewayPlanner(PlanBuilder builder, ServiceRecord regi
     /// <summary>Peers do not know the chain of a service, so the gateway follows it. For routes it must open TLS.</summary>
     private void AddExport(string service)
     {
-        string[] peers = [.. Importers.Of(builder, service).Peers.Where(builder.Peers.Trusts)];
+        string[] peers = [.. Importers.Of(builder, service).Where(builder.Peers.Trusts)];
         if (peers.Length == 0 || builder.Compile(service) is not { } chain)
             return;
         _entrances.Add(new ChainPlans(builder, chain, registration.Name) { IsExported = true }.Entrance() with

@@ -52,7 +52,8 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
         {
             string sni = new TargetName(name, subset, builder.Request.Datacenter, "").SniIn(builder.TrustDomain);
             // Mesh gateways pass the TCP connections of peers through, with their server names.
-            Add(subset.Length > 0 ? [sni] : [sni, .. Importers.Of(builder, name).Peers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
+            IEnumerable<string> importers = subset.Length > 0 ? [] : Importers.Of(builder, name);
+            Add([sni, .. importers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
                 [], new PlainEndpoints(name, definition));
         }
 
