@@ -91,7 +91,8 @@ public sealed class ForwardedCodecTests
     {
         Assert.Throws<InvalidDataException>(() => ForwardedCodec.ReadRequest((byte[])[.. Request("GET", "/v1/kv/a", new HeaderDictionary(), []), 0]));
         Assert.Throws<InvalidDataException>(() => ForwardedCodec.ReadRequest(Request("GET", "/v1/kv/a", new HeaderDictionary(), [1])));
-        Assert.Throws<InvalidDataException>(() => NodeReadingCodec.DecodeRequest([.. NodeReadingCodec.EncodeRequest("n1", 7, TimeSpan.FromSeconds(3)), 0]));
+        byte[] ofInstance = NodeReadingCodec.EncodeRequest("n1", 7, TimeSpan.FromSeconds(3), "web");
+        Assert.Throws<InvalidDataException>(() => NodeReadingCodec.DecodeRequest([.. ofInstance, 0]));
     }
 
     [Fact]
