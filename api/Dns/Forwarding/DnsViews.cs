@@ -46,7 +46,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     public ViewQuestion? Find(ViewTopic topic, string elsewhere, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
     {
         View? view = elsewhere.Length == 0 && ListOf(topic).View is { } names && names.Token == asker.Token
-            && views.Read(names) is { } all && HasStream(all) && all.Find(topic.Name) is null
+            && names.Content is { } all && HasStream(all) && all.Find(topic.Name) is null
             ? names
             : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false, elsewhere);
         return view is null ? null : new ViewQuestion(this, view, topic, packet.ToArray(), asker, hosts);
@@ -58,7 +58,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     /// <summary>Returns the reply that a server in contact with the leader would give; null if a server must be asked.</summary>
     public async ValueTask<PooledReply?> AnswerAsync(ViewQuestion question)
     {
-        if (views.Read(question.View) is not { } known || !HasLeader(known))
+        if (question.View.Content is not { } known || !HasLeader(known))
             return null;
         DnsOptions options = backend.Settings.Options;
         TimeSpan sinceLeader = views.AgeOf(known) + TimeSpan.FromMilliseconds(known.Progress.Leader.AgeMs);
@@ -78,7 +78,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
         // A view of another datacenter answers only while that does.
         if (question.View.Follower.Datacenter.Length > 0)
             return null;
-        if (views.Read(question.View) is not { } content || !last.Allows(views.AgeOf(content)))
+        if (question.View.Content is not { } content || !last.Allows(views.AgeOf(content)))
             return null;
         if (_outdated.TryGetValue(question.View, out Progress? outdated) && ReferenceEquals(outdated, content.Progress))
             return null;
@@ -100,7 +100,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     /// <summary>Notes that a server has answered. A view without a stream must not bring back what it had before.</summary>
     public void NoteServerReply(View view)
     {
-        if (views.Read(view) is { } content && !HasStream(content))
+        if (view.Content is { } content && !HasStream(content))
             _outdated.AddOrUpdate(view, content.Progress);
     }
 

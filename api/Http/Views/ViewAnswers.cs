@@ -84,7 +84,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
     /// <exception cref="ViewUnavailableException">Only a server can answer.</exception>
     public async ValueTask<ViewState?> OpenAsync(ApiRequest request, View view, bool isCached)
     {
-        ViewContent? content = views.Read(view);
+        ViewContent? content = view.Content;
         var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null, Rendered = _rendered };
         if ((content ?? await views.BeginAsync(view, s_snapshotLimit).ConfigureAwait(false)) is not { } begun)
             return null;

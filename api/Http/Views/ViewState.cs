@@ -36,7 +36,7 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>Time without a stream; zero while there is one.</summary>
     public TimeSpan BlindTime => _content.IsCurrent ? TimeSpan.Zero : views.AgeOf(_content);
 
-    public StateRoot Root => Take(views.Read(view)).Root;
+    public StateRoot Root => Take(view.Content).Root;
 
     public WatchHub Watches => views.Watches;
 
@@ -55,7 +55,7 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
 
     /// <summary>Without a stream, a wait would end as if nothing had changed. It must fail as a forwarded one does.</summary>
     public bool NeedsConfirmation(ReadConsistency consistency) =>
-        consistency == ReadConsistency.Consistent || (!IsStale(consistency) && views.Read(view) is not { IsCurrent: true });
+        consistency == ReadConsistency.Consistent || (!IsStale(consistency) && view.Content is not { IsCurrent: true });
 
     public TimeSpan? CacheAge(bool isReused) => IsHit ? BlindTime : null;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Praetor.Core.State;
 using Praetor.Core.Views;
@@ -99,10 +98,6 @@ public sealed class ViewFollower : IDisposable
         return view;
     }
 
-    /// <summary>Returns a view's content as it is; null before its first snapshot and after its end.</summary>
-    [SuppressMessage("Performance", "CA1822", Justification = "Readers need not know which follower has a view.")]
-    public ViewContent? Read(View view) => view.Follower.Read(view);
-
     /// <summary>Returns the time since a server has confirmed a content.</summary>
     public TimeSpan AgeOf(ViewContent content) => TimeSpan.FromMilliseconds(NowMs - content.Progress.ReceivedMs);
 
@@ -143,8 +138,8 @@ public sealed class ViewFollower : IDisposable
         while (true)
         {
             Task next = _progress.Next;
-            if (Read(view) is not null || view.End != ViewEnd.None || view.Follower.IsDown || late.IsCompleted)
-                return Read(view);
+            if (view.Content is not null || view.End != ViewEnd.None || view.Follower.IsDown || late.IsCompleted)
+                return view.Content;
             await Task.WhenAny(next, late).ConfigureAwait(false);
         }
     }
@@ -158,7 +153,7 @@ public sealed class ViewFollower : IDisposable
         while (true)
         {
             Task next = _progress.Next;
-            ViewContent? content = Read(view);
+            ViewContent? content = view.Content;
             if (view.End != ViewEnd.None || follower.FailedBarrier >= number)
                 return null;
             if (content is { IsCurrent: true } current && current.Progress.Barrier >= number)
@@ -173,7 +168,7 @@ public sealed class ViewFollower : IDisposable
     /// </summary>
     public ValueTask<ViewContent?> ReadStaleAsync(View view, TimeSpan limit)
     {
-        (Follower follower, ViewContent? content) = (view.Follower, Read(view));
+        (Follower follower, ViewContent? content) = (view.Follower, view.Content);
         return content is { } had && Math.Max(had.Progress.Barrier, follower == _own ? follower.FailedBarrier : 0) < follower.WriteBarrier
             ? ReadOwnWritesAsync(view, limit)
             : new(content);
@@ -193,7 +188,7 @@ public sealed class ViewFollower : IDisposable
     {
         Task<ViewContent?> confirming = ReadAfterAsync(view, BarrierKind.Default).AsTask();
         await ((Task)confirming).WaitAsync(limit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return view.Follower == _own ? Read(view) : confirming.IsCompleted ? await confirming.ConfigureAwait(false) : null;
+        return view.Follower == _own ? view.Content : confirming.IsCompleted ? await confirming.ConfigureAwait(false) : null;
     }
 
     private View Use(View view, bool waits)

@@ -46,10 +46,7 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
             ViewKind.NodeNames => OfNames(each => catalog.FindNode(each) is not null),
             ViewKind.Node => OfRows([TextOf(catalog.FindNode(name))], 0),
             ViewKind.Nodes => OfRows(catalog.Nodes().Select(TextOf), catalog.NodesIndex),
-            ViewKind.NodeServices => OfRows(
-                catalog.ServicesOfNode(name).Select(TextOf).Prepend(TextOf(catalog.FindNode(name))), catalog.NodeIndexWithoutChecks(name))
-                with
-            { HasLocalIndex = true },
+            ViewKind.NodeServices => OfRows(NodeWithServices(), catalog.NodeIndexWithoutChecks(name)) with { HasLocalIndex = true },
             ViewKind.NodeChecks => OfRows(catalog.ChecksOfNode(name).Select(TextOf), catalog.NodeIndex(name)),
             ViewKind.ConfigEntry when name.Split('/') is [var kind, var entry] && root.ConfigEntries.Find(kind, entry) is var record =>
                 OfRows([TextOf(record)], record?.ModifyIndex ?? 0),
@@ -61,6 +58,8 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
         };
 
         ViewAnswer OfRows(IEnumerable<string> rows, long index) => new(string.Join("; ", rows), visible.Viewer?.HasHidden == true, index);
+
+        IEnumerable<string> NodeWithServices() => catalog.ServicesOfNode(name).Select(TextOf).Prepend(TextOf(catalog.FindNode(name)));
     }
 
     public bool HasRowsOf(ViewAnswer other) => Rows == other.Rows && HasHidden == other.HasHidden;

@@ -4,7 +4,7 @@ using Praetor.Core.Views.Topics;
 
 namespace Praetor.Core.Views.Following;
 
-/// <summary>A topic that an agent follows with one token. <see cref="Follower.Read"/> gives its content. Thread-safe.</summary>
+/// <summary>A topic that an agent follows with one token. Thread-safe.</summary>
 public sealed class View
 {
     private volatile ViewEnd _end;
@@ -14,6 +14,9 @@ public sealed class View
 
     /// <summary>The follower of its datacenter.</summary>
     public Follower Follower { get; }
+
+    /// <summary>Its content as it is; null before its first snapshot and after its end.</summary>
+    public ViewContent? Content => Follower.Read(this);
 
     /// <summary>The token. Secret.</summary>
     public string Token { get; }
