@@ -1,11 +1,14 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
+using Praetor.Api.Http.Ui.Live;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Acl;
+using Praetor.Runtime.Changes;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Ui;
@@ -116,6 +119,16 @@ public sealed class LiveTests : IAsyncLifetime
             count++;
 
         Assert.InRange(count, 1, 2 + (System.Diagnostics.Stopwatch.GetElapsedTime(begun).TotalSeconds * 4));
+    }
+
+    [Fact]
+    public void Rows_for_readers_who_connect_again_keep_no_state()
+    {
+        var (cache, time) = (new LiveCache(), new ManualTime());
+        var topic = new ServicesTopic { Name = "services" };
+        LiveRows rows = cache.Get(topic, _server.Runtime.Root, Authorizer.Everything, new RecentChanges(_server.Runtime, time), time);
+
+        Assert.Same(StateRoot.Empty, cache.Find(topic, Authorizer.Everything, rows.Index)!.Root);
     }
 
     [Fact]

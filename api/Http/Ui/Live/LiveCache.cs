@@ -15,16 +15,21 @@ internal sealed class LiveCache
 
     private const int MaxOlder = 16;
 
+    /// <summary>Rows keep their whole state in memory. Those that nobody has read between two sweeps are dropped.</summary>
+    private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
     private long _uses;
+    private bool _isSweeping;
 
     /// <summary>Returns the rows of a state.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="root">The complete state.</param>
     /// <param name="rights">Rights of the reader.</param>
     /// <param name="changes">Since when checks have their status.</param>
-    public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes)
+    /// <param name="time">The clock.</param>
+    public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes, TimeProvider time)
     {
         LiveRows? before;
         // Elections and removals of servers are noted beside the state, so its index does not tell of them.
@@ -33,6 +38,7 @@ internal sealed class LiveCache
         {
             Entry? known = _entries.GetValueOrDefault((topic.Name, rights));
             before = known?.Newest;
+            known?.LastUse = ++_uses;
             if (before?.Root.Index >= root.Index && known!.LastChange >= lastChange)
                 return before;
         }
@@ -53,6 +59,11 @@ internal sealed class LiveCache
             entry.LastUse = ++_uses;
             entry.LastChange = lastChange;
             entry.Add(rows);
+            if (!_isSweeping)
+            {
+                _isSweeping = true;
+                _ = SweepAsync(time);
+            }
         }
 
         return rows;
@@ -63,6 +74,28 @@ internal sealed class LiveCache
     {
         lock (_gate)
             return _entries.GetValueOrDefault((topic.Name, rights))?.Find(index);
+    }
+
+    /// <summary>Runs until the cache is empty.</summary>
+    private async Task SweepAsync(TimeProvider time)
+    {
+        for (long usesBefore = 0; ;)
+        {
+            await Task.Delay(s_sweep, time, CancellationToken.None).ConfigureAwait(false);
+            lock (_gate)
+            {
+                foreach (KeyValuePair<(string Topic, Authorizer Rights), Entry> each in _entries)
+                {
+                    if (each.Value.LastUse <= usesBefore)
+                        _entries.Remove(each.Key);
+                }
+
+                usesBefore = _uses;
+                _isSweeping = _entries.Count > 0;
+                if (!_isSweeping)
+                    return;
+            }
+        }
     }
 
     private sealed class Entry
@@ -84,7 +117,8 @@ internal sealed class LiveCache
             }
 
             Newest = rows;
-            _rows.Enqueue(rows);
+            // Only the newest rows are compared with a later state.
+            _rows.Enqueue(rows with { Root = StateRoot.Empty });
             if (_rows.Count > MaxOlder)
                 _rows.Dequeue();
         }

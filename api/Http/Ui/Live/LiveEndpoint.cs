@@ -143,7 +143,7 @@ internal sealed class LiveEndpoint
         else
         {
             LiveRows? sent = ReferenceEquals(reader.Rights, rights) ? reader.Sent : reader.Seen > 0 ? _cache.Find(topic, rights, reader.Seen) : null;
-            LiveRows rows = _cache.Get(topic, root, rights, request.Services.Changes);
+            LiveRows rows = _cache.Get(topic, root, rights, request.Services.Changes, request.Services.Time);
             (reader.Sent, reader.Rights, reader.Seen) = (rows, rights, 0);
             if (!topic.TryWrite(events.BeginData(), sent, rows))
                 return;
