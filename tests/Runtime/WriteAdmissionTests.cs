@@ -1,3 +1,4 @@
+using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
@@ -8,6 +9,7 @@ using Praetor.Core.State.Limits;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
+using Praetor.Core.State.Txn;
 using Praetor.Runtime.Admission;
 using Praetor.Tests.State;
 using Praetor.Tests.Support;
@@ -68,6 +70,60 @@ public sealed class WriteAdmissionTests
         Assert.Equal(isRefused, await RefusalAsync(new DeleteTree("a/"u8).Encode()) is not null);
         Assert.Equal(isRefused, await RefusalAsync(new PurgeKeys("a/"u8, isPrefix: true).Encode()) is not null);
         Assert.Null(await RefusalAsync(new DeleteTree("a/1"u8).Encode()));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_deletes_a_large_prefix_is_refused_below_the_setting_too()
+    {
+        _state.Apply(new LimitHistory(64 << 20).Encode());
+        for (int i = 0; i < 3000; i++)
+            _state.Put($"a/{i}/{new string('k', 2000)}", "1");
+        _heap.Fill(used: 70, live: 70);
+
+        Assert.NotNull(await RefusalAsync(new RunTxn([new() { Verb = TxnVerb.KvDeleteTree, Key = [.. "a/"u8] }]).Encode()));
+        Assert.Null(await RefusalAsync(new RunTxn([new() { Verb = TxnVerb.KvDeleteTree, Key = [.. "a/1"u8] }]).Encode()));
+    }
+
+    [Fact]
+    public async Task Without_memory_for_the_history_keys_can_only_be_purged()
+    {
+        _state.Apply(new LimitHistory(64 << 20).Encode());
+        _state.Put("old", "1");
+        _heap.Fill(used: 95, live: 90);
+
+        Assert.Contains("?purge", await RefusalAsync(new DeleteTree("old"u8).Encode()), StringComparison.Ordinal);
+        Assert.Contains("?purge", await RefusalAsync(new DeleteKey("old"u8, null).Encode()), StringComparison.Ordinal);
+        Assert.Null(await RefusalAsync(new DeleteKey("missing"u8, null).Encode()));
+        Assert.Null(await RefusalAsync(new PurgeKeys("old"u8, isPrefix: true).Encode()));
+        Assert.Null(await RefusalAsync(new PurgeKeys("old"u8, isPrefix: false).Encode()));
+    }
+
+    [Theory]
+    [InlineData(10, true, false)]
+    [InlineData(50, false, false)]
+    [InlineData(80, false, true)]
+    public void A_filling_heap_ends_batches_of_the_log_first_and_old_roots_later(int used, bool fitsAnyBatch, bool isHigh)
+    {
+        _heap.Fill(used, live: used);
+
+        Assert.Equal((fitsAnyBatch, isHigh), (_admission.FitsAnyBatch(_state.Root), _admission.IsMemoryHigh));
+    }
+
+    [Fact]
+    public void Old_roots_that_are_forgotten_keep_their_values_for_running_reads()
+    {
+        var window = new HistoryWindow<string>(new HistoryOptions(MaxIndexes: 5));
+        List<long> freed = [];
+        window.Add("old", 1, [], nowMs: 0);
+        window.Add("new", 2, [7], nowMs: 0);
+
+        window.ForgetOldRoots();
+        window.Trim(2, nowMs: 0, freed);
+        Assert.Equal("new", Assert.Single(window.Roots));
+        Assert.Empty(freed);
+
+        window.Trim(7, nowMs: 0, freed);
+        Assert.Equal(7, Assert.Single(freed));
     }
 
     [Theory]

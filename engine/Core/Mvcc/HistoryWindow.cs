@@ -17,7 +17,7 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
     private readonly Lock _pinGate = new();
     private readonly List<long> _pins = [];
 
-    private readonly record struct Kept(TRoot Root, long Index, long SupersededAtMs, long[] Superseded);
+    private readonly record struct Kept(TRoot? Root, long Index, long SupersededAtMs, long[] Superseded);
 
     /// <summary>Number of kept roots, including the newest.</summary>
     public int Count => _kept.Count;
@@ -38,9 +38,23 @@ public sealed class HistoryWindow<TRoot>(HistoryOptions options) where TRoot : c
             {
                 var roots = new List<TRoot>(_kept.Count);
                 foreach (Kept kept in _kept)
-                    roots.Add(kept.Root);
+                {
+                    if (kept.Root is not null)
+                        roots.Add(kept.Root);
+                }
+
                 return roots;
             }
+        }
+    }
+
+    /// <summary>Lets go of all roots but the newest, to free memory. Their versions are reported no sooner than otherwise.</summary>
+    public void ForgetOldRoots()
+    {
+        lock (_gate)
+        {
+            for (int left = _kept.Count; left > 0; left--)
+                _kept.Enqueue(left > 1 ? _kept.Dequeue() with { Root = null } : _kept.Dequeue());
         }
     }
 

@@ -1,3 +1,4 @@
+using Praetor.Core.State;
 using Praetor.Core.State.Limits;
 
 namespace Praetor.Runtime.Admission;
@@ -17,6 +18,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>A result holds this many times as long as its collection took, and at least a second.</summary>
     private const int PauseFactor = 5;
 
+    /// <summary>The collector needs this much, however small the heap is.</summary>
+    private const int LeastFreeBytes = 16 << 20;
+
     private readonly Lock _gate = new();
     private Task<long>? _collection;
     private long _liveBytes;
@@ -24,13 +28,14 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
 
     // Not atomic: a lost update delays a look by one write.
     private int _bytesUntilLook;
+    private long _seenBytes;
 
     /// <summary>False if no write can lack memory. Called for every write.</summary>
     public bool MayBeShort(int commandBytes, int percent)
     {
         if (percent == 0 || (_bytesUntilLook -= commandBytes + WriteBytes) > 0)
             return false;
-        bool isHigh = heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
+        bool isHigh = (_seenBytes = heap.UsedBytes) >= MarkOf(MemoryNeed.Ordinary, percent);
         _bytesUntilLook = isHigh ? 0 : LookBytes;
         return isHigh;
     }
@@ -46,17 +51,35 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
             + "delete data or give the servers more memory (limits.state.memory_percent)";
     }
 
-    /// <summary>False for a delete that is small, or that fits beside all garbage.</summary>
-    public bool MayLackRoom(long deletingBytes) => deletingBytes > heap.LimitBytes / 100 && heap.UsedBytes >= MarkBefore(deletingBytes);
+    /// <summary>True if the heap, with its garbage, is above the setting.</summary>
+    public bool IsHigh(int percent) => percent > 0 && heap.UsedBytes >= MarkOf(MemoryNeed.Ordinary, percent);
 
-    /// <summary>Returns why a large delete is refused, or null. One that does not fit would end every server that applies it.</summary>
-    public async ValueTask<string?> DeleteRefusalAsync(long deletingBytes) =>
-        await LiveBytesAsync(MarkBefore(deletingBytes), isUrgent: true).ConfigureAwait(false) < MarkBefore(deletingBytes)
-            ? null
-            : "the server is low on memory for so many deletes at once; delete longer prefixes first (limits.state.memory_percent)";
+    /// <summary>False if the deletes in a transaction certainly fit. Judges by the last look at the heap.</summary>
+    public bool MayHoldLargeDelete(CommandKind kind, StateRoot root) =>
+        kind is CommandKind.Txn or CommandKind.Fenced && _seenBytes > 0 && !FitsAnyDelete(root, _seenBytes);
+
+    /// <summary>True if all keys can be deleted at once.</summary>
+    public bool FitsAnyDelete(StateRoot root) => FitsAnyDelete(root, heap.UsedBytes);
+
+    /// <summary>False for a delete that is small and frees what it takes, or that fits beside all garbage.</summary>
+    public bool MayLackRoom(Growth growth) =>
+        (growth.FillsHistory || growth.DeletingBytes > heap.LimitBytes / 100) && heap.UsedBytes >= MarkBefore(growth.DeletingBytes);
+
+    /// <summary>Returns why a delete is refused, or null. One that does not fit would end every server that applies it.</summary>
+    public async ValueTask<string?> DeleteRefusalAsync(Growth growth)
+    {
+        long mark = MarkBefore(growth.DeletingBytes);
+        if (await LiveBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
+            return null;
+        return "the server is low on memory for " + (growth.FillsHistory
+            ? "the history of these keys; delete fewer at once, or with ?purge, which keeps none (limits.state.memory_percent)"
+            : "so many deletes at once; delete longer prefixes first (limits.state.memory_percent)");
+    }
+
+    private bool FitsAnyDelete(StateRoot root, long usedBytes) => usedBytes < MarkBefore(Growth.MostDeletingBytes(root, usedBytes));
 
     /// <summary>A tenth stays free for the collector and for other requests.</summary>
-    private long MarkBefore(long deletingBytes) => (heap.LimitBytes / 10 * 9) - deletingBytes;
+    private long MarkBefore(long deletingBytes) => heap.LimitBytes - Math.Max(heap.LimitBytes / 10, LeastFreeBytes) - deletingBytes;
 
     /// <summary>The reserve is a third of what lies above the setting.</summary>
     private long MarkOf(MemoryNeed need, int percent)

@@ -25,6 +25,12 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     /// <summary>True if a limit has refused the write.</summary>
     internal static bool HasRefused(CommandResult result) => result.Refusal?.StartsWith(Prefix, StringComparison.Ordinal) == true;
 
+    /// <summary>True if the server should let go of what it keeps only for convenience.</summary>
+    internal bool IsMemoryHigh => _memory.IsHigh(limits().MemoryPercent);
+
+    /// <summary>False if deletes that were admitted one by one may exhaust the heap when they are applied together.</summary>
+    internal bool FitsAnyBatch(StateRoot root) => limits().MemoryPercent == 0 || _memory.FitsAnyDelete(root);
+
     /// <summary>Returns why a command is refused, or null. Far from all limits it completes at once and allocates nothing.</summary>
     /// <param name="command">The command.</param>
     /// <param name="root">The newest state.</param>
@@ -33,12 +39,13 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     {
         StateLimits current = limits();
         bool mayBeShort = _memory.MayBeShort(command.Length + uploadBytes, current.MemoryPercent);
-        if (!mayBeShort && !Growth.MayExceed(CommandTable.KindOf(command), command.Length, root, current))
+        CommandKind kind = CommandTable.KindOf(command);
+        if (!mayBeShort && !Growth.MayExceed(kind, command.Length, root, current) && !_memory.MayHoldLargeDelete(kind, root))
             return default;
         var growth = new Growth(command, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)
             return new(Refuse(limit.Name, $"there may be at most {current[limit]} {limit.Counted} (limits.state.{limit.Name})"));
-        if (current.MemoryPercent > 0 && _memory.MayLackRoom(growth.DeletingBytes))
+        if (current.MemoryPercent > 0 && _memory.MayLackRoom(growth))
             return DeleteRefusalAsync(growth, current.MemoryPercent);
         return mayBeShort ? MemoryRefusalAsync(growth.Need, current.MemoryPercent) : default;
     }
@@ -50,7 +57,7 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
         await _memory.RefusalAsync(need, percent).ConfigureAwait(false) is { } reason ? Refuse(s_names[0], reason) : null;
 
     private async ValueTask<string?> DeleteRefusalAsync(Growth growth, int percent) =>
-        await _memory.DeleteRefusalAsync(growth.DeletingBytes).ConfigureAwait(false) is { } reason
+        await _memory.DeleteRefusalAsync(growth).ConfigureAwait(false) is { } reason
             ? Refuse(s_names[0], reason)
             : await MemoryRefusalAsync(growth.Need, percent).ConfigureAwait(false);
 

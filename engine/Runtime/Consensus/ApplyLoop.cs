@@ -4,6 +4,7 @@ using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Runtime.Admission;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -24,6 +25,9 @@ internal sealed class ApplyLoop : LoopThread
     /// <summary>Maximum number of bytes to read back from the log at once.</summary>
     private const int MaxReplayBytes = 4 * 1024 * 1024;
 
+    /// <summary>Number of deleted keys between two looks at the heap.</summary>
+    private const int DeletesPerLook = 256;
+
     private readonly IRaftLog _log;
     private readonly IRecordHeap _heap;
     private readonly StateMachine _state;
@@ -43,6 +47,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly List<long> _freed = [];
     private readonly Action<CommandKind> _onCommand;
     private long _appliedAt;
+    private long _deletedKeys;
     private StateRoot _root;
 
     public ApplyLoop(ServerStores stores, StateMachine state, WatchHub watches, TimeProvider time, HistoryOptions history,
@@ -69,6 +74,9 @@ internal sealed class ApplyLoop : LoopThread
 
     /// <summary>Measures the commits that this server leads. Optional.</summary>
     public SyncTimes? Commits { get; init; }
+
+    /// <summary>Tells when memory is short. Optional.</summary>
+    public WriteAdmission? Admission { get; init; }
 
     /// <summary>Entries of traced writes. Optional; set before the start.</summary>
     public TracedEntries? Traces { get; set; }
@@ -175,9 +183,14 @@ internal sealed class ApplyLoop : LoopThread
             while (!_queue.IsAheadOf(_root.Index) && !Stopping)
             {
                 if (_history.Count <= 1)
+                {
                     Sleep();
+                }
                 else if (!Sleep(1000))
+                {
                     TrimHistory();
+                    ForgetOldRootsIfShort();
+                }
             }
 
             Meters?.Raft.ApplyThread.Works();
@@ -207,6 +220,8 @@ internal sealed class ApplyLoop : LoopThread
     {
         StateRoot root = _state.Root;
         _history.Add(new KvEpoch(root, _changes.Everything ? null : _changes.KvChanges is { } writes ? [.. writes] : null) { Purges = _changes.KvPurges.Count == 0 ? [] : [.. _changes.KvPurges] }, root.Index, _changes.Superseded, NowMs);
+        if ((_deletedKeys += Math.Max(0, _root.Kv.Count - root.Kv.Count)) >= DeletesPerLook)
+            ForgetOldRootsIfShort();
         Volatile.Write(ref _root, root);
         _watches.Publish(_changes);
         _onChanged(_changes);
@@ -227,10 +242,14 @@ internal sealed class ApplyLoop : LoopThread
 
         for (int from = 0; from < entries.Count && entries[from].Index <= through;)
         {
+            // A batch frees nothing before its end.
+            int most = Admission?.FitsAnyBatch(_root) == false ? 1 : MaxBatch;
             int count = 0;
-            while (count < MaxBatch && from < entries.Count && entries[from].Index <= through)
+            while (count < most && from < entries.Count && entries[from].Index <= through)
                 _batch[count++] = entries[from++];
             Apply(count);
+            if (most == 1)
+                ForgetOldRootsIfShort();
         }
     }
 
@@ -282,6 +301,14 @@ internal sealed class ApplyLoop : LoopThread
     /// The newest applied configuration, for the next snapshot. Set before the start; afterwards read on the apply thread.
     /// </summary>
     public required ClusterConfiguration Servers { get; set; }
+
+    /// <summary>Old roots keep deleted keys, so without this a delete would take memory and free none.</summary>
+    private void ForgetOldRootsIfShort()
+    {
+        _deletedKeys = 0;
+        if (Admission is { IsMemoryHigh: true })
+            _history.ForgetOldRoots();
+    }
 
     private void TrimHistory()
     {

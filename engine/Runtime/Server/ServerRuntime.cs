@@ -65,10 +65,10 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _stores = stores;
         _meter = meter;
         Heap = stores.Heap;
-        _lastSnapshotIndex = recovered.Start.SnapshotIndex;
-        _lastSnapshotTerm = recovered.SnapshotTerm;
+        (_lastSnapshotIndex, _lastSnapshotTerm) = (recovered.Start.SnapshotIndex, recovered.SnapshotTerm);
         Watches = new WatchHub(time);
-        _apply = new ApplyLoop(stores, recovered.State, Watches, time, options.History, OnApplied, OnChanged, Fail) { Servers = recovered.Start.SnapshotServers, Commits = options.Commits };
+        _apply = new ApplyLoop(stores, recovered.State, Watches, time, options.History, OnApplied, OnChanged, Fail)
+        { Servers = recovered.Start.SnapshotServers, Commits = options.Commits, Admission = options.Admission };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time, _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };

@@ -139,6 +139,8 @@ public readonly ref struct DeleteKey(ReadOnlySpan<byte> key, long? casIndex) : I
 {
     private readonly ReadOnlySpan<byte> _key = key;
 
+    internal ReadOnlySpan<byte> Key => _key;
+
     public static CommandKind Kind => CommandKind.KvDelete;
 
     public static CommandTimers Timers => new("kvs.apply", "fsm.kvs", "delete");

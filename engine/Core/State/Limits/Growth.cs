@@ -66,6 +66,12 @@ public sealed class Growth
     /// <summary>An estimate of the memory that its deletes of prefixes take before they free any.</summary>
     public long DeletingBytes { get; private set; }
 
+    /// <summary>True if it moves deleted keys into a history that is not full. They take more memory there than before.</summary>
+    public bool FillsHistory { get; private set; }
+
+    /// <summary>The most that a delete of all keys takes, given the memory of the whole state.</summary>
+    public static long MostDeletingBytes(StateRoot root, long stateBytes) => stateBytes + (2 * root.History.MaxBytes);
+
     /// <summary>False if a command certainly exceeds no limit. Decodes and allocates nothing: each new object takes a byte.</summary>
     public static bool MayExceed(CommandKind kind, int lengthBytes, StateRoot root, StateLimits limits) => kind switch
     {
@@ -124,11 +130,14 @@ public sealed class Growth
                 LockFields fields = LockFields.Read(ref from);
                 Key(fields.Key, fields.Value.Length + uploadBytes);
                 break;
+            case CommandKind.KvDelete:
+                Delete(DeleteKey.Read(ref from).Key);
+                break;
             case CommandKind.KvDeleteTree:
                 Tree(DeleteTree.Read(ref from).Prefix);
                 break;
             case CommandKind.KvPurge when PurgeKeys.Read(ref from) is { IsPrefix: true } purge:
-                Tree(purge.Key);
+                Purge(purge.Key);
                 break;
             case CommandKind.CatalogRegister:
                 Register(RegisterRequest.Read(ref from));
@@ -208,12 +217,32 @@ public sealed class Growth
             Add(StateLimit.Keys, _root.Kv.Count);
     }
 
+    private void Delete(ReadOnlySpan<byte> key) => FillsHistory |= HistoryHasRoom() && _root.Kv.TryGet(key, out _);
+
+    /// <summary>A full history is never exactly at its limit, because it drops whole versions.</summary>
+    private bool HistoryHasRoom() => _root.History.Bytes < _root.History.MaxBytes / 100 * 99;
+
     private void Tree(ReadOnlySpan<byte> prefix)
+    {
+        (long keys, long bytes) = KeysBelow(prefix);
+        DeletingBytes += bytes + (keys * ChangeBytes) + Math.Min((2 * bytes) + (keys * PastBytes), 2 * _root.History.MaxBytes);
+        FillsHistory |= keys > 0 && HistoryHasRoom();
+    }
+
+    private void Purge(ReadOnlySpan<byte> prefix)
+    {
+        (long keys, long bytes) = KeysBelow(prefix);
+        foreach (KeyValuePair<ReadOnlyMemory<byte>, KeptVersions> _ in _root.History.Versions.Scan(HistoryKey.OfKey(prefix)))
+            keys++;
+        DeletingBytes += bytes + (keys * ChangeBytes);
+    }
+
+    private (long Keys, long Bytes) KeysBelow(ReadOnlySpan<byte> prefix)
     {
         (long keys, long bytes) = (0, 0);
         foreach ((ReadOnlyMemory<byte> key, _) in _root.Kv.Scan(prefix.ToArray()))
             (keys, bytes) = (keys + 1, bytes + key.Length);
-        DeletingBytes += bytes + (keys * ChangeBytes) + Math.Min((2 * bytes) + (keys * PastBytes), 2 * _root.History.MaxBytes);
+        return (keys, bytes);
     }
 
     private void Transaction(RunTxn txn)
@@ -222,6 +251,8 @@ public sealed class Growth
         {
             if (op.Verb is TxnVerb.KvSet or TxnVerb.KvCas or TxnVerb.KvLock)
                 Key(op.Key, op.ValueIn(txn.Encoded).Length);
+            else if (op.Verb is TxnVerb.KvDelete or TxnVerb.KvDeleteCas)
+                Delete(op.Key);
             else if (op.Verb == TxnVerb.KvDeleteTree)
                 Tree(op.Key);
             else if (op is { IsCatalogSet: true, Node: { } node })
