@@ -33,9 +33,11 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
             return others.ForwardAsync(request, this, datacenter);
         if (request.Services.Callers is not { } callers || Rules.IsPublic)
             return Enter(request, Caller.Unrestricted);
+        // First: the recovery may end between a refusal and a later look.
+        bool isRecovering = request.Services.IsRecovering;
         // No cancellation: that of the client costs an allocation, and a call to a server has a time limit.
         ValueTask<Caller> resolving = callers.ResolveAsync(request.Token, CancellationToken.None);
-        if ((Rules.IsLimited || resolving.IsFaulted) && request.Services.IsRecovering)
+        if ((Rules.IsLimited || resolving.IsFaulted) && isRecovering)
             return EnterRecoveredAsync(request, callers, resolving.AsTask());
         return resolving.IsCompletedSuccessfully ? Enter(request, resolving.Result) : EnterLater(request, resolving.AsTask());
     }
