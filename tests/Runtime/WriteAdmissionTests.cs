@@ -68,8 +68,22 @@ public sealed class WriteAdmissionTests
         _heap.Fill(used: 95, live);
 
         Assert.Equal(isRefused, await RefusalAsync(new DeleteTree("a/"u8).Encode()) is not null);
+        _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(isRefused, await RefusalAsync(new PurgeKeys("a/"u8, isPrefix: true).Encode()) is not null);
         Assert.Null(await RefusalAsync(new DeleteTree("a/1"u8).Encode()));
+    }
+
+    [Fact]
+    public async Task Deletes_that_are_not_applied_yet_count_against_the_next_one()
+    {
+        for (int i = 0; i < 3000; i++)
+            _state.Put($"{i % 2}/{i}/{new string('k', 2000)}", "1");
+        _heap.Fill(used: 95, live: 80);
+
+        Assert.Null(await RefusalAsync(new DeleteTree("0/"u8).Encode()));
+        Assert.NotNull(await RefusalAsync(new DeleteTree("1/"u8).Encode()));
+        _state.Apply(new DeleteTree("0/"u8).Encode());
+        Assert.Null(await RefusalAsync(new DeleteTree("1/"u8).Encode()));
     }
 
     [Fact]

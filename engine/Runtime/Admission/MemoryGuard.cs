@@ -18,6 +18,9 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>A result holds this many times as long as its collection took, and at least a second.</summary>
     private const int PauseFactor = 5;
 
+    /// <summary>A delete that is not applied within this time is taken to have failed.</summary>
+    private const int DeleteSeconds = 10;
+
     /// <summary>The collector needs this much, however small the heap is.</summary>
     private const int LeastFreeBytes = 16 << 20;
 
@@ -25,6 +28,11 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     private Task<long>? _collection;
     private long _liveBytes;
     private long _validUntil;
+
+    // The number of keys that is left when all announced deletes are applied, and until when that is believed.
+    private long _keysLeft;
+    private long _keysLeftUntil;
+    private long _keysSeen;
 
     // Not atomic: a lost update delays a look by one write.
     private int _bytesUntilLook;
@@ -61,16 +69,34 @@ internal sealed class MemoryGuard(IManagedHeap heap, TimeProvider time)
     /// <summary>True if all keys can be deleted at once.</summary>
     public bool FitsAnyDelete(StateRoot root) => FitsAnyDelete(root, heap.UsedBytes);
 
+    /// <summary>Notes a delete. Returns what it takes together with earlier ones that are not applied yet.</summary>
+    public long Announce(Growth growth, StateRoot root)
+    {
+        if (growth.DeletedKeys == 0)
+            return growth.DeletingBytes;
+        lock (_gate)
+        {
+            long now = time.GetTimestamp(), pending = now < _keysLeftUntil ? Math.Max(0, root.Kv.Count - _keysLeft) : 0;
+            // Only progress prolongs the belief, so that retries cannot keep a failed delete pending.
+            if (pending == 0 || root.Kv.Count < _keysSeen)
+                _keysLeftUntil = now + (DeleteSeconds * time.TimestampFrequency);
+            (_keysSeen, _keysLeft) = (root.Kv.Count, root.Kv.Count - pending - growth.DeletedKeys);
+            return growth.DeletingBytes + (pending * (growth.DeletingBytes / growth.DeletedKeys));
+        }
+    }
+
     /// <summary>False for a delete that is small and frees what it takes, or that fits beside all garbage.</summary>
-    public bool MayLackRoom(Growth growth) =>
-        (growth.FillsHistory || growth.DeletingBytes > heap.LimitBytes / 100) && heap.UsedBytes >= MarkBefore(growth.DeletingBytes);
+    public bool MayLackRoom(Growth growth, long deletingBytes) =>
+        (growth.FillsHistory || deletingBytes > heap.LimitBytes / 100) && heap.UsedBytes >= MarkBefore(deletingBytes);
 
     /// <summary>Returns why a delete is refused, or null. One that does not fit would end every server that applies it.</summary>
-    public async ValueTask<string?> DeleteRefusalAsync(Growth growth)
+    public async ValueTask<string?> DeleteRefusalAsync(Growth growth, long deletingBytes)
     {
-        long mark = MarkBefore(growth.DeletingBytes);
+        long mark = MarkBefore(deletingBytes);
         if (await LiveBytesAsync(mark, isUrgent: true).ConfigureAwait(false) < mark)
             return null;
+        lock (_gate)
+            _keysLeft += growth.DeletedKeys;
         return "the server is low on memory for " + (growth.FillsHistory
             ? "the history of these keys; delete fewer at once, or with ?purge, which keeps none (limits.state.memory_percent)"
             : "so many deletes at once; delete longer prefixes first (limits.state.memory_percent)");

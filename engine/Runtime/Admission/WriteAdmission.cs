@@ -45,8 +45,9 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
         var growth = new Growth(command, root, current, uploadBytes);
         if (growth.Exceeded is { } limit)
             return new(Refuse(limit.Name, $"there may be at most {current[limit]} {limit.Counted} (limits.state.{limit.Name})"));
-        if (current.MemoryPercent > 0 && _memory.MayLackRoom(growth))
-            return DeleteRefusalAsync(growth, current.MemoryPercent);
+        long deletingBytes = _memory.Announce(growth, root);
+        if (current.MemoryPercent > 0 && _memory.MayLackRoom(growth, deletingBytes))
+            return DeleteRefusalAsync(growth, deletingBytes, current.MemoryPercent);
         return mayBeShort ? MemoryRefusalAsync(growth.Need, current.MemoryPercent) : default;
     }
 
@@ -56,8 +57,8 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
     private async ValueTask<string?> MemoryRefusalAsync(MemoryNeed need, int percent) =>
         await _memory.RefusalAsync(need, percent).ConfigureAwait(false) is { } reason ? Refuse(s_names[0], reason) : null;
 
-    private async ValueTask<string?> DeleteRefusalAsync(Growth growth, int percent) =>
-        await _memory.DeleteRefusalAsync(growth).ConfigureAwait(false) is { } reason
+    private async ValueTask<string?> DeleteRefusalAsync(Growth growth, long deletingBytes, int percent) =>
+        await _memory.DeleteRefusalAsync(growth, deletingBytes).ConfigureAwait(false) is { } reason
             ? Refuse(s_names[0], reason)
             : await MemoryRefusalAsync(growth.Need, percent).ConfigureAwait(false);
 

@@ -66,6 +66,9 @@ public sealed class Growth
     /// <summary>An estimate of the memory that its deletes of prefixes take before they free any.</summary>
     public long DeletingBytes { get; private set; }
 
+    /// <summary>Number of keys below the prefixes that it deletes.</summary>
+    public long DeletedKeys { get; private set; }
+
     /// <summary>True if it moves deleted keys into a history that is not full. They take more memory there than before.</summary>
     public bool FillsHistory { get; private set; }
 
@@ -242,6 +245,7 @@ public sealed class Growth
         (long keys, long bytes) = (0, 0);
         foreach ((ReadOnlyMemory<byte> key, _) in _root.Kv.Scan(prefix.ToArray()))
             (keys, bytes) = (keys + 1, bytes + key.Length);
+        DeletedKeys += keys;
         return (keys, bytes);
     }
 
