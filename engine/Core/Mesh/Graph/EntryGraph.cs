@@ -51,7 +51,7 @@ public sealed class EntryGraph
             return SameNameRefusal(TerminatingGateway.Description) ?? ListenersRefusal((IngressGateway?)_written, isWritten: true, isAffected: static _ => true);
         if (_kind == TerminatingGateway.Description)
             return SameNameRefusal(IngressGateway.Description);
-        return _kind == ExportedServices.Description ? ExportsRefusal(static _ => true) : null;
+        return _kind == ExportedServices.Description ? ExportsRefusal(affected: null) : null;
     }
 
     /// <summary>The names of all services that an entry says something about.</summary>
@@ -80,7 +80,7 @@ public sealed class EntryGraph
                 return conflict;
         }
 
-        return ExportsRefusal(services.Contains);
+        return ExportsRefusal(services);
     }
 
     private DiscoveryChain? Compile(string service, out string refusal) => ChainCompiler.Compile(_after, new ChainRequest(service, _datacenter, ""), out refusal);
@@ -147,16 +147,18 @@ public sealed class EntryGraph
         : null;
 
     /// <summary>What peers call must stay in this cluster, and a tcp service must lead to its own instances only.</summary>
-    /// <param name="isAffected">Selects the services whose calls have changed.</param>
-    private string? ExportsRefusal(Predicate<string> isAffected)
+    /// <param name="affected">The services whose calls have changed; null for all.</param>
+    private string? ExportsRefusal(IEnumerable<string>? affected)
     {
-        IReadOnlyList<ExportedService> exported =
-            [.. (_after.Find(ExportedServices.Description, ExportedServices.Default)?.Services ?? []).Where(static service => service.Consumers?.Any(static consumer => consumer.Peer.Length > 0) == true)];
-        if (exported.Count == 0)
+        if (_after.Find(ExportedServices.Description, ExportedServices.Default) is not { Services: { } listed } exports)
             return null;
-        IEnumerable<string> names = exported.Any(static service => service.Name == HostNames.Wildcard) ? AllServices() : exported.Select(static service => service.Name);
-        return names.Where(name => isAffected(name)).Select(name => ExportRefusal(name, ServiceLinks.ReachedFrom(_after, name)))
+        IEnumerable<string> names = IsExported(HostNames.Wildcard)
+            ? affected ?? AllServices()
+            : (affected ?? listed.Select(static service => service.Name)).Where(IsExported);
+        return names.Select(name => ExportRefusal(name, ServiceLinks.ReachedFrom(_after, name)))
             .FirstOrDefault(static refusal => refusal is not null);
+
+        bool IsExported(string name) => exports.PeersOf(name).Any(static peer => peer.Length > 0);
     }
 
     private string? ExportRefusal(string service, IEnumerable<string> reached)
