@@ -47,25 +47,21 @@ public sealed class DnsServer : IDnsListener
 {
     private readonly DnsBackend _backend;
     private readonly DeferredAnswers _answers;
-    private readonly RequestLog _log;
-    private readonly List<IPEndPoint> _endPoints = [];
-    private readonly List<Socket> _udpSockets = [];
-    private readonly List<UdpLoop> _udpLoops = [];
-    private readonly List<TcpListenerLoop> _tcpLoops = [];
-    private int _isDisposed;
+    private readonly DnsListeners _listeners;
 
     private DnsServer(DnsBackend backend, ulong seed)
     {
         _backend = backend;
         _answers = new DeferredAnswers(new ResponderPool(backend, ~seed), new Recursors(() => backend.Settings.Options, backend.Time, backend.Logger));
-        _log = new RequestLog(backend.Logger, backend.Time);
+        var log = new RequestLog(backend.Logger, backend.Time);
+        _listeners = new DnsListeners(_answers, thread => new Responder(backend, seed + (ulong)thread), backend.Time, log);
     }
 
     /// <summary>The listening addresses with their actual ports, in the configured order.</summary>
-    public IReadOnlyList<IPEndPoint> EndPoints => _endPoints;
+    public IReadOnlyList<IPEndPoint> EndPoints => _listeners.EndPoints;
 
     /// <summary>Number of open TCP connections.</summary>
-    public int ConnectionCount => _tcpLoops.Sum(static loop => loop.ConnectionCount);
+    public int ConnectionCount => _listeners.ConnectionCount;
 
     /// <summary>Binds all addresses and starts to answer.</summary>
     /// <param name="options">Settings of the server.</param>
@@ -79,7 +75,7 @@ public sealed class DnsServer : IDnsListener
         DnsZone zone = new(options.Domain, options.AltDomain, options.Datacenter, options.Options.WanAddressesOutside);
         DnsServer server = new(new DnsBackend(zone, options.Agent, state, options.Options, time, logger) { Meters = options.Meters, Token = options.Token }, options.Seed);
         foreach ((Socket udp, Socket tcp) in BoundSockets.Bind(options.Addresses))
-            server.Listen(udp, tcp, options.Seed);
+            server._listeners.Listen(udp, tcp);
         return server;
     }
 
@@ -90,37 +86,5 @@ public sealed class DnsServer : IDnsListener
     public ValueTask<AnswerPreview> PreviewAsync(ReadOnlyMemory<byte> question, string reader, CancellationToken cancellation) => _answers.PreviewAsync(question, reader, cancellation);
 
     /// <summary>Closes all listeners and connections, and waits for running answers.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
-            return;
-        foreach (UdpLoop loop in _udpLoops)
-            loop.RequestStop();
-        foreach (Socket socket in _udpSockets)
-            BoundSockets.Wake(socket);
-        foreach (TcpListenerLoop loop in _tcpLoops)
-            await loop.DisposeAsync().ConfigureAwait(false);
-        foreach (UdpLoop loop in _udpLoops)
-            await loop.Completion.ConfigureAwait(false);
-        foreach (Socket socket in _udpSockets)
-            socket.Dispose();
-    }
-
-    private void Listen(Socket udp, Socket tcp, ulong seed)
-    {
-        IPEndPoint endPoint = (IPEndPoint)tcp.LocalEndPoint!;
-        _endPoints.Add(endPoint);
-        _udpSockets.Add(udp);
-        for (int i = 0; i < SocketPolicy.UdpThreads; i++)
-        {
-            UdpLoop loop = UdpLoop.Create(udp, new Responder(_backend, seed + (ulong)_udpLoops.Count), _answers, _log);
-            _udpLoops.Add(loop);
-            loop.Start();
-        }
-        DnsLog.Started(_backend.Logger, endPoint.ToString(), "udp");
-        TcpListenerLoop connections = new(tcp, _answers, _backend.Time, _log);
-        _tcpLoops.Add(connections);
-        connections.Start();
-        DnsLog.Started(_backend.Logger, endPoint.ToString(), "tcp");
-    }
+    public ValueTask DisposeAsync() => _listeners.DisposeAsync();
 }

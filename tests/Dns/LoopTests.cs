@@ -17,10 +17,10 @@ public class LoopTests
 
     private readonly DnsWorld _world = new DnsWorld().Node("n1", "10.0.0.1");
 
-    private UdpLoop Create(bool batched, Socket socket, ILogger? logger = null)
+    private UdpLoop Create(bool batched, Socket socket, ILogger? logger = null, bool hasResponder = true)
     {
         Assert.SkipUnless(!batched || OperatingSystem.IsLinux(), "Linux only");
-        Responder responder = new(_world.Backend, 1);
+        Responder? responder = hasResponder ? new(_world.Backend, 1) : null;
         RequestLog log = new(logger ?? NullLogger.Instance, TimeProvider.System);
         return batched ? new BatchedUdpLoop(socket, responder, Answers(), log) : new PlainUdpLoop(socket, responder, Answers(), log);
     }
@@ -35,12 +35,14 @@ public class LoopTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_loop_answers_until_it_is_stopped(bool batched)
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    public async Task A_loop_answers_until_it_is_stopped(bool batched, bool hasResponder)
     {
         using Socket socket = Bound();
-        UdpLoop loop = Create(batched, socket);
+        UdpLoop loop = Create(batched, socket, hasResponder: hasResponder);
         loop.Start();
         using UdpClient client = new(AddressFamily.InterNetwork);
         client.Connect((IPEndPoint)socket.LocalEndPoint!);

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
@@ -22,26 +20,18 @@ namespace Praetor.Api.Dns.Forwarding;
 /// </summary>
 public sealed class DnsForwarder : IDnsListener
 {
-    private const int MaxUnderWay = 4096;
-
     /// <summary>Resolvers retry after a few seconds, so a later answer is useless.</summary>
     internal static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     private readonly DnsServerOptions _options;
     private readonly ServerRouter _servers;
-    private readonly RequestLog _log;
     private readonly DnsBackend _backend;
     private readonly ResponderPool _responders;
     private readonly DeferredAnswers _answers;
     private readonly LastReplies _last;
     private readonly ServerQuestions _questions;
     private readonly DnsViews? _views;
-    private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly SemaphoreSlim _room = new(MaxUnderWay);
-    private readonly List<Socket> _udpSockets = [];
-    private readonly List<TcpListenerLoop> _tcpLoops = [];
-    private readonly List<Task> _udpLoops = [];
+    private readonly DnsListeners _listeners;
     private byte[] _settings;
 
     private DnsForwarder(DnsServerOptions options, DnsZone zone, ServerRouter servers, ViewFollower? views,
@@ -60,8 +50,7 @@ public sealed class DnsForwarder : IDnsListener
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
         _servers = servers;
-        _time = time;
-        _log = new RequestLog(logger, time);
+        _listeners = new DnsListeners(_answers, static _ => null, time, new RequestLog(logger, time));
         _settings = DnsQueryCodec.EncodeSettings(options.Domain, options.AltDomain, options.Options);
     }
 
@@ -74,7 +63,7 @@ public sealed class DnsForwarder : IDnsListener
         var zone = new DnsZone(options.Domain, options.AltDomain, options.Datacenter);
         var forwarder = new DnsForwarder(options, zone, servers, views, callerOf, time, logger);
         foreach ((Socket udp, Socket tcp) in BoundSockets.Bind(options.Addresses))
-            forwarder.Listen(udp, tcp);
+            forwarder._listeners.Listen(udp, tcp);
         return forwarder;
     }
 
@@ -92,78 +81,7 @@ public sealed class DnsForwarder : IDnsListener
     public ValueTask<AnswerPreview> PreviewAsync(ReadOnlyMemory<byte> question, string reader, CancellationToken cancellation) => _answers.PreviewAsync(question, reader, cancellation);
 
     /// <summary>Closes all listeners and connections.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (_stopping.IsCancellationRequested)
-            return;
-        await _stopping.CancelAsync().ConfigureAwait(false);
-        foreach (TcpListenerLoop loop in _tcpLoops)
-            await loop.DisposeAsync().ConfigureAwait(false);
-        foreach (Socket socket in _udpSockets)
-            socket.Dispose();
-        await Task.WhenAll(_udpLoops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private void Listen(Socket udp, Socket tcp)
-    {
-        string address = tcp.LocalEndPoint?.ToString() ?? "";
-        _udpSockets.Add(udp);
-        _udpLoops.Add(ReceiveAsync(udp));
-        DnsLog.Started(_log.Logger, address, "udp");
-        var connections = new TcpListenerLoop(tcp, _answers, _time, _log);
-        _tcpLoops.Add(connections);
-        connections.Start();
-        DnsLog.Started(_log.Logger, address, "tcp");
-    }
-
-    private async Task ReceiveAsync(Socket socket)
-    {
-        byte[] buffer = new byte[DnsLimits.MessageBytes];
-        var from = new SocketAddress(socket.AddressFamily);
-        while (!_stopping.IsCancellationRequested)
-        {
-            try
-            {
-                int length = await socket.ReceiveFromAsync(buffer, SocketFlags.None, from, _stopping.Token).ConfigureAwait(false);
-                // Further queries are dropped. Their resolvers retry.
-                if (await _room.WaitAsync(0, CancellationToken.None).ConfigureAwait(false))
-                    _ = AnswerAsync(socket, buffer.AsSpan(0, length).ToArray(), Copy(from));
-            }
-            catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset or SocketError.HostUnreachable or SocketError.NetworkUnreachable)
-            {
-                // An error from an earlier reply.
-            }
-#pragma warning disable CA1031 // Logged and retried: a failing socket must not end the agent.
-            catch (Exception cause)
-#pragma warning restore CA1031
-            {
-                if (_stopping.IsCancellationRequested)
-                    return;
-                DnsLog.ListenerFailed(_log.Logger, socket.LocalEndPoint?.ToString() ?? "", "udp", cause);
-                await Task.Delay(SocketPolicy.RetryPause, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    private async Task AnswerAsync(Socket socket, byte[] packet, SocketAddress to)
-    {
-        try
-        {
-            (byte[]? frame, int length) = await _answers.FrameAsync(packet, DnsTransport.Udp, (socket.LocalEndPoint!.Create(to) as IPEndPoint)?.Address, _stopping.Token).ConfigureAwait(false);
-            if (frame is null)
-                return;
-            await socket.SendToAsync(frame.AsMemory(IDnsAnswers.LengthBytes, length - IDnsAnswers.LengthBytes), SocketFlags.None, to, _stopping.Token).ConfigureAwait(false);
-            ArrayPool<byte>.Shared.Return(frame);
-        }
-        catch (Exception gone) when (gone is SocketException or OperationCanceledException or ObjectDisposedException)
-        {
-            // The socket is closed.
-        }
-        finally
-        {
-            _room.Release();
-        }
-    }
+    public ValueTask DisposeAsync() => _listeners.DisposeAsync();
 
     /// <summary>Returns the reply, or SERVFAIL if no server answers and no last reply is known.</summary>
     private async ValueTask<PooledReply> AskAsync(ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation)
@@ -202,12 +120,5 @@ public sealed class DnsForwarder : IDnsListener
     {
         using LentResponder lent = _responders.Take();
         return lent.Keep(lent.Responder.Fail(packet, transport, lent.Buffer), IDnsAnswers.LengthBytes);
-    }
-
-    private static SocketAddress Copy(SocketAddress from)
-    {
-        var copy = new SocketAddress(from.Family, from.Size);
-        from.Buffer.Span[..from.Size].CopyTo(copy.Buffer.Span);
-        return copy;
     }
 }

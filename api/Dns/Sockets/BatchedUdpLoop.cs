@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Wire;
 
@@ -23,7 +22,7 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
     private readonly bool _repliesFromTarget;
 
     /// <summary>Creates the loop. The socket must stay in blocking mode.</summary>
-    public BatchedUdpLoop(Socket socket, Responder responder, IDnsAnswers later, RequestLog log)
+    public BatchedUdpLoop(Socket socket, Responder? responder, IDnsAnswers later, RequestLog log)
         : base(socket, responder, later, log)
     {
         _repliesFromTarget = socket.LocalEndPoint is IPEndPoint { Address: var address }
@@ -101,7 +100,8 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
             ReadOnlySpan<byte> packet = new(incoming[i].Vectors->Base, (int)incoming[i].Length);
             LinuxDatagrams.Message* reply = outgoing + replies;
             long begun = Log.Begin();
-            int length = Responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, SocketName.AddressOf(incoming[i].Name, incoming[i].NameLength)), new Span<byte>(reply->Vectors->Base, DnsLimits.MessageBytes));
+            ReadOnlySpan<byte> client = SocketName.AddressOf(incoming[i].Name, incoming[i].NameLength);
+            int length = Answer(packet, client, new Span<byte>(reply->Vectors->Base, DnsLimits.MessageBytes));
             if (length < 0)
                 AnswerLater(incoming + i);
             if (length <= 0)

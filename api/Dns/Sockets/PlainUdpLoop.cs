@@ -1,13 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
-using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Dns.Sockets;
 
 /// <summary>Uses one system call per datagram; works on all systems.</summary>
-internal sealed class PlainUdpLoop(Socket socket, Responder responder, IDnsAnswers later, RequestLog log) : UdpLoop(socket, responder, later, log)
+internal sealed class PlainUdpLoop(Socket socket, Responder? responder, IDnsAnswers later, RequestLog log)
+    : UdpLoop(socket, responder, later, log)
 {
     /// <inheritdoc/>
     protected override void Serve()
@@ -30,7 +30,7 @@ internal sealed class PlainUdpLoop(Socket socket, Responder responder, IDnsAnswe
             }
 
             long begun = Log.Begin();
-            int length = Responder.Answer(packet.AsSpan(0, received), new DnsClientInfo(DnsTransport.Udp, (EndPointOf(client) as IPEndPoint)?.Address.GetAddressBytes() ?? []), reply);
+            int length = Answer(packet.AsSpan(0, received), (EndPointOf(client) as IPEndPoint)?.Address.GetAddressBytes() ?? [], reply);
             if (length < 0)
                 AnswerLater(packet.AsSpan(0, received).ToArray(), client);
             if (length <= 0)

@@ -15,13 +15,17 @@ internal abstract class UdpLoop
 {
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly string _address;
+    private readonly Responder? _responder;
+
+    /// <summary>The answer that <see cref="Answer"/> has begun for its last packet, and not got at once.</summary>
+    private Task<(byte[]? Frame, int Length)>? _begun;
     private volatile bool _stopping;
     private int _later;
 
-    protected UdpLoop(Socket socket, Responder responder, IDnsAnswers later, RequestLog log)
+    protected UdpLoop(Socket socket, Responder? responder, IDnsAnswers later, RequestLog log)
     {
         Socket = socket;
-        Responder = responder;
+        _responder = responder;
         Later = later;
         Log = log;
         _address = socket.LocalEndPoint?.ToString() ?? "";
@@ -32,8 +36,6 @@ internal abstract class UdpLoop
 
     protected Socket Socket { get; }
 
-    protected Responder Responder { get; }
-
     /// <summary>Provides answers that need recursors or the leader, without blocking the loop.</summary>
     protected IDnsAnswers Later { get; }
 
@@ -43,10 +45,10 @@ internal abstract class UdpLoop
 
     /// <summary>Creates the loop for this platform: batched system calls on Linux, plain ones elsewhere.</summary>
     /// <param name="socket">A bound socket, which must stay in blocking mode.</param>
-    /// <param name="responder">Answers immediately if possible.</param>
+    /// <param name="responder">Answers immediately if possible. Without one, every answer begins on the loop's thread.</param>
     /// <param name="later">Provides all other answers.</param>
     /// <param name="log">Log.</param>
-    public static UdpLoop Create(Socket socket, Responder responder, IDnsAnswers later, RequestLog log) =>
+    public static UdpLoop Create(Socket socket, Responder? responder, IDnsAnswers later, RequestLog log) =>
         OperatingSystem.IsLinux() ? new BatchedUdpLoop(socket, responder, later, log) : new PlainUdpLoop(socket, responder, later, log);
 
     /// <summary>Starts the thread.</summary>
@@ -55,25 +57,52 @@ internal abstract class UdpLoop
     /// <summary>Requests the end of the loop. The caller must then wake it by shutting down the socket.</summary>
     public void RequestStop() => _stopping = true;
 
+    /// <summary>Returns the length of the reply; 0 for none. After a negative one, call <see cref="AnswerLater"/>.</summary>
+    protected int Answer(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply)
+    {
+        if (_responder is not null)
+            return _responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, client), reply);
+        if (Volatile.Read(ref _later) >= SocketPolicy.MaxLaterAnswers)
+            return 0;
+        ValueTask<(byte[]? Frame, int Length)> answer =
+            Later.FrameAsync(packet.ToArray(), DnsTransport.Udp, client.IsEmpty ? null : new IPAddress(client), CancellationToken.None);
+        if (!answer.IsCompletedSuccessfully)
+        {
+            _begun = answer.AsTask();
+            return -1;
+        }
+
+        if (answer.Result is not ({ } frame, var length))
+            return 0;
+        frame.AsSpan(IDnsAnswers.LengthBytes..length).CopyTo(reply);
+        ArrayPool<byte>.Shared.Return(frame);
+        return length - IDnsAnswers.LengthBytes;
+    }
+
     /// <summary>Answers a request while the loop continues.</summary>
     /// <param name="packet">The request.</param>
     /// <param name="client">Address of the client. Optional.</param>
     /// <param name="send">Sends the reply; returns an error text, or null.</param>
     protected void AnswerLater(byte[] packet, IPEndPoint? client, Func<ReadOnlyMemory<byte>, string?> send)
     {
+        (Task<(byte[]? Frame, int Length)>? answer, _begun) = (_begun, null);
         // Further queries are dropped. Their resolvers retry.
         if (Interlocked.Increment(ref _later) > SocketPolicy.MaxLaterAnswers)
             Interlocked.Decrement(ref _later);
         else
-            _ = Task.Run(() => AnswerLaterAsync(packet, client, send));
+            _ = SendLaterAsync(answer ?? Task.Run(Ask), packet, client, send);
+
+        Task<(byte[]? Frame, int Length)> Ask() =>
+            Later.FrameAsync(packet, DnsTransport.Udp, client?.Address, CancellationToken.None).AsTask();
     }
 
-    private async Task AnswerLaterAsync(byte[] packet, IPEndPoint? client, Func<ReadOnlyMemory<byte>, string?> send)
+    private async Task SendLaterAsync(
+        Task<(byte[]? Frame, int Length)> answer, byte[] packet, IPEndPoint? client, Func<ReadOnlyMemory<byte>, string?> send)
     {
         long begun = Log.Begin();
         try
         {
-            (byte[]? frame, int length) = await Later.FrameAsync(packet, DnsTransport.Udp, client?.Address, CancellationToken.None).ConfigureAwait(false);
+            (byte[]? frame, int length) = await answer.ConfigureAwait(false);
             if (frame is null || IsStopping)
                 return;
             if (send(frame.AsMemory(IDnsAnswers.LengthBytes, length - IDnsAnswers.LengthBytes)) is { } error)

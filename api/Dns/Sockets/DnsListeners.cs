@@ -1,0 +1,61 @@
+using System.Net;
+using System.Net.Sockets;
+using Praetor.Api.Dns.Lookups;
+
+namespace Praetor.Api.Dns.Sockets;
+
+/// <summary>The UDP threads and TCP listeners of all addresses of an agent.</summary>
+/// <param name="answers">Provides answers that may take time.</param>
+/// <param name="newResponder">Gives the UDP thread with this number its responder; null on a client agent.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> newResponder, TimeProvider time, RequestLog log)
+    : IAsyncDisposable
+{
+    private readonly List<IPEndPoint> _endPoints = [];
+    private readonly List<Socket> _udpSockets = [];
+    private readonly List<UdpLoop> _udpLoops = [];
+    private readonly List<TcpListenerLoop> _tcpLoops = [];
+    private int _isDisposed;
+
+    /// <summary>The addresses with their actual ports.</summary>
+    public IReadOnlyList<IPEndPoint> EndPoints => _endPoints;
+
+    /// <summary>Number of open TCP connections.</summary>
+    public int ConnectionCount => _tcpLoops.Sum(static loop => loop.ConnectionCount);
+
+    /// <summary>Starts to answer on the bound sockets of one address.</summary>
+    public void Listen(Socket udp, Socket tcp)
+    {
+        var endPoint = (IPEndPoint)tcp.LocalEndPoint!;
+        _endPoints.Add(endPoint);
+        _udpSockets.Add(udp);
+        for (int i = 0; i < SocketPolicy.UdpThreads; i++)
+        {
+            _udpLoops.Add(UdpLoop.Create(udp, newResponder(_udpLoops.Count), answers, log));
+            _udpLoops[^1].Start();
+        }
+
+        DnsLog.Started(log.Logger, endPoint.ToString(), "udp");
+        _tcpLoops.Add(new TcpListenerLoop(tcp, answers, time, log));
+        _tcpLoops[^1].Start();
+        DnsLog.Started(log.Logger, endPoint.ToString(), "tcp");
+    }
+
+    /// <summary>Closes all listeners and connections.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
+            return;
+        foreach (UdpLoop loop in _udpLoops)
+            loop.RequestStop();
+        foreach (Socket socket in _udpSockets)
+            BoundSockets.Wake(socket);
+        foreach (TcpListenerLoop loop in _tcpLoops)
+            await loop.DisposeAsync().ConfigureAwait(false);
+        foreach (UdpLoop loop in _udpLoops)
+            await loop.Completion.ConfigureAwait(false);
+        foreach (Socket socket in _udpSockets)
+            socket.Dispose();
+    }
+}
