@@ -154,7 +154,8 @@ internal sealed class AgentProcess(Process process, IPAddress address)
     public void Kill()
     {
         process.Kill();
-        process.WaitForExit();
+        // Without a limit it also waits for the end of the output, which this very thread may have to read.
+        process.WaitForExit(TimeSpan.FromMinutes(1));
     }
 
     public async Task<JsonNode> GetAsync(string path) => JsonNode.Parse(await Http.GetStringAsync(path))!;

@@ -18,6 +18,8 @@ internal sealed class FleetBench(FleetOptions options)
     /// <summary>The benchmark's own pauses would count as the server's, so it collects nothing until it has allocated so much.</summary>
     private const long NoCollectionBytes = 1L << 30;
 
+    private static readonly TimeSpan s_gaugeAge = TimeSpan.FromSeconds(10);
+
     public static async Task<int> RunAsync(string[] args)
     {
         FleetOptions options;
@@ -156,6 +158,7 @@ internal sealed class FleetBench(FleetOptions options)
 
     private async Task RandomChangesAsync(AgentProcess server, CatalogWriter writer, Followers followers, double aloneMs)
     {
+        double pausedNs = await server.GaugeAsync("runtime.total_gc_pause_ns"), runs = await server.GaugeAsync("runtime.total_gc_runs");
         GC.TryStartNoGCRegion(NoCollectionBytes);
         (TimeSpan theirs, TimeSpan ours) = (server.ProcessorTime, Environment.CpuUsage.TotalTime);
         TimeSpan paused = GC.GetTotalPauseDuration();
@@ -174,6 +177,10 @@ internal sealed class FleetBench(FleetOptions options)
         Print("cores in use meanwhile", $"server {theirs / took:F2}, benchmark {ours / took:F2}");
         Print("server's resident memory afterwards", $"{server.ResidentBytes() / 1e6:F0} MB");
         Print("pauses of the benchmark's own collector meanwhile", $"{paused.TotalMilliseconds:F0} ms in {took.TotalSeconds:F1} s");
+        await Task.Delay(s_gaugeAge);
+        pausedNs = await server.GaugeAsync("runtime.total_gc_pause_ns") - pausedNs;
+        runs = await server.GaugeAsync("runtime.total_gc_runs") - runs;
+        Print("pauses of the server's collector meanwhile", $"about {pausedNs / 1e6:F0} ms in {runs} collections");
     }
 
     private async Task FailoverAsync(Cluster cluster, Followers followers)
