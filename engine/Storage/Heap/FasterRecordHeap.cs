@@ -56,7 +56,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     private readonly int _maxPieceBytes;
     private readonly Session _writer;
     // Used only by the writing thread.
-    private readonly Dictionary<long, int> _sizes = [];
+    private readonly RecordSizes _sizes = new();
     private long _liveLogBytes;
     private long _liveBytes;
     private long _count;
@@ -136,7 +136,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         Appended? before = _appended.GetValueOrDefault(version);
         int length = (before?.Length ?? 0) + bytes.Length;
         _appended[version] = new Appended(length, WritePieces(version, before?.Pieces ?? 0, bytes));
-        _sizes[version] = length;
+        _sizes.Set(version, length);
         Grown(bytes.Length, LogBytesOf(length) - (before is null ? 0 : LogBytesOf(before.Length)));
     }
 
