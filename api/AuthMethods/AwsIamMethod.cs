@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml;
-using Praetor.Api.CloudJoin;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
 

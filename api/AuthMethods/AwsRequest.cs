@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Praetor.Api.CloudJoin;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.AuthMethods;

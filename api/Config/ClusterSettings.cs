@@ -1,5 +1,5 @@
 using System.Net;
-using Praetor.Api.CloudJoin;
+using Praetor.Api.Integrations.CloudJoin;
 
 namespace Praetor.Api.Config;
 

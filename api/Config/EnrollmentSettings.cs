@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
 using Praetor.Api.AuthMethods;
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config.Schema;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 

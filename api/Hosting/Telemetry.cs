@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.Config;
-using Praetor.Api.Otlp;
-using Praetor.Api.Statsd;
+using Praetor.Api.Integrations.Otlp;
+using Praetor.Api.Integrations.Statsd;
 using Praetor.Core;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Telemetry;

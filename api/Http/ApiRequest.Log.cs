@@ -1,9 +1,9 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Tracing;
 

@@ -81,7 +81,8 @@ public partial class TreeTests
     public void Every_room_has_a_readme()
     {
         string[] without = [.. new[] { "engine/Core/Codec", "engine/Core/Consensus", "engine/Core/Filtering", "engine/Core/Mvcc", "engine/Core/Ports", "engine/Core/State",
-            "engine/Storage", "engine/Runtime", "engine/Runtime/Agent", "transport", "api/Http", "api/Dns", "api/Cli", "api/Config", "api/AuthMethods", "api/CloudJoin", "bench", "load", "tests" }
+            "engine/Storage", "engine/Runtime", "engine/Runtime/Agent", "transport", "api/Http", "api/Dns", "api/Cli", "api/Config",
+            "api/AuthMethods", "api/Integrations/CloudJoin", "bench", "load", "tests" }
             .Where(room => !File.Exists(Path.Combine(Top(), room, "README.md")))];
         Assert.Empty(without);
     }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Praetor.Api.CloudJoin;
+using Praetor.Api.Integrations.CloudJoin;
 
 namespace Praetor.Api.Cli.Agent;
 

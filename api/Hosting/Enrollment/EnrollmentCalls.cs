@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Gossip;

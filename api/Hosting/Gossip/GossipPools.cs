@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Coordinates;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Gossip.Coordinates;

@@ -1,5 +1,5 @@
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Runtime.Gossip;
 
 namespace Praetor.Api.Hosting.Gossip;

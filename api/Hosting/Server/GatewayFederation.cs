@@ -1,7 +1,7 @@
 using System.Net;
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters.Gateways;

@@ -1,6 +1,6 @@
-using Praetor.Api.CloudJoin;
 using Praetor.Api.Config;
-using Praetor.Api.Vault;
+using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.Vault;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Mesh;

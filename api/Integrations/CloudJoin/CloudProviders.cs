@@ -1,0 +1,43 @@
+using Praetor.Runtime.Gossip;
+
+namespace Praetor.Api.Integrations.CloudJoin;
+
+/// <summary>Asks one cloud for the addresses of members.</summary>
+internal interface ICloudProvider
+{
+    /// <summary>The keys of a line that it reads.</summary>
+    string[] Keys { get; }
+
+    /// <summary>The addresses that a line stands for, with a port where the cloud knows one.</summary>
+    /// <exception cref="IOException">It could not be asked; the message holds no value of the line.</exception>
+    Task<IReadOnlyList<string>> FindAsync(CloudJoinLine line, CloudClient client, CancellationToken cancellation);
+}
+
+/// <summary>The clouds that retry_join can ask.</summary>
+internal static class CloudProviders
+{
+    private static readonly SortedList<string, ICloudProvider> s_all = new(StringComparer.Ordinal)
+    {
+        ["aws"] = new AwsProvider(),
+        ["azure"] = new AzureProvider(),
+        ["gce"] = new GceProvider(),
+        ["k8s"] = new KubernetesProvider(),
+    };
+
+    /// <summary>Their names.</summary>
+    public static IEnumerable<string> Names => s_all.Keys;
+
+    /// <summary>The provider of a name, or null.</summary>
+    public static ICloudProvider? Find(string name) => s_all.GetValueOrDefault(name);
+}
+
+/// <summary>One line of retry_join as a source of addresses.</summary>
+internal sealed class CloudSeeds(CloudJoinLine line, CloudClient client) : ISeedSource
+{
+    /// <inheritdoc/>
+    public string Name => line.ToString();
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellation) =>
+        CloudClient.GuardAsync(() => CloudProviders.Find(line.Provider)!.FindAsync(line, client, cancellation));
+}

@@ -1,0 +1,140 @@
+using System.Diagnostics.Metrics;
+using System.Net.Http.Headers;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Praetor.Core;
+using Praetor.Runtime;
+using Praetor.Runtime.Tracing;
+
+namespace Praetor.Api.Integrations.Otlp;
+
+/// <summary>Where spans go.</summary>
+/// <param name="Url">URL of the collector, with its path.</param>
+/// <param name="Headers">Headers of each request. Secret.</param>
+/// <param name="Resource">Describes this agent.</param>
+internal sealed record OtlpOptions(Uri Url, IReadOnlyDictionary<string, string> Headers, IReadOnlyList<SpanTag> Resource);
+
+/// <summary>
+/// Posts spans to a collector, one batch at a time, and repeats a post that may succeed later. Lost spans are counted. Thread-safe.
+/// </summary>
+internal sealed partial class OtlpExporter : IAsyncDisposable
+{
+    /// <summary>Limit of waiting spans, which hold about 2 MB.</summary>
+    public const int MaxQueued = 4096;
+
+    /// <summary>Posts of one batch. The pauses between them add up to about half a minute, unless the collector asks for more.</summary>
+    public const int MaxAttempts = 6;
+
+    private const int MaxBatch = 512;
+
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>A dead collector delays the end of the agent by this time at most.</summary>
+    private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(1);
+
+    private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly LogPace _failures = new(1, pauseMs: 60_000);
+    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ActivityHeadersPropagator = null,
+        ConnectTimeout = s_timeout,
+        SslOptions = OfflineTrust.ClientOptions(),
+    });
+
+    private readonly OtlpOptions _options;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly Task _sending;
+    private long _dropped;
+
+    /// <summary>Starts to send.</summary>
+    public OtlpExporter(OtlpOptions options, TimeProvider time, ILogger log, Meter? meter)
+    {
+        (_options, _time, _log) = (options, time, log);
+        meter?.CreateObservableGauge("traces.dropped", () => Dropped);
+        _sending = BackgroundLoop.Run("traces", SendAllAsync, time, log, meter, _stopping.Token);
+    }
+
+    /// <summary>Number of spans lost since the start.</summary>
+    public long Dropped => Volatile.Read(ref _dropped);
+
+    /// <summary>Queues a span. Never waits.</summary>
+    public void Add(TraceSpan span)
+    {
+        if (!_queue.Writer.TryWrite(span))
+            Interlocked.Increment(ref _dropped);
+    }
+
+    /// <summary>Sends the queued spans and stops.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _queue.Writer.TryComplete();
+        await _sending.WaitAsync(s_drainLimit, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _sending.ConfigureAwait(false);
+        _http.Dispose();
+        _stopping.Dispose();
+    }
+
+    private async Task SendAllAsync()
+    {
+        while (await _queue.Reader.WaitToReadAsync(_stopping.Token).ConfigureAwait(false))
+        {
+            // No client waits for this, and a post for each span would cost more than the traced request.
+            if (_queue.Reader.Count < MaxBatch)
+                await Task.Delay(s_gathering, _time, _stopping.Token).ConfigureAwait(false);
+            var batch = new List<TraceSpan>();
+            while (batch.Count < MaxBatch && _queue.Reader.TryRead(out TraceSpan? span))
+                batch.Add(span);
+            await SendAsync(batch).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendAsync(List<TraceSpan> batch)
+    {
+        byte[] body = OtlpJson.Encode(_options.Resource, batch);
+        for (int attempt = 1; ; attempt++)
+        {
+            OtlpAnswer answer = await PostAsync(body).ConfigureAwait(false);
+            bool repeats = answer.RetryAfter is not null && attempt < MaxAttempts;
+            long dropped = Interlocked.Add(ref _dropped, repeats ? 0 : Math.Min(answer.Rejected, batch.Count));
+            if (answer.Error is { } error && _failures.MayWrite(0, (long)_time.GetElapsedTime(0).TotalMilliseconds, out _))
+                LogFailed(_log, dropped, error);
+            if (!repeats)
+                return;
+            // The jitter keeps the agents of a cluster from returning all at once.
+            TimeSpan pause = s_firstPause * (1 << (attempt - 1)) * (0.75 + (Random.Shared.NextDouble() / 2));
+            long ticks = Math.Clamp(answer.RetryAfter!.Value.Ticks, pause.Ticks, s_longestPause.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(ticks), _time, _stopping.Token).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<OtlpAnswer> PostAsync(byte[] body)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, _options.Url) { Content = new ByteArrayContent(body) };
+        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        foreach ((string name, string value) in _options.Headers)
+            request.Headers.TryAddWithoutValidation(name, value);
+        using var late = new CancellationTokenSource(s_timeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stopping.Token);
+        try
+        {
+            using HttpResponseMessage response = await _http.SendAsync(request, either.Token).ConfigureAwait(false);
+            return await OtlpAnswer.ReadAsync(response, _time.GetUtcNow(), either.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            string error = failure is HttpRequestException ? failure.GetBaseException().Message : "no answer in time";
+            return new OtlpAnswer(error, OtlpAnswer.All, RetryAfter: TimeSpan.Zero);
+        }
+    }
+
+    [LoggerMessage(14600, LogLevel.Warning, "The collector does not take traces: dropped_spans={Dropped} error={Error}")]
+    private static partial void LogFailed(ILogger logger, long dropped, string error);
+}
