@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
-using Praetor.Api.Config;
 using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli;

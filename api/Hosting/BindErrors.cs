@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Praetor.Api.Config;
-using Praetor.Api.Http.Pipeline;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting;
 

@@ -13,6 +13,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Events;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting;
 

@@ -1,10 +1,5 @@
 using System.Text;
-using Praetor.Api.Http.Acl;
-using Praetor.Api.Http.Catalog;
-using Praetor.Api.Http.Kv;
-using Praetor.Api.Http.Operator;
-using Praetor.Api.Http.PreparedQueries;
-using Praetor.Api.Http.Session;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -43,7 +38,7 @@ internal static class StateObjects
         if (root.CertificateAuthority.Configuration is { } settings)
             all.Add(new(ObjectKind.Authority, "mesh", settings.ModifyIndex, json => Write(json, root.CertificateAuthority, settings)));
         if (root.Autopilot is { } autopilot)
-            all.Add(new(ObjectKind.Autopilot, "configuration", autopilot.ModifyIndex, json => AutopilotConfiguration.Write(json, autopilot)));
+            all.Add(new(ObjectKind.Autopilot, "configuration", autopilot.ModifyIndex, json => AutopilotJson.Write(json, autopilot)));
         return all;
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Praetor.Api.Config;
 
 namespace Praetor.Api.Cli.Agent;
 

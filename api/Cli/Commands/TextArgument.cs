@@ -1,5 +1,4 @@
 using System.Text;
-using Praetor.Api.Config;
 
 namespace Praetor.Api.Cli.Commands;
 

@@ -1,4 +1,4 @@
-using Praetor.Api.Http.Coordinates;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
@@ -35,7 +35,7 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
         string? refusal;
         try
         {
-            byte[] body = CompactJson.BytesOf(json => CoordinateEndpoints.Write(json, place));
+            byte[] body = CompactJson.BytesOf(json => CoordinateJson.OfNode(json, place));
             var request = new DatacenterRequest("PUT", "/v1/coordinate/update") { Token = context.Tokens.OfAgent, Body = body };
             DatacenterAnswer answer = await datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
             refusal = answer.Status == 200 ? null : answer.Text;

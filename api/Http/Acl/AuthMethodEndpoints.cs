@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;

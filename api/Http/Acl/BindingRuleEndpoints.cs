@@ -1,5 +1,6 @@
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Praetor.Api.Http.Forwarding;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;

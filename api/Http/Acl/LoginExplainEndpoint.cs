@@ -1,4 +1,5 @@
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State.Acl;
 

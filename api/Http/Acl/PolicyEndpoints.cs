@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;

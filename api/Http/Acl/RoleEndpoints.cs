@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;

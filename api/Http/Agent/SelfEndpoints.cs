@@ -1,3 +1,4 @@
+using Praetor.Api.Shapes;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime;
@@ -62,7 +63,7 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
     private void WriteCoordinate(GoJsonWriter json)
     {
         if (parts.HasCoordinates)
-            AgentJson.Coordinate(json, parts.Coordinate());
+            CoordinateJson.Write(json, parts.Coordinate());
         else
             json.Null();
     }

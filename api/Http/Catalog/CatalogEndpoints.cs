@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;

@@ -1,5 +1,5 @@
-using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.Json;
@@ -44,7 +44,7 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
             json.Name("Coordinates"u8);
             json.BeginArray();
             foreach (NodeCoordinate server in datacenter.Servers)
-                Write(json, server);
+                CoordinateJson.OfNode(json, server);
             json.EndArray();
             json.EndObject();
         }
@@ -136,15 +136,5 @@ public sealed class CoordinateEndpoints(bool isEnabled, Func<IReadOnlyList<Datac
                     break;
             }
         }
-    }
-
-    internal static void Write(GoJsonWriter json, NodeCoordinate node)
-    {
-        json.BeginObject();
-        json.Member("Node"u8, node.Node);
-        json.Member("Segment"u8, "");
-        json.Name("Coord"u8);
-        AgentJson.Coordinate(json, node.Coordinate);
-        json.EndObject();
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Coordinates;
@@ -22,7 +23,7 @@ internal sealed class CoordinatesQuery(string? node, string segment) : BlockingQ
             return ReadOutcome.NotFoundEmpty;
         json.BeginArray();
         foreach (NodeCoordinate each in segment.Length > 0 ? [] : one is null ? root.Coordinates.All() : [one])
-            CoordinateEndpoints.Write(json, each);
+            CoordinateJson.OfNode(json, each);
         json.EndArray();
         return ReadOutcome.Found;
     }

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.State;

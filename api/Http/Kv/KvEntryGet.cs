@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
 using Praetor.Core.State;

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;

@@ -1,6 +1,6 @@
-using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;

@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Http.Reads;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
 

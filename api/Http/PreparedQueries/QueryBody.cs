@@ -1,3 +1,4 @@
+using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;

@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State;

@@ -1,6 +1,5 @@
-using Praetor.Api.Http.Catalog;
-using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State.Txn;
 

@@ -1,5 +1,5 @@
-using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;

@@ -1,6 +1,7 @@
 using System.Text;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;

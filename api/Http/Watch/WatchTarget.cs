@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Health;
 using Praetor.Api.Http.Reads;
+using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;

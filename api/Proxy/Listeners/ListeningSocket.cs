@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;
 

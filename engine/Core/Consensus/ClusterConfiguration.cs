@@ -1,7 +1,7 @@
+using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using Praetor.Core.Codec;
-using Praetor.Core.State;
 
 namespace Praetor.Core.Consensus;
 
@@ -113,7 +113,7 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
     /// <summary>Encodes the configuration for log and snapshots.</summary>
     public byte[] Encode()
     {
-        using var buffer = new CommandBuffer();
+        var buffer = new ArrayBufferWriter<byte>();
         var writer = new FieldWriter(buffer);
         writer.UInt((ulong)Servers.Count + 1);
         foreach (ServerMember server in Servers)
@@ -126,7 +126,7 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
         // Releases without cluster ids ignore the bytes after the servers.
         if (ClusterId.Length > 0)
             writer.Text(ClusterId);
-        return buffer.Span.ToArray();
+        return buffer.WrittenSpan.ToArray();
     }
 
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>

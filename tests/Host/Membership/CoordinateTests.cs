@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Praetor.Api.Http.Coordinates;
+using Praetor.Api.Shapes;
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
@@ -33,7 +33,7 @@ public sealed class CoordinateTests(SharedCluster cluster) : IClassFixture<Share
         await RegisteredAsync("sender");
         var place = new Coordinate([0.25, 0, 0, 0, 0, 0, 0, 0], 0.5, 0, Coordinate.MinHeight);
 
-        Assert.Equal((200, ""), await PutAsync(CompactJson.Of(json => CoordinateEndpoints.Write(json, new NodeCoordinate("sender", place)))));
+        Assert.Equal((200, ""), await PutAsync(CompactJson.Of(json => CoordinateJson.OfNode(json, new NodeCoordinate("sender", place)))));
 
         await cluster.Client.UntilAsync(async () => (await cluster.Client.GetAsync("/v1/coordinate/node/sender")).Status == 200, "the coordinate");
         Assert.Equal(0.25, (await cluster.Client.JsonAsync("/v1/coordinate/node/sender"))[0].GetProperty("Coord").GetProperty("Vec")[0].GetDouble());

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 

@@ -5,6 +5,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Status;
 using Praetor.Tests.Support;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Tests.Http.Conventions;
 

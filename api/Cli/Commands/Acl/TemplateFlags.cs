@@ -1,6 +1,5 @@
 using Praetor.Api.Cli.Commands.Acl.Objects;
 using Praetor.Api.Cli.Flags;
-using Praetor.Api.Config;
 using Praetor.Core.Hcl;
 
 namespace Praetor.Api.Cli.Commands.Acl;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
-using Praetor.Api.Config;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 

@@ -1,8 +1,4 @@
-using Praetor.Api.Http.Catalog;
-using Praetor.Api.Http.Coordinates;
-using Praetor.Api.Http.Kv;
-using Praetor.Api.Http.PreparedQueries;
-using Praetor.Api.Http.Session;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Storage.Heap;
@@ -85,6 +81,6 @@ internal sealed class SnapshotDecodeCommand : CliCommand
         foreach (var query in root.Queries.All())
             Line("PreparedQuery", json => QueryJson.Write(json, query));
         foreach (var (_, coordinate) in root.Coordinates.ByNode.Scan([]))
-            Line("CoordinateBatchUpdate", json => CoordinateEndpoints.Write(json, coordinate));
+            Line("CoordinateBatchUpdate", json => CoordinateJson.OfNode(json, coordinate));
     }
 }

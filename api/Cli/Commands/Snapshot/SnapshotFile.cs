@@ -1,4 +1,3 @@
-using Praetor.Api.Config;
 using Praetor.Core.Import;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Archives;

@@ -1,6 +1,5 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
-using Praetor.Api.Config;
 using Praetor.Runtime.Archives;
 using Praetor.Storage;
 

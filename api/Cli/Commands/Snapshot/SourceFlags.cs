@@ -1,6 +1,5 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
-using Praetor.Api.Config;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 

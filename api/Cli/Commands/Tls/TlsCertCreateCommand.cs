@@ -3,7 +3,6 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Flags;
-using Praetor.Api.Config;
 using Praetor.Core;
 using Praetor.Runtime.Mesh;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Praetor.Api.Config;
 
 namespace Praetor.Api.Cli.Commands.Tls;
 

@@ -1,6 +1,5 @@
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
-using Praetor.Api.Config;
 using Praetor.Storage;
 
 namespace Praetor.Api.Cli.Commands.Acl.Logins;

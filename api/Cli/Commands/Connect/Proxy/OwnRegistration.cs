@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
-using Praetor.Api.Http.Catalog;
 using Praetor.Api.ProxyFeed;
+using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 

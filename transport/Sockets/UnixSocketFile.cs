@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace Praetor.Api.Http.Pipeline;
+namespace Praetor.Transport.Sockets;
 
 /// <summary>The configured owner or mode of a Unix socket cannot be set.</summary>
 /// <param name="message">Error text for operators.</param>

@@ -2,7 +2,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Shapes;
 
 /// <summary>Who changed something, and when, in the answers that Consul does not have.</summary>
 internal static class WriterJson

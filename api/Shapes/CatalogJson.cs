@@ -2,7 +2,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
 
-namespace Praetor.Api.Http.Catalog;
+namespace Praetor.Api.Shapes;
 
 /// <summary>
 /// Catalog records as JSON objects, with the field order and the choice between null, empty and absent that clients know

@@ -2,7 +2,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 
-namespace Praetor.Api.Http.PreparedQueries;
+namespace Praetor.Api.Shapes;
 
 /// <summary>A prepared query as clients see it (http-core 9).</summary>
 internal static class QueryJson

@@ -3,7 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State.Acl;
 
-namespace Praetor.Api.Http.Acl;
+namespace Praetor.Api.Shapes;
 
 /// <summary>Writes the objects of access control as JSON (acl 5).</summary>
 internal static class AclJson

@@ -1,11 +1,10 @@
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 
-namespace Praetor.Api.Http.Kv;
+namespace Praetor.Api.Shapes;
 
 /// <summary>JSON of entries (http-core 5). No state.</summary>
 internal static class KvJson

@@ -1,4 +1,4 @@
-namespace Praetor.Api.Config;
+namespace Praetor.Api;
 
 /// <summary>Reads files with the error texts Go's os package gives.</summary>
 public static class GoFile

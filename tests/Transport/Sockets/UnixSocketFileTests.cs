@@ -1,8 +1,8 @@
 using Praetor.Api.Http;
-using Praetor.Api.Http.Pipeline;
 using Praetor.Tests.Storage;
+using Praetor.Transport.Sockets;
 
-namespace Praetor.Tests.Http.Conventions;
+namespace Praetor.Tests.Transport.Sockets;
 
 /// <summary>unix_sockets (config 5.2).</summary>
 public sealed class UnixSocketFileTests : IDisposable

@@ -2,7 +2,7 @@ using System.Text;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 
-namespace Praetor.Api.Http.Catalog;
+namespace Praetor.Api.Shapes;
 
 public static partial class CatalogJson
 {
