@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml;
 using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
 
@@ -17,7 +18,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
 {
     private const long MostRetries = 10;
 
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(500);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(500), LoginHttp.Limit);
 
     private readonly TimeProvider _time;
     private readonly string[] _arns;
@@ -142,7 +143,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
             // AWS repeats request headers in its message, including the session token. So the error contains the code only.
             if (attempt >= _retries || answer.Status is not (429 or >= 500))
                 throw new LoginRefusedException(string.Create(CultureInfo.InvariantCulture, $"AWS refused the request with status {answer.Status} {ErrorCode().Match(text).Groups["code"].Value}").TrimEnd());
-            await http.PauseAsync(s_firstPause * (1 << attempt)).ConfigureAwait(false);
+            await http.PauseAsync(s_backoff.After(attempt + 1)).ConfigureAwait(false);
         }
     }
 

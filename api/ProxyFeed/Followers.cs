@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Praetor.Api.Proxy;
+using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Runtime.Datacenters;
@@ -15,6 +16,9 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
 
     /// <summary>Changes that follow each other faster are read together.</summary>
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Short, because a proxy with an old plan sends calls to the wrong places.</summary>
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3.2)) { Jitter = (0.5, 1.5) };
 
     /// <summary>Follows an answer with blocking queries.</summary>
     public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) =>
@@ -112,8 +116,7 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     private static string With(string target, string query) =>
         $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{query}";
 
-    /// <summary>From about 100 ms to about 3 s: a proxy with an old plan sends calls to the wrong places.</summary>
-    private static TimeSpan PauseAfter(int failures) => s_shortestPause * (1 << Math.Min(failures, 6)) * (0.5 + Random.Shared.NextDouble());
+    private static TimeSpan PauseAfter(int failures) => s_backoff.After(failures, Random.Shared.NextDouble());
 
     /// <summary>Sends one request, and gives up on an answer that is overdue.</summary>
     public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Watches;
@@ -19,7 +20,7 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
     /// <summary>Pause after the first failure in a row.</summary>
     public static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(3);
+    private static readonly Backoff s_backoff = new(FirstPause, TimeSpan.FromMinutes(3)) { Power = 2 };
 
     private long _index;
     private string? _lastEvent;
@@ -43,9 +44,7 @@ public sealed class WatchPlan(WatchParameters parameters, Func<ApiQuery, Cancell
             var answer = await ask(query, cancellation).ConfigureAwait(false);
             if (Read(answer, out var json) is { } error)
             {
-                failures++;
-                var pause = FirstPause * failures * failures;
-                pause = pause < s_longestPause ? pause : s_longestPause;
+                var pause = s_backoff.After(++failures);
                 failed(error, pause);
                 await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
                 continue;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime;
@@ -10,8 +11,7 @@ namespace Praetor.Runtime;
 /// </summary>
 public static class BackgroundLoop
 {
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(30);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
     /// <summary>
     /// Runs a duty on the thread pool until it returns or <paramref name="stopping"/> is cancelled. The task never faults.
@@ -24,7 +24,7 @@ public static class BackgroundLoop
     /// <param name="stopping">Ends the duty.</param>
     public static Task Run(string name, Func<Task> loop, TimeProvider time, ILogger logger, Meter? meter, CancellationToken stopping) => Task.Run(async () =>
     {
-        TimeSpan pause = s_firstPause;
+        int failures = 0;
         while (true)
         {
             long begun = time.GetTimestamp();
@@ -43,10 +43,8 @@ public static class BackgroundLoop
                 CountFailure(meter, name);
             }
 
-            if (time.GetElapsedTime(begun) > s_longestPause)
-                pause = s_firstPause;
-            await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
+            failures = time.GetElapsedTime(begun) > s_backoff.Longest ? 1 : failures + 1;
+            await Task.Delay(s_backoff.After(failures), time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }, CancellationToken.None);
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -12,10 +13,11 @@ namespace Praetor.Transport.Rpc;
 internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log, Action<ServerAddress, Lane, bool> onLost)
 {
     private readonly Lock _gate = new();
+    private readonly Backoff _backoff = new(options.FirstDialPause, options.MaxDialPause);
     private ClientConnection? _connection;
     private ClientConnection? _outdated;
     private string _clusterId = "";
-    private TimeSpan _pause;
+    private int _failures;
     private long _failedAt;
     private bool _isClosed;
 
@@ -41,7 +43,7 @@ internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOp
             bool isOutdated = lane == Lane.Messages && clusterId != _clusterId;
             if (!isOutdated && _connection is { IsClosed: false })
                 return _connection;
-            if (_isClosed || (lane == Lane.Messages && _pause > TimeSpan.Zero && time.GetElapsedTime(_failedAt) < _pause))
+            if (_isClosed || (lane == Lane.Messages && _failures > 0 && time.GetElapsedTime(_failedAt) < _backoff.After(_failures)))
                 return null;
             connection = new ClientConnection(dialer, to, lane, options, time, log, OnClosed);
             if (isOutdated)
@@ -95,8 +97,7 @@ internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOp
             if (_connection == connection)
                 _connection = null;
             _failedAt = time.GetTimestamp();
-            TimeSpan next = _pause == TimeSpan.Zero ? options.FirstDialPause : _pause * 2;
-            _pause = connection.WasOpened ? TimeSpan.Zero : next < options.MaxDialPause ? next : options.MaxDialPause;
+            _failures = connection.WasOpened ? 0 : _failures + 1;
             if (_isClosed)
                 return;
         }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Core;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Enrollment;
 using Praetor.Transport.Tls;
@@ -12,7 +13,7 @@ namespace Praetor.Api.Hosting.Enrollment;
 /// <summary>The client agent's side of auto_encrypt and auto_config (datacenters 7). Used by the start, then only by the renewal.</summary>
 internal sealed class ClientEnrollment : IEnrolledAgent
 {
-    private const int LongestPauseSeconds = 600;
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)) { Jitter = (1, 1.25) };
 
     private readonly AgentContext _context;
     private readonly AgentCertificates _certificates;
@@ -46,8 +47,9 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         var enrollment = new ClientEnrollment(context, certificates);
         if (settings.AutoConfig && enrollment.TryRestore())
             return enrollment;
-        for (int seconds = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); seconds = Math.Clamp(seconds * 2, 1, LongestPauseSeconds))
-            await Task.Delay(TimeSpan.FromMilliseconds(seconds * RandomNumberGenerator.GetInt32(1000, 1250)), context.Time, cancellation).ConfigureAwait(false);
+        // The first retry follows at once.
+        for (int retries = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); retries++)
+            await Task.Delay(s_backoff.After(retries, Random.Shared.NextDouble()), context.Time, cancellation).ConfigureAwait(false);
         if (!settings.AutoConfig)
             return enrollment;
         // The new file is one of the sources.

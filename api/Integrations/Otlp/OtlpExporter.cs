@@ -27,8 +27,7 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
 
     private const int MaxBatch = 512;
 
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(1);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) { Jitter = (0.75, 1.25) };
     private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
@@ -108,9 +107,8 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
                 LogFailed(_log, dropped, error);
             if (!repeats)
                 return;
-            // The jitter keeps the agents of a cluster from returning all at once.
-            TimeSpan pause = s_firstPause * (1 << (attempt - 1)) * (0.75 + (Random.Shared.NextDouble() / 2));
-            long ticks = Math.Clamp(answer.RetryAfter!.Value.Ticks, pause.Ticks, s_longestPause.Ticks);
+            TimeSpan pause = s_backoff.After(attempt, Random.Shared.NextDouble());
+            long ticks = Math.Clamp(answer.RetryAfter!.Value.Ticks, pause.Ticks, s_backoff.Longest.Ticks);
             await Task.Delay(TimeSpan.FromTicks(ticks), _time, _stopping.Token).ConfigureAwait(false);
         }
     }

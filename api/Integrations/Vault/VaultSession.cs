@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Integrations.Vault;
@@ -14,7 +15,7 @@ internal sealed class VaultSession : IDisposable
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_longestBackoff = TimeSpan.FromMinutes(1);
+    private static readonly Backoff s_backoff = new(s_shortestPause, TimeSpan.FromMinutes(1));
 
     /// <summary>Pause after a login that did not cure a 403. Without it, a missing right would cost a login for each request.</summary>
     private static readonly TimeSpan s_loginPause = TimeSpan.FromSeconds(30);
@@ -31,7 +32,7 @@ internal sealed class VaultSession : IDisposable
     private readonly SemaphoreSlim _changing = new(1);
     private volatile Lease _lease;
     private TimeSpan _noLoginBefore;
-    private TimeSpan _backoff;
+    private int _failures;
     private string _lastWarning = "";
 
     /// <summary>Creates the session. The first request logs in, or renews the given token.</summary>
@@ -144,7 +145,7 @@ internal sealed class VaultSession : IDisposable
                 await RenewGivenAsync(cancellation).ConfigureAwait(false);
             else if (!await TryRenewLoginAsync(cancellation).ConfigureAwait(false))
                 await LogInAsync(cancellation).ConfigureAwait(false);
-            _backoff = TimeSpan.Zero;
+            _failures = 0;
         }
         catch (AuthorityRefusedException refused) when (_lease.Token.Length > 0)
         {
@@ -152,8 +153,8 @@ internal sealed class VaultSession : IDisposable
             TimeSpan left = _lease.End - Now;
             if (left <= TimeSpan.Zero && _login is not null)
                 throw;
-            _backoff = Within(2 * _backoff, s_longestBackoff);
-            _lease = _lease with { Due = Now + (left > TimeSpan.Zero ? Within(left / 2, _backoff) : _backoff) };
+            TimeSpan pause = s_backoff.After(++_failures);
+            _lease = _lease with { Due = Now + (left > TimeSpan.Zero ? Within(left / 2, pause) : pause) };
         }
     }
 

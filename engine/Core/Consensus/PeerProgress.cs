@@ -19,10 +19,10 @@ internal enum PeerState : byte
 internal sealed class PeerProgress(string id, bool isVoter, long next, long nowMs)
 {
     /// <summary>Maximum pause after a snapshot that could not be sent.</summary>
-    private const int MaxSnapshotPauseMs = 60_000;
+    private static readonly TimeSpan s_longestSnapshotPause = TimeSpan.FromMinutes(1);
 
     private readonly Queue<long> _inFlight = new();
-    private int _snapshotPauseMs;
+    private int _snapshotFailures;
     private long _snapshotDueMs;
 
     public string Id { get; } = id;
@@ -129,7 +129,7 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     public void CameBack()
     {
         _snapshotDueMs = 0;
-        _snapshotPauseMs = 0;
+        _snapshotFailures = 0;
     }
 
     /// <summary>
@@ -139,7 +139,8 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     {
         Probe(isOk ? index + 1 : Match + 1);
         IsProbing = !isOk;
-        _snapshotPauseMs = isOk ? 0 : Math.Clamp(_snapshotPauseMs * 2, firstPauseMs, MaxSnapshotPauseMs);
-        _snapshotDueMs = nowMs + _snapshotPauseMs;
+        _snapshotFailures = isOk ? 0 : _snapshotFailures + 1;
+        var backoff = new Backoff(TimeSpan.FromMilliseconds(firstPauseMs), s_longestSnapshotPause);
+        _snapshotDueMs = nowMs + (long)backoff.After(_snapshotFailures).TotalMilliseconds;
     }
 }

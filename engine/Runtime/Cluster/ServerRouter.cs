@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
@@ -20,8 +21,7 @@ public sealed class CallRateException() : IOException("RPC rate limit exceeded")
 public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, TimeSpan holdTime, int seed, TimeProvider time, Meter? meter = null)
     : IViewServers
 {
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(400);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(400));
     private static readonly TimeSpan s_rebalancePeriod = TimeSpan.FromSeconds(150);
 
     private readonly TokenBucket _rate = new(-1, 0, time);
@@ -62,7 +62,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         long start = time.GetTimestamp();
         TimeSpan limit = wait + holdTime;
         Count();
-        for (TimeSpan pause = s_firstPause; ; pause = pause * 2 < s_longestPause ? pause * 2 : s_longestPause)
+        for (int attempt = 1; ; attempt++)
         {
             ServerAddress server = Choose() ?? throw new NoServersException();
             string failure;
@@ -104,7 +104,8 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
             // Another datacenter may be away for long: a blocking query must not hide that for its whole wait (datacenters 2.3). A second server is always tried.
             TimeSpan elapsed = time.GetElapsedTime(start);
-            bool isFirstAcross = pause == s_firstPause && server.Datacenter.Length > 0;
+            TimeSpan pause = s_backoff.After(attempt);
+            bool isFirstAcross = attempt == 1 && server.Datacenter.Length > 0;
             if (isFirstAcross && elapsed < wait)
                 limit = elapsed + holdTime;
             if (elapsed + pause >= limit && !(isFirstAcross && directory.All.Count > 1))

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Datacenters;
@@ -28,8 +29,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// <summary>An answer without readers is dropped after this time.</summary>
     public static readonly TimeSpan IdleTime = TimeSpan.FromHours(72);
 
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMinutes(1);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1)) { Jitter = (0.5, 1.5) };
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Target, string Token), WatchedQuery> _queries = [];
@@ -112,7 +112,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     private async Task RunAsync((string Target, string Token) key, WatchedQuery query)
     {
         using CancellationTokenSource stopping = query.Stopping;
-        TimeSpan pause = s_firstPause;
+        int attempt = 1;
         while (!TryDrop(key, query))
         {
             long asked = time.GetTimestamp();
@@ -127,9 +127,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             if (answer.Status == 200)
             {
                 query.Publish(answer);
-                pause = s_firstPause;
+                attempt = 1;
                 // Queries must not follow each other at once if the server does not wait.
-                if (answer.Index > index || time.GetElapsedTime(asked) > s_firstPause)
+                if (answer.Index > index || time.GetElapsedTime(asked) > s_backoff.First)
                     continue;
             }
             else if (query.Answer is null || answer.Status is >= 400 and < 500 and not 429)
@@ -142,10 +142,10 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             {
                 if (query.Lose(asked))
                     DatacenterLog.NotRefreshed(log, key.Target, answer.Status, answer.Text);
-                pause = pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
+                attempt++;
             }
 
-            await Task.Delay(Spread(pause), time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PauseBefore(attempt), time, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -185,9 +185,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         }
     }
 
-    private TimeSpan Spread(TimeSpan pause)
+    private TimeSpan PauseBefore(int attempt)
     {
         lock (_gate)
-            return pause * (0.5 + random.NextDouble());
+            return s_backoff.After(attempt, random.NextDouble());
     }
 }

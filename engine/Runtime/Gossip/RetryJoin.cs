@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Gossip;
 
 namespace Praetor.Runtime.Gossip;
@@ -87,7 +88,7 @@ public static class RetryJoin
     {
         string name = pool.Kind == PoolKind.Lan ? "LAN" : "WAN";
         JoinLog.Trying(log, name, string.Join(' ', options.Addresses.Concat(options.Sources.Select(source => source.Name))));
-        TimeSpan pause = s_firstInterval;
+        var backoff = new Backoff(s_firstInterval, options.Interval);
         for (int attempt = 1; ; attempt++)
         {
             JoinResult result = await JoinAllAsync(pool, options, resolve, log, cancellation).ConfigureAwait(false);
@@ -106,10 +107,9 @@ public static class RetryJoin
                 return false;
             }
 
-            pause = pause < options.Interval ? pause : options.Interval;
+            TimeSpan pause = backoff.After(attempt);
             JoinLog.Failed(log, name, pause.TotalSeconds, errors);
             await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
-            pause *= 2;
         }
     }
 

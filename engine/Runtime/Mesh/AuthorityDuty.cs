@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
@@ -38,7 +39,8 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        TimeSpan pause = TimeSpan.FromSeconds(1);
+        var backoff = new Backoff(TimeSpan.FromSeconds(2), LongestPause);
+        int failures = 0;
         var replaced = new ChangeSignal();
         server.StateReplaced += replaced.Raise;
         while (true)
@@ -49,11 +51,11 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
                 wait = s_untilSupported;
             else if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
             {
-                wait = pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                wait = backoff.After(++failures);
                 AuthorityLog.Failed(log, wait.TotalSeconds, error);
             }
             else
-                pause = TimeSpan.FromSeconds(1);
+                failures = 0;
             await WaitAsync(leadershipChange, restore, wait, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Peering;
 using Praetor.Runtime.Server;
@@ -16,7 +17,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
     private const int RemovedTogether = 64;
 
     private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(4);
+    private static readonly Backoff s_backoff = new(s_tick / 2, TimeSpan.FromSeconds(4));
 
     /// <summary>Time for streams to reach a new leader, and for a stream to tell the peer of a deletion.</summary>
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(5);
@@ -68,7 +69,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
 
     private async Task DialAsync(string id, CancellationToken cancellation)
     {
-        TimeSpan pause = s_tick / 2;
+        int failures = 0;
         while (server.Root.Peerings.FindById(id) is { State: PeeringState.Establishing } peering)
         {
             try
@@ -82,16 +83,15 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
                 long opened = time.GetTimestamp();
                 await using (connection.ConfigureAwait(false))
                     await streams.RunAsync(peering, connection, cancellation).ConfigureAwait(false);
-                if (time.GetElapsedTime(opened) > s_longestPause)
-                    pause = s_tick / 2;
+                if (time.GetElapsedTime(opened) > s_backoff.Longest)
+                    failures = 0;
             }
             catch (IOException failure)
             {
                 streams.Report(peering, failure.Message);
             }
 
-            await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
-            pause = pause < s_longestPause ? pause * 2 : pause;
+            await Task.Delay(s_backoff.After(++failures), time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Migration;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.Json;
@@ -17,6 +18,8 @@ internal sealed class MigrateCommand : ClientCommand
 
     /// <summary>The servers of the target write, too: they end sessions and leases.</summary>
     private const int MaxAttempts = 5;
+
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
 
     private readonly SourceFlags _source = new();
     private readonly BoolFlag _back;
@@ -86,7 +89,7 @@ internal sealed class MigrateCommand : ClientCommand
 
             if (attempt == MaxAttempts)
                 throw new MigrationException($"{(isSupported ? "the target keeps changing: stop its writers" : "not all servers of the target run this release")}. Nothing is changed");
-            await Task.Delay(TimeSpan.FromMilliseconds(100 << attempt), call.Io.Time, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_backoff.After(attempt), call.Io.Time, cancellation).ConfigureAwait(false);
             plan = plan.For(await ReadTargetAsync(call, writer, cancellation).ConfigureAwait(false));
             Check(call, plan);
         }

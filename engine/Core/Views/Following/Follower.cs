@@ -13,7 +13,8 @@ namespace Praetor.Core.Views.Following;
 public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
 {
     private const int FirstPauseMs = 50;
-    private const int LongestPauseMs = 1000;
+
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(FirstPauseMs), TimeSpan.FromSeconds(1));
 
     private readonly ViewTable _views = new(budget, readRights);
     private OpenStream? _stream;
@@ -152,8 +153,7 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         // The second delivery shows that the server keeps the stream. Otherwise agent and server could start anew without a pause.
         if (stream.Applied > 1 || (stream.Applied > 0 && nowMs - stream.OpenedMs >= FirstPauseMs))
             return;
-        RetryAtMs = nowMs + Math.Min(FirstPauseMs << Math.Min(_failures, 8), LongestPauseMs);
-        _failures++;
+        RetryAtMs = nowMs + (long)s_backoff.After(++_failures).TotalMilliseconds;
         FailBarriers();
         if (PatienceMs is { } patienceMs && (Progress.Index == 0 || nowMs - Progress.ReceivedMs >= patienceMs))
             EndAll(ViewEnd.Unreachable);

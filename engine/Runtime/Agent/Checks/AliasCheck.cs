@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
@@ -21,6 +22,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
     private const int FailuresBeforeWarning = 8;
 
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(2), s_period);
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -114,9 +116,7 @@ internal sealed class AliasCheck(CheckSpec spec, LocalState state, AgentParts pa
         }
     }
 
-    private static TimeSpan BackOff(int failures) => failures <= FailuresBeforeBackOff
-        ? TimeSpan.Zero
-        : TimeSpan.FromSeconds(Math.Min(s_period.TotalSeconds, Math.Pow(2, failures - FailuresBeforeBackOff)));
+    private static TimeSpan BackOff(int failures) => s_backoff.After(failures - FailuresBeforeBackOff);
 
     private void Report(IEnumerable<CheckRecord> checks, bool serviceExists)
     {

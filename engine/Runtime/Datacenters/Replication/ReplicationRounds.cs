@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Runtime.Server;
 
@@ -10,8 +11,7 @@ internal delegate Task ReplicationRound(bool followsSuccess, CancellationToken c
 /// <summary>Repeats rounds while this server leads: one a second after a burst, and with growing pauses after failures (datacenters 4.2). Thread-safe.</summary>
 public sealed class ReplicationRounds(IReplicaHost server, Federation federation, TimeProvider time, ILogger log)
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(16);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(16));
 
     /// <inheritdoc cref="IReplicaHost.NextRestart"/>
     internal Task NextRestart => server.NextRestart;
@@ -35,7 +35,7 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
     private async Task LeadAsync(ReplicationStatus status, Func<bool> mayRun, ReplicationRound round, CancellationToken cancellation)
     {
         var pace = new TokenBucket(1, 5, time);
-        (TimeSpan pause, bool isDone) = (s_pause, false);
+        (int attempt, bool isDone) = (1, false);
         while (!cancellation.IsCancellationRequested)
         {
             Task returned = federation.NextJoin;
@@ -45,12 +45,12 @@ public sealed class ReplicationRounds(IReplicaHost server, Federation federation
             if (isDone && wasFailing)
                 ReplicationLog.Recovered(log, status.Table, status.Datacenter);
             if (isDone || !isAllowed)
-                pause = s_pause;
+                attempt = 1;
             if (isDone && pace.TryTake())
                 continue;
-            await returned.WaitAsync(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await returned.WaitAsync(s_backoff.After(attempt), time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isAllowed && !isDone)
-                pause = returned.IsCompleted ? s_pause : pause * 2 < s_longestPause ? pause * 2 : s_longestPause;
+                attempt = returned.IsCompleted ? 1 : attempt + 1;
         }
     }
 

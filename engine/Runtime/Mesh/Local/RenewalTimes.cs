@@ -1,3 +1,5 @@
+using Praetor.Core;
+
 namespace Praetor.Runtime.Mesh.Local;
 
 /// <summary>When certificates are renewed (mesh 1.5). The random parts spread the requests of all agents. Not thread-safe.</summary>
@@ -11,7 +13,9 @@ public sealed class RenewalTimes(Random random)
     public const double LatestPart = 0.9;
 
     private const double EarliestPart = 0.6;
-    private const int MaxWindows = 10;
+
+    /// <summary>The start of the window for the next attempt. There are ten windows.</summary>
+    private static readonly Backoff s_backoff = new(Window, 9 * Window) { Power = 1 };
 
     /// <summary>Returns the time of the regular renewal.</summary>
     public DateTimeOffset Regular(LeafCertificate leaf) => Regular(leaf.ValidAfter, leaf.ValidBefore);
@@ -26,7 +30,7 @@ public sealed class RenewalTimes(Random random)
     public TimeSpan AfterRootChange() => Window * random.NextDouble();
 
     /// <summary>Returns the delay after failed attempts. Each failure moves the next attempt to a later window.</summary>
-    public TimeSpan AfterFailures(int failures) => Window * (Math.Min(failures, MaxWindows) - 1 + random.NextDouble());
+    public TimeSpan AfterFailures(int failures) => s_backoff.After(failures - 1) + (Window * random.NextDouble());
 
     private static DateTimeOffset At(DateTimeOffset begin, DateTimeOffset end, double part) => begin + ((end - begin) * part);
 }
