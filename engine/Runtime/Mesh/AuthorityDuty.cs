@@ -19,6 +19,9 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="log">Log.</param>
 public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control, AuthorityConfiguration first, TimeProvider time, ILogger log)
 {
+    /// <summary>Their pauses add up to half a minute, in which a secondary datacenter that starts has found the primary.</summary>
+    private const int ExpectedFailures = 4;
+
     private static readonly TimeSpan s_period = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_untilSupported = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_soon = TimeSpan.FromDays(28);
@@ -52,7 +55,10 @@ public sealed class AuthorityDuty(ServerRuntime server, AuthorityControl control
             else if (server.IsReadyLeader && await WorkAsync(cancellation).ConfigureAwait(false) is { } error)
             {
                 wait = backoff.After(++failures);
-                AuthorityLog.Failed(log, wait.TotalSeconds, error);
+                if (NextRoot is not null && failures <= ExpectedFailures)
+                    AuthorityLog.WaitsForPrimary(log, wait.TotalSeconds, error);
+                else
+                    AuthorityLog.Failed(log, wait.TotalSeconds, error);
             }
             else
                 failures = 0;

@@ -14,6 +14,10 @@ internal static partial class AuthorityLog
     [LoggerMessage(Level = LogLevel.Error, Message = "the certificate authority does not work, it is tried again: seconds={Seconds} error={Error}")]
     public static partial void Failed(ILogger log, double seconds, string error);
 
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "the certificate authority waits for the primary datacenter: seconds={Seconds} error={Error}")]
+    public static partial void WaitsForPrimary(ILogger log, double seconds, string error);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "a certificate of the mesh's authority expires soon: certificate={Certificate} days={Days} expires={Expires}")]
     public static partial void ExpiresSoon(ILogger log, string certificate, int days, string expires);
 }

@@ -26,6 +26,32 @@ public sealed class AuthorityDutyTests
     }
 
     [Fact]
+    public async Task A_secondary_logs_an_error_only_after_half_a_minute_without_the_primary()
+    {
+        await using MeshServer mesh = await MeshServer.StartAsync(isSetUp: false);
+        await mesh.Server.ProposeAsync(new SetFeatureLevel(FeatureLevel.Mesh).Encode(), CancellationToken.None);
+        var log = new RecordedLog();
+        using var stop = new CancellationTokenSource();
+        using var serials = new SerialNumbers(mesh.Server);
+        using var leaves = new BuiltInAuthority(serials, mesh.Time);
+        var secondary = new SecondaryAuthority(
+            leaves, static (_, _, _) => throw new IOException("No path to datacenter"), static () => "", mesh.Time);
+        var providers = new Dictionary<string, IAuthorityProvider> { [BuiltInAuthority.Name] = secondary };
+        using var control = new AuthorityControl(mesh.Server, providers, mesh.Time, log);
+        var first = new AuthorityConfiguration(BuiltInAuthority.Name, "{}"u8.ToArray());
+        Task running = new AuthorityDuty(mesh.Server, control, first, mesh.Time, log) { NextRoot = secondary.NextRootAsync }
+            .RunAsync(stop.Token);
+
+        await log.UntilAsync("does not work", () => mesh.Time.Advance(TimeSpan.FromSeconds(1)));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+
+        (LogLevel Level, string Text)[] lines = [.. log.Lines.Where(static line => line.Level >= LogLevel.Warning).Take(5)];
+        Assert.Equal("Warning Warning Warning Warning Error", string.Join(' ', lines.Select(static line => line.Level)));
+        Assert.All(lines, static line => Assert.EndsWith("No path to datacenter", line.Text, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task An_authority_that_expires_within_28_days_is_warned_about_and_metrics_show_the_time_left()
     {
         await using MeshServer mesh = await MeshServer.StartAsync();
