@@ -37,7 +37,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private volatile string? _feedingId;
     private int _hasLoggedNoViews;
 
-    /// <summary>Is told once if a server has no views. Optional.</summary>
+    /// <summary>Log for one line about the first server whose release has no views. Optional.</summary>
     public ILogger? Log { get; init; }
 
     /// <summary>Round-trip times in seconds by member name. If set, near servers come first.</summary>

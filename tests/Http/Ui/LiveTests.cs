@@ -122,7 +122,7 @@ public sealed class LiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Rows_for_readers_who_connect_again_keep_no_state()
+    public void Rows_cached_for_reconnecting_readers_do_not_keep_the_state_root_alive()
     {
         var (cache, time) = (new LiveCache(), new ManualTime());
         var topic = new ServicesTopic { Name = "services" };

@@ -1,5 +1,4 @@
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Graph;
 
 namespace Praetor.Tests.Mesh.Graph;
 
@@ -61,7 +60,7 @@ public class EntryGraphTests
     public void An_entry_that_contradicts_others_is_refused(string refusal, string[] entries)
     {
         ConfigEntry written = TestEntries.Read(entries[^1]);
-        Assert.Equal(refusal, EntryGraph.Refusal(new TestEntries(entries[..^1]), written.Kind, written.Name, written, "dc1") ?? "");
+        Assert.Equal(refusal, new TestEntries(entries[..^1]).Refusal(written.Kind, written.Name, written));
     }
 
     [Fact]
@@ -93,6 +92,6 @@ public class EntryGraphTests
     public void An_entry_that_others_need_is_not_deleted(string refusal, string[] entries)
     {
         ConfigEntry deleted = TestEntries.Read(entries[^1]);
-        Assert.Equal(refusal, EntryGraph.Refusal(new TestEntries(entries), deleted.Kind, deleted.Name, null, "dc1") ?? "");
+        Assert.Equal(refusal, new TestEntries(entries).Refusal(deleted.Kind, deleted.Name, null));
     }
 }

@@ -173,7 +173,7 @@ public sealed class SingleIntentionTests
         EntryTable entries = state.Root.ConfigEntries;
         IntentionEdit edit = make(state.Root);
         if (edit.Entry is { } entry
-            && (EntryKinds.Refusal(entry) ?? EntryGraph.Refusal(entries, entry.Kind, "db", entry, "dc1")) is { } text)
+            && (EntryKinds.Refusal(entry) ?? EntryGraph.Refusal(entries, entry.Kind, "db", entry, "dc1", entries.Links)) is { } text)
             return text;
         if (edit is { Entry: null, Command: null })
             return edit.Refusal ?? "";

@@ -16,7 +16,8 @@ internal sealed class RelayedAgent
     public RelayedAgent(RelayWorld world, string name)
     {
         (_world, _name, _relay) = (world, name, world.Agents.Count % world.Relays.Count);
-        Follower = new Follower(64 << 20, TokenRights.Decode, () => (ulong)world.Random.NextInt64()) { Datacenter = "far", PatienceMs = 0 };
+        var budget = new ViewBudget(64 << 20);
+        Follower = new Follower(budget, TokenRights.Decode, () => (ulong)world.Random.NextInt64()) { Datacenter = "far", PatienceMs = 0 };
     }
 
     public Follower Follower { get; }

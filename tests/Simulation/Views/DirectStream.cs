@@ -19,7 +19,7 @@ internal sealed class DirectStream
         _rights = hasTokens
             ? PublishedStates.RightsIn(() => State.Root)
             : new TokenRights(null, allowsByDefault: true, needsListRight: false);
-        Follower = new Follower(maxBytes, TokenRights.Decode, () => ++_streams);
+        Follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => ++_streams);
         Publisher = new Publisher(State.Heap, _rights.Of);
     }
 

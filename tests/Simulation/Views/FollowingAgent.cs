@@ -20,7 +20,7 @@ internal sealed class FollowingAgent
     public FollowingAgent(ViewScenario world, string name, long maxBytes)
     {
         (_world, _name, _server) = (world, name, world.Random.Next(world.Servers.Count));
-        _follower = new Follower(maxBytes, TokenRights.Decode, () => (ulong)world.Random.NextInt64());
+        _follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => (ulong)world.Random.NextInt64());
         _invariants = new ViewInvariants(world, _follower, maxBytes);
     }
 

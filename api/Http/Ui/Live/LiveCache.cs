@@ -15,7 +15,7 @@ internal sealed class LiveCache
 
     private const int MaxOlder = 16;
 
-    /// <summary>Rows keep their whole state in memory. Those that nobody has read between two sweeps are dropped.</summary>
+    /// <summary>Time between sweeps. A sweep drops rows unread since the last one, because they keep a state root alive.</summary>
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();

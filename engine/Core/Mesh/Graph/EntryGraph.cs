@@ -32,15 +32,15 @@ public sealed class EntryGraph
     /// <param name="name">Its name.</param>
     /// <param name="written">The new entry, which is valid on its own; null if it is deleted.</param>
     /// <param name="datacenter">The datacenter of the servers.</param>
-    /// <param name="links">The links of <paramref name="before"/>. Without them, all entries are read.</param>
+    /// <param name="links">The links of <paramref name="before"/>.</param>
     public static string? Refusal(
-        IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter, ServiceLinks? links = null) =>
+        IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter, ServiceLinks links) =>
         new EntryGraph(before, kind, name, written, datacenter).Refusal(links);
 
-    private string? Refusal(ServiceLinks? links)
+    private string? Refusal(ServiceLinks links)
     {
         if (_kind == ServiceDefaults.Description || _kind == ServiceRouter.Description || _kind == ServiceSplitter.Description || _kind == ServiceResolver.Description)
-            return MutualTlsRefusal() ?? ServicesRefusal((links ?? ServiceLinks.Of(_before)).Reaching(_name));
+            return MutualTlsRefusal() ?? ServicesRefusal(links.Reaching(_name));
         if (_kind == ProxyDefaults.Description)
             return MutualTlsRefusal() ?? ServicesRefusal(AllServices());
         if (_kind == ServiceIntentions.Description)

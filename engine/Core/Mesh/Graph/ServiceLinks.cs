@@ -33,15 +33,6 @@ public sealed class ServiceLinks
             changes?.NameChanged(WatchKind.Links, target);
     }
 
-    /// <summary>Reads the links of all entries.</summary>
-    internal static ServiceLinks Of(IConfigEntries entries)
-    {
-        OrderedIndexBatch<string> index = Empty.ByTarget.Begin();
-        foreach (ConfigEntry entry in s_kinds.SelectMany(entries.AllOf))
-            Replace(index, null, entry, changes: null);
-        return new ServiceLinks(index.Commit());
-    }
-
     /// <summary>Returns the services whose entries name this one.</summary>
     internal IEnumerable<string> To(string service)
     {

@@ -134,7 +134,7 @@ public static class IntentionEdits
             part.Validate(problems);
             text = SourceList.TextOf(source);
             if (problems.Texts.Count > 0 || problems.HasRegexes || list.DocumentLength + text.Length > MaxEditedBytes
-                || EntryGraph.Refusal(root.ConfigEntries, part.Kind, part.Name, part, datacenter: "") is not null)
+                || EntryGraph.Refusal(root.ConfigEntries, part.Kind, part.Name, part, datacenter: "", root.ConfigEntries.Links) is not null)
                 return null;
         }
 

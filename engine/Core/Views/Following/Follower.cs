@@ -24,12 +24,6 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
     private long _writeBarrier;
     private volatile int _failures;
 
-    /// <summary>Creates a follower with a budget of its own.</summary>
-    public Follower(long maxBytes, Func<byte[], ViewRights> readRights, Func<ulong> newStream)
-        : this(new ViewBudget(maxBytes), readRights, newStream)
-    {
-    }
-
     /// <summary>The datacenter whose views the servers relay; empty for their own.</summary>
     public string Datacenter { get; init; } = "";
 

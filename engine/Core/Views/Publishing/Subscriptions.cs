@@ -13,7 +13,7 @@ internal interface IFeedSource
     void Release(Subscription ended);
 }
 
-/// <summary>Who follows what, with which token, and what is due to whom. Not thread-safe.</summary>
+/// <summary>The subscriptions of all streams, by topic and token, and the updates that each still needs. Not thread-safe.</summary>
 internal sealed class Subscriptions(IFeedSource source)
 {
     /// <summary>Agents in the order in which something became due for them. It may have been delivered since.</summary>
