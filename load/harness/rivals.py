@@ -1,0 +1,74 @@
+"""The programs that Praetor is compared with."""
+
+import getpass
+import os
+from pathlib import Path
+
+from lab import HTTP_PORT, Answer, Failure, Lab, Server, find_tool, run
+
+# nginx writes these headers itself, and two that an agent does not send.
+COMMON_HEADERS = ("Date", "Content-Type", "Content-Length")
+NGINX_HEADERS = {"Server": "nginx", "Connection": "keep-alive"}
+# A longer text does not fit into nginx's `return`.
+MAX_RETURN_BYTES = 4000
+
+
+def bare_loop(lab: Lab, answer: Answer) -> Server:
+    program = lab.folder / "bare_loop"
+    run(["cc", "-O2", "-o", program, Path(__file__).with_name("bare_loop.c")])
+    address = lab.free_address()
+    return verified(lab.start(address, [program, address, HTTP_PORT, lab.write(answer.to_bytes())]), answer)
+
+
+def nginx(lab: Lab, answer: Answer) -> Server:
+    """Starts nginx with a worker for each core. It sends the body of the answer, under a head of the same length."""
+    address = lab.free_address()
+    if len(answer.body) <= MAX_RETURN_BYTES:
+        headers = fitted_headers(answer, NGINX_HEADERS)
+        location, content = "/", f"return 200 '{answer.body.decode()}';"
+    else:
+        # nginx keeps the file open, and the kernel sends it from its cache without a copy.
+        headers = fitted_headers(answer, NGINX_HEADERS | {"Last-Modified": answer.headers["Date"]})
+        location = "~ ^/"
+        content = f"open_file_cache max=8; sendfile on; tcp_nopush on; etag off; max_ranges 0; alias {lab.write(answer.body)};"
+    config = f"""
+        daemon off; user {getpass.getuser()}; pid nginx.pid; worker_processes {len(os.sched_getaffinity(0))};
+        events {{ worker_connections 1024; }}
+        http {{
+            access_log off; server_tokens off; keepalive_requests 1000000000; default_type application/json;
+            {" ".join(f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))}
+            server {{
+                listen {address}:{HTTP_PORT} reuseport;
+                location {location} {{ {" ".join(f"add_header {name} '{value}';" for name, value in headers.items())} {content} }}
+            }}
+        }}"""
+    return verified(lab.start(address, [find_tool("nginx"), "-p", lab.folder, "-e", "stderr", "-c", lab.write(config)]), answer)
+
+
+def fitted_headers(answer: Answer, own: dict[str, str]) -> dict[str, str]:
+    """The agent's headers for nginx to add. The last ones make room for nginx's own, and padding fills the rest."""
+    common = {name: answer.headers[name] for name in COMMON_HEADERS}
+    added = {name: value for name, value in answer.headers.items() if name not in common}
+    while (room := len(answer.to_bytes()) - len(Answer(common | own | added | {"X-Pad": ""}, answer.body).to_bytes())) < 1:
+        added.popitem()
+    return added | {"X-Pad": "x" * room}
+
+
+def verified(server: Server, answer: Answer) -> Server:
+    server.until("answer", lambda: server.ask("GET", "/any"))
+    sent = server.ask("GET", "/any")
+    if sent.body != answer.body or len(sent.to_bytes()) != len(answer.to_bytes()):
+        raise Failure(f"{server.command[0]} sends {len(sent.to_bytes())} bytes, the agent {len(answer.to_bytes())}")
+    return server
+
+
+def etcd(lab: Lab) -> Server:
+    """Starts one node with its default durability. Its HTTP gateway is on the port of the agents."""
+    address = lab.free_address()
+    clients, peers = f"http://{address}:{HTTP_PORT}", f"http://{address}:2380"
+    command = ["etcd", f"--data-dir={lab.folder / address}", "--logger=zap", "--log-level=error", f"--initial-cluster=default={peers}"]
+    command += [f"--listen-client-urls={clients}", f"--advertise-client-urls={clients}"]
+    command += [f"--listen-peer-urls={peers}", f"--initial-advertise-peer-urls={peers}"]
+    server = lab.start(address, command)
+    server.until("accept a write", lambda: server.ask("POST", "/v3/kv/put", {"key": "eA==", "value": "eA=="}))
+    return server

@@ -1,0 +1,177 @@
+"""The groups of figures about rates and waits under load."""
+
+import contextlib
+import itertools
+import json
+import time
+import urllib.parse
+import uuid
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+from statistics import median
+
+import data
+import rivals
+from generators import Dnsperf, Sample, Wrk
+from lab import Failure, Lab, Server, acl_config, create_token, run
+from rounds import Plan
+from table import Goal, Row, compare, verdict
+
+GETS = [f"GET /v1/kv/{key}" for key in data.KEYS_READ]
+PUTS = [f"PUT /v1/kv/{key} {data.VALUE}" for key in data.KEYS]
+HEALTH = [f"GET /v1/health/service/{service}?passing" for service in data.SERVICES]
+LOAD_PROGRAM = Path(__file__).resolve().parents[2] / ".artifacts/bin/Praetor.Load/release/Praetor.Load"
+HEAVY_CONNECTIONS = 4
+# The share of each goal for a GET that must remain with ACLs.
+ACL_SHARE = 0.95
+
+
+def both(lab: Lab, plan: Plan, fill: Callable[[Server], None], config: dict[str, object] | None = None) -> dict[str, Server]:
+    servers = {name: lab.server(binary, config) for name, binary in plan.binaries.items()}
+    for server in servers.values():
+        fill(server)
+    return servers
+
+
+def path_of(request: str) -> str:
+    return request.split()[1]
+
+
+def guarded_server(lab: Lab, plan: Plan) -> Server:
+    """A server that denies by default. Its requests carry a token that may only read the keys."""
+    server = lab.server(plan.ours, acl_config(str(uuid.uuid4())))
+    data.put_keys(server)
+    server.token = create_token(server, 'key_prefix "bench/" { policy = "read" }')
+    try:
+        server.ask("PUT", path_of(GETS[0]), "x")
+    except Failure:
+        return server
+    raise Failure("the server with ACLs accepted a write with a token for reading")
+
+
+def get(lab: Lab, plan: Plan) -> Iterator[Row]:
+    agents = both(lab, plan, data.put_keys)
+    answer = agents["ours"].ask("GET", path_of(GETS[-1]))
+    # Targets that are compared with ours run close to it.
+    servers = {"bare loop": rivals.bare_loop(lab, answer), "nginx": rivals.nginx(lab, answer), "ours": agents["ours"]}
+    servers |= {"with ACLs": guarded_server(lab, plan), "previous": agents["previous"]}
+    loop, nginx, ours, acl, previous = plan.load({name: Wrk(lab, server, GETS) for name, server in servers.items()}).values()
+    yield compare("GET of a key: processor time", "us", ours.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.3))
+    yield compare("GET: rate", "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.9))
+    yield compare("GET: rate", "/s", ours.rate, "previous", previous.rate, Goal("at least", 2))
+    yield compare("GET: p99", "ms", ours.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2))
+    what = "GET with ACLs"
+    yield compare(f"{what}: processor time", "us", acl.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.3 / ACL_SHARE))
+    yield compare(f"{what}: rate", "/s", acl.rate, "nginx", nginx.rate, Goal("at least", 0.9 * ACL_SHARE))
+    yield compare(f"{what}: rate", "/s", acl.rate, "without ACLs", ours.rate, Goal("at least", ACL_SHARE))
+    yield compare(f"{what}: p99", "ms", acl.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2 / ACL_SHARE))
+
+
+def health(lab: Lab, plan: Plan) -> Iterator[Row]:
+    agents = both(lab, plan, data.put_instances)
+    answer = agents["ours"].ask("GET", path_of(HEALTH[0]))
+    if (instances := len(json.loads(answer.body))) != 50:
+        raise Failure(f"a service has {instances} healthy instances instead of 50")
+    servers = {"nginx": rivals.nginx(lab, answer)} | agents
+    nginx, ours, previous = plan.load({name: Wrk(lab, server, HEALTH) for name, server in servers.items()}).values()
+    what = f"health of 50 instances, {len(answer.body) // 1024} KB"
+    yield compare(what, "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.8))
+    yield compare(what, "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.8))
+
+
+def put(lab: Lab, plan: Plan) -> Iterator[Row]:
+    etcd_puts = [f"POST /v3/kv/put {json.dumps({'key': data.encode(key), 'value': data.encode(data.VALUE)})}" for key in data.KEYS]
+    generators = {"etcd": Wrk(lab, rivals.etcd(lab), etcd_puts)}
+    generators |= {name: Wrk(lab, server, PUTS) for name, server in both(lab, plan, data.put_keys).items()}
+    etcd, ours, previous = plan.load(generators).values()
+    yield compare("durable PUT", "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.5))
+    yield compare("durable PUT", "/s", ours.rate, "etcd", etcd.rate, Goal("at least", 5))
+
+
+def https(lab: Lab, plan: Plan) -> Iterator[Row]:
+    servers = both(lab, plan, data.put_keys, lab.tls_config())
+    # Each round begins with 64 handshakes. Longer rounds keep their share small.
+    ours, previous = plan.load({name: Wrk(lab, server, GETS, is_https=True) for name, server in servers.items()}, stretch=2).values()
+    yield compare("GET over HTTPS", "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.4))
+
+
+def dns(lab: Lab, plan: Plan) -> Iterator[Row]:
+    queries = [f"{service}.service.consul {kind}" for service in data.SERVICES for kind in ("SRV", "A")]
+    servers = both(lab, plan, data.put_instances)
+    ours, previous = plan.load({name: Dnsperf(lab, server, queries) for name, server in servers.items()}).values()
+    yield compare("DNS, SRV and A of 50 instances", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+
+
+def cluster(lab: Lab, plan: Plan) -> Iterator[Row]:
+    clusters = {name: lab.cluster(binary) for name, binary in plan.binaries.items()}
+    for servers in clusters.values():
+        data.put_keys(servers[0])
+    terms = [servers[0].raft_term() for servers in clusters.values()]
+    for method, requests, bound in (("GET", GETS, 1.8), ("PUT", PUTS, 1.3)):
+        for place, role in enumerate(("the leader", "a follower")):
+            ours, previous = plan.load({name: Wrk(lab, servers[place], requests) for name, servers in clusters.items()}).values()
+            if terms != [servers[0].raft_term() for servers in clusters.values()]:
+                raise Failure("a cluster held an election, so its roles may have changed")
+            yield compare(f"three servers: {method} at {role}", "/s", ours.rate, "previous", previous.rate, Goal("at least", bound))
+
+
+def watchers(lab: Lab, plan: Plan) -> Iterator[Row]:
+    servers = both(lab, plan, data.put_instances)
+    report = lab.write("")
+
+    def last_answer_ms(scenario: str, server: Server) -> float:
+        run([LOAD_PROGRAM, scenario, "--address", server.address, "--no-data", "--json", report])
+        return float(median(json.loads(report.read_text())["fanOuts"][0]["lastAnswerMs"]))
+
+    for scenario, what in (("watchers-key", "a key"), ("watchers-service", "a service of 50")):
+        ours, previous = plan.alternate(servers, partial(last_answer_ms, scenario)).values()
+        yield compare(f"1,000 watchers of {what}: write to last answer", "ms", ours, "previous", previous, Goal("at most", 0.5))
+
+
+def isolation(lab: Lab, plan: Plan) -> Iterator[Row]:
+    server = lab.server(plan.ours)
+    data.put_keys(server)
+    data.put_list(server, megabytes=4)
+    check = {"CheckID": "long", "Name": "long", "Status": "passing", "Output": "a" * 1000}
+    server.ask("PUT", "/v1/catalog/register", {"Node": "slow", "Address": "192.0.2.1", "Check": check})
+    # All expressions differ, so that no request finds a kept answer or a compiled expression.
+    # Every second one is meant to outlast the quick limit of FilterTime, so that both of its ways are taken.
+    expressions = (f'Output matches "(a.*){{{40 + number % 2 * 40}}}b{number}"' for number in itertools.count())
+    filters = (f"GET /v1/health/node/slow?filter={urllib.parse.quote(expression)}" for expression in expressions)
+    small = Wrk(lab, server, GETS)
+    heavy_rates: dict[str, list[float]] = {"lists": [], "filters": []}
+
+    def beside(name: str, next_requests: Callable[[], list[str]], seconds: int) -> Sample:
+        with Wrk(lab, server, next_requests(), HEAVY_CONNECTIONS).meanwhile() as heavy:
+            time.sleep(0.2)
+            sample = small(seconds)
+        heavy_rates[name].append(heavy[0].rate)
+        # The server may still work on the last heavy requests.
+        time.sleep(0.3)
+        return sample
+
+    generators: dict[str, Callable[[int], Sample]] = {
+        "lists": partial(beside, "lists", lambda: [f"GET {data.LIST_PATH}"]),
+        "alone": small,
+        "filters": partial(beside, "filters", lambda: list(itertools.islice(filters, 10_000))),
+    }
+    results = plan.load(generators)
+    for name, what in (("lists", "lists of 4 MB"), ("filters", "slow filters")):
+        label = f"GET beside {median(heavy_rates[name]):.0f} {what} a second: p99"
+        yield compare(label, "ms", results[name].p99_ms, "alone", results["alone"].p99_ms, Goal("at most", 3))
+
+
+def elections(lab: Lab, plan: Plan) -> Iterator[Row]:
+    servers = lab.cluster(plan.ours)
+    data.put_keys(servers[0])
+    data.put_instances(servers[0])
+    term = servers[0].raft_term()
+    seconds = 30 * plan.seconds
+    mix = [request for number, write in enumerate(PUTS) for request in (write, GETS[number % 1000], HEALTH[number % 10])]
+    with contextlib.ExitStack() as loads:
+        results = [loads.enter_context(Wrk(lab, server, mix).meanwhile()) for server in servers]
+        time.sleep(seconds)
+    held = max(server.raft_term() for server in servers) - term
+    what = f"three servers, {seconds} s of PUT, GET and health at all, {sum(result[0].rate for result in results):,.0f}/s: elections"
+    yield Row(what, str(held), goal="none", verdict=verdict(held == 0))
