@@ -12,8 +12,8 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Views;
 

@@ -21,6 +21,7 @@ using Praetor.Api.Http.Txn;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.Http.Watch;
 using Praetor.Core.Gossip;
+using Praetor.Runtime.Archives;
 using Praetor.Runtime.Gossip;
 using Praetor.Storage;
 
@@ -43,7 +44,8 @@ internal static class StateEndpoints
         PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
-        new SnapshotEndpoints(() => SpoolFile.Create(config.DataDirectory)).Map(routes);
+        var archives = new ArchiveJobs(context.Time, context.LogOf("agent.server.raft"));
+        new SnapshotEndpoints(archives, () => SpoolFile.Create(config.DataDirectory)).Map(routes);
         WatchEndpoints.Map(routes);
         UiEndpoints.Map(routes, config.DefaultIntention, config.Dns.Domains);
         new SessionEndpoints(config.SessionTtlMin, Guid.NewGuid).Map(routes);

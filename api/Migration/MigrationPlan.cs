@@ -3,6 +3,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
+using Praetor.Core.State.Restore;
 using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Migration;

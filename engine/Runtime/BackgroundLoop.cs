@@ -1,13 +1,12 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime;
 
 /// <summary>
 /// Runs a background duty. A failure is logged and counted, and the duty restarts. It never ends the agent, because DNS, API and checks
-/// matter more than any duty. Only an error in a server's log, vote or state ends the process (<see cref="ServerRuntime.Stopped"/>).
+/// matter more than any duty. Only an error in a server's log, vote or state ends the process (<c>ServerRuntime.Stopped</c>).
 /// </summary>
 public static class BackgroundLoop
 {

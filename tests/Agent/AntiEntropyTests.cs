@@ -2,8 +2,7 @@ using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Cluster;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Routing;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Agent;

@@ -3,7 +3,6 @@ using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Server;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Agent;

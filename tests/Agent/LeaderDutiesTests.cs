@@ -4,7 +4,6 @@ using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Cluster;
-using Praetor.Runtime.Server;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Agent;

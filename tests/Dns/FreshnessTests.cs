@@ -5,7 +5,6 @@ using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Sockets;
 using Praetor.Runtime;
-using Praetor.Runtime.Server;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Dns;

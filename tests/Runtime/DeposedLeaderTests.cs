@@ -12,7 +12,6 @@ using Praetor.Core.State.Restore;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Archives;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Datacenters.Keys;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Praetor.Api.Migration;
-using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;

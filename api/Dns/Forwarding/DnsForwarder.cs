@@ -9,7 +9,7 @@ using Praetor.Api.Dns.Sockets;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Dns.Forwarding;

@@ -1,6 +1,6 @@
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Recursion;
-using Praetor.Runtime.Server;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Dns.Forwarding;
 

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using Praetor.Api.Dns.Wire;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
+using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Dns.Lookups;

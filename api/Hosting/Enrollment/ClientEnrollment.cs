@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Core;
-using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Enrollment;
+using Praetor.Runtime.Routing;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Enrollment;

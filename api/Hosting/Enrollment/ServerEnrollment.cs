@@ -7,11 +7,12 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Mesh;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Routing;
 using Praetor.Transport.Tls;
 using Caller = Praetor.Core.Acl.Caller;
 

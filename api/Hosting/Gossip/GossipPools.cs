@@ -12,6 +12,7 @@ using Praetor.Core.State.Coordinates;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Gossip;
+using Praetor.Runtime.Routing;
 
 namespace Praetor.Api.Hosting.Gossip;
 

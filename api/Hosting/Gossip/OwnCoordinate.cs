@@ -2,8 +2,8 @@ using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Gossip;
 

@@ -5,6 +5,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Autopilot;
 using Praetor.Runtime.Changes;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Server;

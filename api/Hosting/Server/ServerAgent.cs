@@ -19,6 +19,7 @@ using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Peering;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Views;

@@ -1,3 +1,4 @@
+using Praetor.Runtime;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 

@@ -6,6 +6,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Server;

@@ -2,8 +2,8 @@ using Praetor.Api.Config;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Admission;
-using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Consensus;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 

@@ -2,8 +2,8 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Json;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Forwarding;
 

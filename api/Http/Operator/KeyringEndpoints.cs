@@ -4,9 +4,9 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Gossip;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Operator;
 

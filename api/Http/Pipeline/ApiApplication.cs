@@ -12,8 +12,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime;
-using Praetor.Runtime.Cluster;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Api.Http.Pipeline;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
-using Praetor.Runtime.Server;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Pipeline;
 

@@ -11,8 +11,9 @@ using Praetor.Runtime.Server;
 namespace Praetor.Api.Http.Snapshot;
 
 /// <summary>Archives of the whole state: <c>/v1/snapshot</c> (http-core 8.4). Thread-safe.</summary>
+/// <param name="archives">Writes and restores the archives.</param>
 /// <param name="newSpool">A file that is gone when it is closed, for an archive that is to be checked before it is restored.</param>
-public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
+public sealed class SnapshotEndpoints(ArchiveJobs archives, Func<FileStream> newSpool)
 {
     private const string Gzip = "application/x-gzip";
 
@@ -28,7 +29,7 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
         routes.Map("PUT", "/v1/snapshot", RestoreAsync, rules, isStream: true);
     }
 
-    private static async ValueTask SaveAsync(ApiRequest request)
+    private async ValueTask SaveAsync(ApiRequest request)
     {
         QueryOptions options = request.ReadOptions;
         StateRoot root = await request.Services.Runtime.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
@@ -54,11 +55,11 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
     }
 
     /// <summary>Ends the pipe as the writing ends, so that a reader of half an archive hears of it.</summary>
-    private static async Task WriteAsync(ServerRuntime runtime, StateRoot root, PipeWriter output, CancellationToken gone)
+    private async Task WriteAsync(ServerRuntime runtime, StateRoot root, PipeWriter output, CancellationToken gone)
     {
         try
         {
-            await runtime.WriteArchiveAsync(root, output.AsStream(), gone).ConfigureAwait(false);
+            await archives.WriteAsync(runtime, root, output.AsStream(), gone).ConfigureAwait(false);
             await output.CompleteAsync().ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // The cause reaches the reader of the pipe.
@@ -87,7 +88,9 @@ public sealed class SnapshotEndpoints(Func<FileStream> newSpool)
             await spool.FlushAsync(request.Aborted).ConfigureAwait(false);
             try
             {
-                report = await request.Services.Runtime.RestoreArchiveAsync(spool, request.Query.Get("from-datacenter"), request.Aborted, condition).ConfigureAwait(false);
+                string from = request.Query.Get("from-datacenter");
+                report = await archives.RestoreAsync(request.Services.Runtime, spool, from, condition, request.Aborted)
+                    .ConfigureAwait(false);
             }
             catch (ArchiveException unfit)
             {

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.State.Uploads;
-using Praetor.Runtime.Server;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Txn;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Watch;
 using Praetor.Core.Views.Following;
-using Praetor.Runtime.Server;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Views;
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Runtime;
 using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Server;
 

@@ -1,6 +1,7 @@
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Coordinates;
+using Praetor.Core.State.Restore;
 
 namespace Praetor.Core.Import;
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
-using Praetor.Runtime.Agent;
 using Praetor.Storage;
 
 namespace Praetor.Runtime.Acl;
@@ -62,11 +61,6 @@ public sealed class AgentTokens
 
     /// <summary>The token for DNS queries. Secret.</summary>
     public string OfDns => Texts.FirstOf(this[Dns], this[Default]);
-
-    /// <summary>Returns the token that registers a service or check (acl 9). Secret.</summary>
-    /// <param name="own">Token of the definition; may be empty.</param>
-    /// <param name="source">Origin of the definition.</param>
-    public string OfRegistration(string own, DefinitionSource source) => Texts.FirstOf(own, source == DefinitionSource.File ? this[FileRegistration] : "", this[Default]);
 
     /// <summary>Applies the tokens of a configuration. Tokens from the file take precedence; other changes at runtime are lost.</summary>
     public void Configure(IReadOnlyDictionary<string, string> configured)

@@ -2,10 +2,8 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Core.Consensus;
 using Praetor.Core.Import;
-using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
-using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Archives;
@@ -14,7 +12,7 @@ namespace Praetor.Runtime.Archives;
 /// Writes archives of the state from a pinned root while the server continues, and restores them through the log (http-core 8.4).
 /// Thread-safe.
 /// </summary>
-internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, ApplyLoop apply, IRecordHeap heap, string datacenter, TimeProvider time, ILogger log)
+public sealed class ArchiveJobs(TimeProvider time, ILogger log)
 {
     /// <summary>Size of one part of a restore: large enough to be fast, and small enough to let other writes pass in between.</summary>
     private const int RestorePieceBytes = 256 * 1024;
@@ -28,30 +26,50 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
     /// <summary>Limits the number of concurrent archives, because each uses its own thread.</summary>
     private readonly SemaphoreSlim _archiveRoom = new(2);
 
-    /// <inheritdoc cref="ServerRuntime.WriteArchiveAsync"/>
-    public Task WriteAsync(StateRoot root, ClusterConfiguration servers, Stream output, CancellationToken cancellation) => OnArchiveThreadAsync(ended =>
+    /// <summary>Writes an archive of a root, at the pace of the output. Pass a current root of the server.</summary>
+    /// <exception cref="OperationCanceledException">The call was cancelled, or the server is stopping.</exception>
+    public Task WriteAsync(ServerRuntime server, StateRoot root, Stream output, CancellationToken cancellation)
     {
-        using IDisposable pinned = apply.Pin(root);
-        var meta = new ArchiveMeta(root.ClientIndex, consensus.Now.Term, time.GetUtcNow().ToUnixTimeMilliseconds(), servers, Size: 0);
-        SnapshotArchive.Write(root, heap, meta, output, ended);
-    }, cancellation);
+        var servers = new ClusterConfiguration(server.Status.Servers);
+        return OnArchiveThreadAsync(server.Consensus, ended =>
+        {
+            using IDisposable pinned = server.Pin(root);
+            long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            var meta = new ArchiveMeta(root.ClientIndex, server.Consensus.Now.Term, nowMs, servers, Size: 0);
+            SnapshotArchive.Write(root, server.Heap, meta, output, ended);
+        }, cancellation);
+    }
 
-    /// <inheritdoc cref="ServerRuntime.RestoreArchiveAsync"/>
-    public async Task<ImportReport?> RestoreAsync(Stream archive, string fromDatacenter, RestoreCondition? condition, CancellationToken cancellation)
+    /// <summary>
+    /// Replaces the state of the whole datacenter with that of an archive, or changes nothing. The archive is verified completely first.
+    /// Its stream must be seekable. For an archive of Consul's it returns the report, and may rename a datacenter to this one.
+    /// </summary>
+    /// <exception cref="ArchiveException">The archive cannot be restored.</exception>
+    /// <exception cref="NoLeaderException">The restore was abandoned without a leader. It may still take effect if its last write was in
+    /// progress.</exception>
+    public async Task<ImportReport?> RestoreAsync(
+        ServerRuntime server, Stream archive, string fromDatacenter, RestoreCondition? condition, CancellationToken cancellation)
     {
         ImportReport? report = null;
-        await OnArchiveThreadAsync(ended =>
+        await OnArchiveThreadAsync(server.Consensus, ended =>
         {
             DateTimeOffset now = time.GetUtcNow();
-            var options = new ImportOptions { Datacenter = datacenter, FromDatacenter = fromDatacenter, Acl = consensus.Root.Acl, AgentsDueBy = now + AwaitedAgents.Patience };
+            var options = new ImportOptions
+            {
+                Datacenter = server.Datacenter,
+                FromDatacenter = fromDatacenter,
+                Acl = server.Root.Acl,
+                AgentsDueBy = now + AwaitedAgents.Patience,
+            };
             var state = ArchiveState.Read(archive, options, now, checksRecords: true, ended);
-            Restore(state, condition, ended);
+            Restore(server.Consensus, server.Writes, state, condition, ended);
             report = state.Import;
         }, cancellation).ConfigureAwait(false);
         return report;
     }
 
-    private void Restore(ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
+    private void Restore(
+        ConsensusView consensus, ServerWrites writes, ArchiveState archive, RestoreCondition? condition, CancellationToken ended)
     {
         int level = Math.Max(archive.Summary.Level, condition is null ? 0 : CommitRestoreIf.Level);
         // A server of an older release would refuse what it cannot read, and its state would differ from then on.
@@ -60,17 +78,17 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
         bool hasAccessControl = HasPolicies(consensus.Root);
         using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
         string id = Guid.NewGuid().ToString();
-        Insist(() => new BeginRestore(id, state.HighestIndex).Encode(), ended);
+        Insist(writes, () => new BeginRestore(id, state.HighestIndex).Encode(), ended);
         long pieces = 0;
         for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
         {
             long number = pieces;
             ReadOnlyMemory<byte> records = piece;
-            Insist(() => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
+            Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
         }
 
         var commit = new CommitRestore(id, pieces);
-        Insist(() => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
+        Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
         if (archive.Import is { } report)
             ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
@@ -81,7 +99,7 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
     private static bool HasPolicies(StateRoot root) => root.Acl.FindPolicy(AclBuiltIn.GlobalReadOnly.Id) is not null;
 
     /// <summary>Retries a command of a restore until it is applied. All these commands are safe to repeat.</summary>
-    private void Insist(Func<CommandBuffer> command, CancellationToken ended)
+    private void Insist(ServerWrites writes, Func<CommandBuffer> command, CancellationToken ended)
     {
         long start = time.GetTimestamp();
         while (true)
@@ -105,7 +123,7 @@ internal sealed class ArchiveJobs(ConsensusView consensus, ServerWrites writes, 
     }
 
     /// <summary>Runs long disk reads and encoding on a thread outside the pool.</summary>
-    private async Task OnArchiveThreadAsync(Action<CancellationToken> work, CancellationToken cancellation)
+    private async Task OnArchiveThreadAsync(ConsensusView consensus, Action<CancellationToken> work, CancellationToken cancellation)
     {
         consensus.ThrowIfStopped();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, consensus.Stopping);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Cluster;
@@ -90,16 +91,6 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         _lastTold = reason;
         return null;
     }
-}
-
-/// <summary>Phases of a bootstrap. Wire format: existing values never change.</summary>
-internal enum BootstrapPhase : byte
-{
-    /// <summary>Asks for the promise to join this set, and no other for a while.</summary>
-    Promise = 1,
-
-    /// <summary>Delivers the first configuration.</summary>
-    Begin = 2,
 }
 
 /// <summary>Log events of the bootstrap.</summary>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Cluster;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 using Praetor.Core.State;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Cluster;

@@ -7,7 +7,6 @@ using Praetor.Core.Gossip;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Sync;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Cluster;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Cluster;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Praetor.Core;
 using Praetor.Core.Gossip;
-using Praetor.Core.Import;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Restore;
 
 namespace Praetor.Runtime.Cluster;
 

@@ -4,6 +4,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.State;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Routing;
 
 namespace Praetor.Runtime.Cluster;
 
@@ -59,9 +60,6 @@ public static class OwnMember
     /// <summary>Tag of a server in the LAN pool whose address for other datacenters is another one (datacenters 1.2). Consul has no such tag, and its clients ignore it.</summary>
     public const string WanAddressTag = "wan_addr";
 
-    /// <summary>Tag of a server that feeds and relays views. Agents forward all questions to servers without it.</summary>
-    public const string ViewsTag = "ft_vw";
-
     /// <summary>Tag with Praetor's own version and commit; <c>build</c> has the level of Consul's API.</summary>
     private const string ReleaseTag = "praetor";
 
@@ -80,7 +78,7 @@ public static class OwnMember
             tags["wan_join_port"] = Text(server.SerfWanPort);
         if (server.SerfWanPort > 0 && server.WanAddress.Length > 0 && server.WanAddress != agent.Address)
             tags[WanAddressTag] = server.WanAddress;
-        return InLan(agent, server, WithIfRoom(tags, ViewsTag, "1"));
+        return InLan(agent, server, WithIfRoom(tags, DatacenterServer.ViewsTag, "1"));
     }
 
     /// <summary>The member of a client agent in the LAN pool.</summary>
@@ -101,7 +99,7 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = WithIfRoom(WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release), ViewsTag, "1"),
+        Tags = WithIfRoom(WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release), DatacenterServer.ViewsTag, "1"),
         Status = MemberStatus.Alive,
     };
 

@@ -5,7 +5,6 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Admission;
-using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
 using Praetor.Runtime.Uploads;
@@ -50,13 +49,13 @@ internal sealed class ApplyLoop : LoopThread
     private long _deletedKeys;
     private StateRoot _root;
 
-    public ApplyLoop(ServerStores stores, StateMachine state, WatchHub watches, TimeProvider time, HistoryOptions history,
-        Action<AppliedBatch> onApplied, Action<ChangeSet> onChanged, Action<Exception> onDeath)
+    public ApplyLoop(IRaftLog log, IRecordHeap heap, ISnapshotStore snapshots, StateMachine state, WatchHub watches, TimeProvider time,
+        HistoryOptions history, Action<AppliedBatch> onApplied, Action<ChangeSet> onChanged, Action<Exception> onDeath)
         : base("praetor-apply", onDeath)
     {
-        _log = stores.Log;
-        _heap = stores.Heap;
-        _snapshots = stores.Snapshots;
+        _log = log;
+        _heap = heap;
+        _snapshots = snapshots;
         _state = state;
         _watches = watches;
         _time = time;

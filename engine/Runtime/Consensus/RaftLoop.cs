@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
-using Praetor.Runtime.Server;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Consensus;

@@ -1,5 +1,4 @@
 using Praetor.Core.Consensus;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Consensus;
 

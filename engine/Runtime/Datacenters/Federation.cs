@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Datacenters;

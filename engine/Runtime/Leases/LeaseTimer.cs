@@ -1,6 +1,6 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Leases;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Consensus;
 
 namespace Praetor.Runtime.Leases;
 
@@ -13,12 +13,12 @@ internal sealed class LeaseTimer : IDisposable
 
     private readonly LeaseClock _clock = new();
     private readonly Lock _gate = new();
-    private readonly ServerRuntime _server;
+    private readonly ILeadership _server;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private bool _isWriting;
 
-    public LeaseTimer(ServerRuntime server, TimeProvider time)
+    public LeaseTimer(ILeadership server, TimeProvider time)
     {
         (_server, _time) = (server, time);
         _timer = time.CreateTimer(_ => Tick(), null, s_step, s_step);
@@ -45,7 +45,7 @@ internal sealed class LeaseTimer : IDisposable
             for (ExpireLeases? due = first; due is not null; due = Look())
             {
                 // After a failure the leases stay in the state, where the next tick or the next leader finds them.
-                if (await _server.Writes.TryProposeAsLeaderAsync(due.Encode()).ConfigureAwait(false) is not { IsApplied: true } result)
+                if (await _server.TryProposeAsLeaderAsync(due.Encode()).ConfigureAwait(false) is not { IsApplied: true } result)
                     return;
                 _server.Meters?.LeasesExpired.Add(ExpireLeases.CountOf(result));
             }

@@ -1,10 +1,9 @@
 using Praetor.Core.Consensus;
-using Praetor.Runtime.Cluster;
 
 namespace Praetor.Runtime.Server;
 
 /// <summary>
-/// An empty server's part in the bootstrap of a cluster (<see cref="ClusterBootstrap"/>). It promises to join one set of servers and
+/// An empty server's part in the bootstrap of a cluster (<c>ClusterBootstrap</c>). It promises to join one set of servers and
 /// accepts its first configuration only from that set. Thread-safe.
 /// </summary>
 internal sealed class BootstrapPromises(ConsensusView consensus, string serverId, Func<ClusterConfiguration, Task<string?>> bootstrap, TimeProvider time)
@@ -56,4 +55,14 @@ internal sealed class BootstrapPromises(ConsensusView consensus, string serverId
         lock (_gate)
             return wanted.SequenceEqual(_promised) && time.GetElapsedTime(_promisedAt) < s_promiseTime;
     }
+}
+
+/// <summary>Phases of a bootstrap. Wire format: existing values never change.</summary>
+internal enum BootstrapPhase : byte
+{
+    /// <summary>Asks for the promise to join this set, and no other for a while.</summary>
+    Promise = 1,
+
+    /// <summary>Delivers the first configuration.</summary>
+    Begin = 2,
 }

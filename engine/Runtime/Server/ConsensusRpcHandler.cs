@@ -6,7 +6,6 @@ using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Consensus;
-using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
 

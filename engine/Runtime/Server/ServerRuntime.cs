@@ -1,13 +1,10 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
-using Praetor.Core.Import;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
-using Praetor.Core.State.Restore;
 using Praetor.Core.State.Sessions;
-using Praetor.Runtime.Archives;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Leases;
 using Praetor.Runtime.Sessions;
@@ -21,7 +18,7 @@ namespace Praetor.Runtime.Server;
 /// A server: the single entry to consensus, state and watches. If a background loop dies (disk error), every later call throws
 /// <see cref="ServerStoppedException"/>, and <see cref="Stopped"/> completes with the cause. Thread-safe.
 /// </summary>
-public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
+public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisposable
 {
     private const long DroppedMessageLogPeriodMs = 10_000;
 
@@ -34,6 +31,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     private readonly LeaseTimer _leaseTimer;
     private readonly AbandonedRestores _abandonedRestores;
     private readonly ServerMeters? _meters;
+    private readonly ServerGauges? _gauges;
     private readonly Meter? _meter;
     private readonly LogWriter _logWriter;
     private readonly ApplyLoop _apply;
@@ -47,7 +45,6 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     private readonly ServerReads _reads;
     private readonly SessionRenewals _renewals;
     private readonly ServerMembership _membership;
-    private readonly ArchiveJobs _archives;
     private readonly ConsensusRpcHandler _rpc;
     private readonly ITimer _abandon;
     private long _lastSnapshotIndex;
@@ -67,7 +64,8 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         Heap = stores.Heap;
         (_lastSnapshotIndex, _lastSnapshotTerm) = (recovered.Start.SnapshotIndex, recovered.SnapshotTerm);
         Watches = new WatchHub(time);
-        _apply = new ApplyLoop(stores, recovered.State, Watches, time, options.History, OnApplied, OnChanged, Fail)
+        _apply = new ApplyLoop(stores.Log, stores.Heap, stores.Snapshots, recovered.State, Watches, time, options.History,
+            OnApplied, OnChanged, Fail)
         { Servers = recovered.Start.SnapshotServers, Commits = options.Commits, Admission = options.Admission };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time, _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token);
         RaftLoop? raftLoop = null;
@@ -91,7 +89,6 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);
-        _archives = new ArchiveJobs(_consensus, _writes, _apply, stores.Heap, options.Datacenter, time, _logger);
         _ = _stopping.Token.UnsafeRegister(static signal => ((ChangeSignal)signal!).Raise(), _consensus.Applied);
         _abandon = time.CreateTimer(_ => AbandonUnlessLeader(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _reaper = new TombstoneReaper(this, time);
@@ -108,7 +105,8 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
             Tracer = options.Tracer,
             Bootstrap = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time),
         };
-        _meters = meter is null ? null : new ServerMeters(meter, this, options.Datacenter, time);
+        _meters = meter is null ? null : new ServerMeters(meter);
+        _gauges = meter is null ? null : new ServerGauges(meter, this, time);
         _apply.Meters = _logWriter.Meters = _snapshots.Meters = _consensus.Meters = _meters;
         _raftLoop.Meters = _meters?.Raft;
         _apply.Traces = _logWriter.Traces = options.Tracer is null ? null : new TracedEntries();
@@ -131,6 +129,8 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
 
     /// <summary>Metrics. Optional.</summary>
     internal ServerMeters? Meters => _meters;
+
+    ServerMeters? ILeadership.Meters => _meters;
 
     /// <summary>Completes when the next batch has been applied.</summary>
     internal Task NextApplied => _consensus.Applied.Next;
@@ -311,25 +311,16 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
     /// </summary>
     public bool HasHeardFrom(string serverId, TimeSpan within) => _rpc.HasHeardFrom(serverId, within);
 
-    /// <summary>Writes an archive of a root, at the pace of the output. Pass a current root.</summary>
-    /// <exception cref="OperationCanceledException">The call was cancelled, or this server is stopping.</exception>
-    public Task WriteArchiveAsync(StateRoot root, Stream output, CancellationToken cancellation) => _archives.WriteAsync(root, new ClusterConfiguration(Status.Servers), output, cancellation);
-
-    /// <summary>
-    /// Replaces the state of the whole datacenter with that of an archive, or changes nothing. The archive is verified completely first.
-    /// Its stream must be seekable. For an archive of Consul's it returns the report, and may rename a datacenter to this one.
-    /// </summary>
-    /// <exception cref="ArchiveException">The archive cannot be restored.</exception>
-    /// <exception cref="NoLeaderException">The restore was abandoned without a leader. It may still take effect if its last write was in
-    /// progress.</exception>
-    public Task<ImportReport?> RestoreArchiveAsync(Stream archive, string fromDatacenter, CancellationToken cancellation, RestoreCondition? condition = null) =>
-        _archives.RestoreAsync(archive, fromDatacenter, condition, cancellation);
-
     /// <summary>Called when a restore or a leader's snapshot has replaced the whole state. Runs on the apply loop; must not block.</summary>
     public event Action? StateReplaced;
 
     /// <summary>For duties whose writes must not be passed to another leader.</summary>
     internal ServerWrites Writes => _writes;
+
+    /// <summary>For jobs that wait for the state, and end with the server.</summary>
+    internal ConsensusView Consensus => _consensus;
+
+    ValueTask<CommandResult?> ILeadership.TryProposeAsLeaderAsync(CommandBuffer command) => _writes.TryProposeAsLeaderAsync(command);
 
     /// <summary>The leader's session timers, for tests.</summary>
     internal SessionTimers Timers => _sessionTimers;
@@ -355,7 +346,7 @@ public sealed partial class ServerRuntime : IRpcHandler, IAsyncDisposable
         _sessionTimers.Dispose();
         _leaseTimer.Dispose();
         _abandonedRestores.Dispose();
-        _meters?.Dispose();
+        _gauges?.Dispose();
         await _abandon.DisposeAsync().ConfigureAwait(false);
         await Task.Run(StopLoops).ConfigureAwait(false);
         FailLeftOver(null);

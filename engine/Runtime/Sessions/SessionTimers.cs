@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Runtime.Sessions;
@@ -15,13 +15,13 @@ internal sealed class SessionTimers : IDisposable
     /// <summary>Precision of the timers: an end comes at most this much late.</summary>
     private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
 
-    private readonly ServerRuntime _server;
+    private readonly ILeadership _server;
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
     private readonly SessionClock _clock = new();
     private readonly ITimer _timer;
 
-    public SessionTimers(ServerRuntime server, TimeProvider time)
+    public SessionTimers(ILeadership server, TimeProvider time)
     {
         _server = server;
         _time = time;
@@ -93,5 +93,6 @@ internal sealed class SessionTimers : IDisposable
     }
 
     /// <summary>After a failure this leader will retry, and a new leader restarts all times.</summary>
-    private async Task<bool> ProposeAsync(CommandBuffer command) => await _server.Writes.TryProposeAsLeaderAsync(command).ConfigureAwait(false) is not null;
+    private async Task<bool> ProposeAsync(CommandBuffer command) =>
+        await _server.TryProposeAsLeaderAsync(command).ConfigureAwait(false) is not null;
 }

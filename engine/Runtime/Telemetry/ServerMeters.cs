@@ -1,35 +1,24 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Praetor.Core.State;
-using Praetor.Core.State.Catalog;
-using Praetor.Runtime.Consensus;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Telemetry;
 
 /// <summary>What a server measures of its consensus and state (config 8). Instruments that nobody listens to cost next to nothing. Thread-safe.</summary>
-internal sealed class ServerMeters : IDisposable
+internal sealed class ServerMeters
 {
-    private static readonly TimeSpan s_contactInterval = TimeSpan.FromSeconds(1);
-
-    private readonly ServerRuntime _server;
     private readonly Histogram<double>?[] _writes = new Histogram<double>?[256];
     private readonly (Histogram<double> Timer, string? Op)?[] _applied = new (Histogram<double>, string?)?[256];
-    private readonly Histogram<double> _lastContact;
     private readonly Histogram<double> _applyBatch;
     private readonly Histogram<double> _restore;
     private readonly Counter<long> _restores;
     private readonly Histogram<double> _snapshotPersist;
     private readonly Histogram<double> _statePersist;
-    private readonly ITimer _contacts;
-    private readonly string _datacenter;
     private double _lastRestoreMs;
     private long _lastBatch;
 
-    public ServerMeters(Meter meter, ServerRuntime server, string datacenter, TimeProvider time)
+    public ServerMeters(Meter meter)
     {
-        _server = server;
-        _datacenter = datacenter;
         Proposals = meter.CreateCounter<long>("raft.apply");
         CommitTime = Timer(meter, "raft.commitTime");
         DispatchLog = Timer(meter, "raft.leader.dispatchLog");
@@ -50,10 +39,9 @@ internal sealed class ServerMeters : IDisposable
         BecameLeader = meter.CreateCounter<long>("raft.state.leader");
         BecameCandidate = meter.CreateCounter<long>("raft.state.candidate");
         BecameFollower = meter.CreateCounter<long>("raft.state.follower");
-        _lastContact = Timer(meter, "raft.leader.lastContact");
         CreateCommandTimers(meter);
-        CreateGauges(meter);
-        _contacts = time.CreateTimer(static meters => ((ServerMeters)meters!).MeasureContact(), this, s_contactInterval, s_contactInterval);
+        meter.CreateObservableGauge("raft.commitNumLogs", () => Volatile.Read(ref _lastBatch));
+        meter.CreateObservableGauge("raft.fsm.lastRestoreDuration", () => Volatile.Read(ref _lastRestoreMs));
     }
 
     /// <summary>Entries proposed to this leader.</summary>
@@ -100,8 +88,6 @@ internal sealed class ServerMeters : IDisposable
 
     /// <summary>Times that it became a follower.</summary>
     public Counter<long> BecameFollower { get; }
-
-    public void Dispose() => _contacts.Dispose();
 
     /// <summary>Milliseconds since a timestamp of <see cref="Stopwatch"/>.</summary>
     public static double Since(long timestamp) => Stopwatch.GetElapsedTime(timestamp).TotalMilliseconds;
@@ -155,71 +141,6 @@ internal sealed class ServerMeters : IDisposable
         {
             _writes[(byte)kind] = Shared(names.Written);
             _applied[(byte)kind] = Shared(names.Applied) is { } timer ? (timer, names.Operation) : null;
-        }
-    }
-
-    private void CreateGauges(Meter meter)
-    {
-        meter.CreateObservableGauge("raft.applied_index", () => _server.Root.Index);
-        meter.CreateObservableGauge("raft.last_index", () => _server.Status.LastLogIndex);
-        meter.CreateObservableGauge("raft.commitNumLogs", () => Volatile.Read(ref _lastBatch));
-        meter.CreateObservableGauge("raft.fsm.lastRestoreDuration", () => Volatile.Read(ref _lastRestoreMs));
-        meter.CreateObservableGauge("raft.peers", () => (long)_server.Status.Servers.Count);
-        meter.CreateObservableGauge("server.isLeader", () => _server.IsReadyLeader ? 1L : 0L);
-        meter.CreateObservableGauge("rpc.queries_blocking", () => (long)_server.Watches.Count);
-        meter.CreateObservableGauge("session_ttl.active", () => _server.IsReadyLeader ? (long)_server.Root.Sessions.All().Count(static session => session.TtlNs > 0) : 0L);
-        Counted(meter, "state.nodes", static root => root.Catalog.NodeCount);
-        Counted(meter, "state.services", static root => root.Catalog.ServiceNameCount);
-        Counted(meter, "state.service_instances", static root => root.Catalog.ServiceCount);
-        Counted(meter, "state.kv_entries", static root => root.Kv.Count);
-        Counted(meter, "state.leases", static root => root.Leases.Count);
-        Counted(meter, "state.peerings", static root => root.Peerings.Count);
-        Counted(meter, "state.billable_service_instances", static root => root.Catalog.Services().Count(IsBillable));
-        meter.CreateObservableGauge("state.connect_instances", ConnectInstances);
-    }
-
-    private void Counted(Meter meter, string name, Func<StateRoot, int> count) =>
-        meter.CreateObservableGauge(name, () => new Measurement<long>(count(_server.Root), KeyValuePair.Create<string, object?>("datacenter", _datacenter)));
-
-    /// <summary>Plain and native instances, without the servers' own (http-core 10).</summary>
-    private static bool IsBillable(ServiceRecord service) => service.Kind.Length == 0 && service.Name != ServiceRecord.OfServers;
-
-    private IEnumerable<Measurement<long>> ConnectInstances()
-    {
-        var counts = new Dictionary<string, long>(StringComparer.Ordinal) { ["connect-native"] = 0, [ServiceKinds.ConnectProxy] = 0, [ServiceKinds.MeshGateway] = 0, [ServiceKinds.TerminatingGateway] = 0, [ServiceKinds.IngressGateway] = 0, [ServiceKinds.ApiGateway] = 0 };
-        foreach (ServiceRecord service in _server.Root.Catalog.Services())
-        {
-            if (service.ConnectNative)
-                counts["connect-native"]++;
-            if (counts.TryGetValue(service.Kind, out long known))
-                counts[service.Kind] = known + 1;
-        }
-
-        foreach ((string kind, long count) in counts)
-            yield return new Measurement<long>(count, KeyValuePair.Create<string, object?>("datacenter", _datacenter), KeyValuePair.Create<string, object?>("kind", kind));
-    }
-
-    private void MeasureContact()
-    {
-        if (!_lastContact.Enabled || !_server.IsReadyLeader)
-            return;
-        _ = MeasureContactAsync();
-    }
-
-    private async Task MeasureContactAsync()
-    {
-        try
-        {
-            RaftConfiguration servers = await _server.ConfigurationAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
-            foreach (RaftServer server in servers.Servers)
-            {
-                if (!server.IsLeader)
-                    _lastContact.Record(server.SinceContact.TotalMilliseconds);
-            }
-        }
-        catch (Exception passing) when (passing is NoLeaderException or NotLeaderException or LeadershipLostException or ServerStoppedException or OperationCanceledException)
-        {
-            // It leads no more: others measure now.
         }
     }
 }

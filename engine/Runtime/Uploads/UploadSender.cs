@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
-using Praetor.Runtime.Server;
 using Praetor.Runtime.Tracing;
 
 namespace Praetor.Runtime.Uploads;

@@ -1,7 +1,6 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime;
-using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 using Praetor.Tests.Support;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Gossip;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;

@@ -2,6 +2,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Telemetry;
 using Praetor.Tests.Agent;
 using Praetor.Tests.Support;

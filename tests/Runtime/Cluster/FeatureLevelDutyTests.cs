@@ -5,6 +5,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;

@@ -5,6 +5,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;

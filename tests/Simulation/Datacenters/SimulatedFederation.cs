@@ -5,9 +5,9 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Datacenters.Replication;
-using Praetor.Runtime.Server;
 using Praetor.Tests.Runtime.Datacenters;
 using Praetor.Tests.Support;
 

@@ -2,6 +2,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
 

@@ -1,4 +1,5 @@
 using Praetor.Core.Ports;
+using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Tests.Simulation.Datacenters;

@@ -7,6 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Restore;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 

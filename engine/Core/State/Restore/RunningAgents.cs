@@ -1,4 +1,3 @@
-using Praetor.Core.Import;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.State.Restore;

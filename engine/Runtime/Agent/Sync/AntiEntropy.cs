@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Runtime.Acl;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 
 namespace Praetor.Runtime.Agent.Sync;
 

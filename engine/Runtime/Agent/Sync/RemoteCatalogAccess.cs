@@ -3,7 +3,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Acl;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Agent.Sync;

@@ -4,7 +4,7 @@ using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
 
 namespace Praetor.Runtime.Datacenters.Gateways;
 

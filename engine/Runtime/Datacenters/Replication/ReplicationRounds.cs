@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.State;
-using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Datacenters.Replication;
 

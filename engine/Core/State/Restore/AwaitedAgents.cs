@@ -1,7 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
-namespace Praetor.Core.Import;
+namespace Praetor.Core.State.Restore;
 
 /// <summary>
 /// Marks imported nodes whose agents have not joined yet (consul-snapshot 4.1). The mark is the output of their gossip check: operators see it, and every leader has it.

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 
-namespace Praetor.Runtime.Server;
+namespace Praetor.Runtime;
 
 /// <summary>Log events of the server loops.</summary>
 internal static partial class RuntimeLog

@@ -1,10 +1,11 @@
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
+using Praetor.Tests.Runtime.Cluster;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 
-namespace Praetor.Tests.Runtime.Cluster;
+namespace Praetor.Tests.Runtime.Routing;
 
 /// <summary>How a client agent asks the servers of its datacenter (gossip-raft 8).</summary>
 public sealed class ServerRouterTests

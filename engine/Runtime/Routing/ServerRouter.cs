@@ -6,7 +6,7 @@ using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Views;
 
-namespace Praetor.Runtime.Cluster;
+namespace Praetor.Runtime.Routing;
 
 /// <summary>No server is known. Shown as 500.</summary>
 public sealed class NoServersException() : IOException("No known Consul servers");

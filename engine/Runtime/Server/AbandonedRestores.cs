@@ -1,9 +1,8 @@
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
-using Praetor.Runtime.Server;
 using Praetor.Runtime.Uploads;
 
-namespace Praetor.Runtime.Archives;
+namespace Praetor.Runtime.Server;
 
 /// <summary>
 /// Duty of the leader: aborts a restore that has received no part for ten minutes. Its records would otherwise stay in memory and snapshots

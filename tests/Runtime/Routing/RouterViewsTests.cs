@@ -1,9 +1,10 @@
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
-using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Routing;
+using Praetor.Tests.Runtime.Cluster;
 using Praetor.Tests.Support;
 
-namespace Praetor.Tests.Runtime.Cluster;
+namespace Praetor.Tests.Runtime.Routing;
 
 /// <summary>Which server gets the calls of a stream of views.</summary>
 public sealed class RouterViewsTests
@@ -17,7 +18,7 @@ public sealed class RouterViewsTests
     [InlineData("far", 1)]
     public async Task The_stream_of_an_agent_moves_over_all_servers_and_that_of_a_relay_stays(string datacenter, int servers)
     {
-        ServerRouter router = RouterOf(datacenter, OwnMember.ViewsTag);
+        ServerRouter router = RouterOf(datacenter, DatacenterServer.ViewsTag);
         var asked = new HashSet<string>();
 
         for (int i = 0; i < 30; i++)
@@ -32,7 +33,7 @@ public sealed class RouterViewsTests
     [Fact]
     public async Task The_stream_of_a_relay_leaves_a_server_that_has_failed()
     {
-        ServerRouter router = RouterOf("far", OwnMember.ViewsTag);
+        ServerRouter router = RouterOf("far", DatacenterServer.ViewsTag);
 
         string first = await CallAsync(router, fails: true);
 

@@ -3,10 +3,10 @@ using System.Diagnostics;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Core.State.Sessions;
-using Praetor.Runtime.Server;
+using Praetor.Runtime.Sessions;
 using Praetor.Runtime.Telemetry;
 
-namespace Praetor.Runtime.Sessions;
+namespace Praetor.Runtime.Server;
 
 /// <summary>Renews sessions. Only the leader measures their TTL. Thread-safe.</summary>
 internal sealed class SessionRenewals

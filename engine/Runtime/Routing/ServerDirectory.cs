@@ -3,7 +3,7 @@ using System.Net;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 
-namespace Praetor.Runtime.Cluster;
+namespace Praetor.Runtime.Routing;
 
 /// <summary>A server as known from gossip.</summary>
 /// <param name="Id">Node id.</param>
@@ -16,6 +16,9 @@ namespace Praetor.Runtime.Cluster;
 /// <param name="FeatureLevel">Highest feature level that it supports.</param>
 public sealed record DatacenterServer(string Id, string Name, string Address, MemberStatus Status, int Expect, bool IsBootstrap, string ClusterId = "", int FeatureLevel = 0)
 {
+    /// <summary>Tag of a server that feeds and relays views. Agents forward all questions to servers without it.</summary>
+    public const string ViewsTag = "ft_vw";
+
     /// <summary>Its datacenter, if that is not this one.</summary>
     public string Datacenter { get; init; } = "";
 
@@ -43,7 +46,7 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
         (string endPoint, string clusterId) = (new IPEndPoint(address, port).ToString(), tags.GetValueOrDefault(PoolClusters.Tag, ""));
         return new DatacenterServer(id, member.Name, endPoint, member.Status, expect, tags.ContainsKey("bootstrap"), clusterId, level)
         {
-            HasViews = tags.ContainsKey(OwnMember.ViewsTag),
+            HasViews = tags.ContainsKey(ViewsTag),
         };
     }
 
