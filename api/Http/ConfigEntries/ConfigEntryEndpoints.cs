@@ -14,7 +14,8 @@ namespace Praetor.Api.Http.ConfigEntries;
 /// <summary>Config entries: <c>/v1/config</c> (mesh 3), and what they export to peers: <c>/v1/exported-services</c> (mesh 10). Stateless.</summary>
 public static class ConfigEntryEndpoints
 {
-    private static readonly SelectorSchema<ServiceDefaults> s_selectors = ServiceDefaults.Description.Fields.CreateSelectors()
+    private static readonly SelectorSchema<ServiceDefaults> s_selectors = ServiceDefaults.Description.Fields
+        .CreateSelectors<ServiceDefaults>()
         .String("Name", static entry => entry.Name)
         .StringMap("Meta", static entry => entry.Meta);
 

@@ -67,6 +67,15 @@ public sealed class SelectorSchema<T> : ISelectable<T>
         return false;
     }
 
+    /// <summary>Adds all fields of a schema whose accessors take the items as objects.</summary>
+    internal SelectorSchema<T> Include(SelectorSchema<object> other)
+    {
+        var kind = new ObjectKind<T>(other);
+        foreach (string name in other._fields.Keys)
+            _fields.Add(name, (match, depth, out test, out error) => kind.TryBind(match, depth - 1, out test, out error));
+        return this;
+    }
+
     private SelectorSchema<T> Add<TValue>(string name, Func<T, TValue> get, ISelectable<TValue> kind)
     {
         _fields.Add(name, (match, depth, out test, out error) =>
@@ -94,7 +103,8 @@ public sealed class SelectorSchema<T> : ISelectable<T>
         return this;
     }
 
-    private SelectorSchema<T> AddMap<TItem>(
+    /// <summary>A map whose values are of any kind.</summary>
+    internal SelectorSchema<T> AddMap<TItem>(
         string name, Func<T, IReadOnlyDictionary<string, TItem>?> get, ISelectable<TItem> kind, string? missing = null)
     {
         _fields.Add(name, (match, depth, out test, out error) =>
@@ -114,6 +124,17 @@ internal interface ISelectable<T>
 {
     /// <summary>Compiles a match whose selector was followed up to this depth; false with the reason.</summary>
     bool TryBind(FilterNode.Match match, int depth, out Predicate<T>? test, out string? error);
+}
+
+/// <summary>Values of a class, selected by a schema that takes them as objects.</summary>
+internal sealed class ObjectKind<T>(SelectorSchema<object> schema) : ISelectable<T>
+{
+    public bool TryBind(FilterNode.Match match, int depth, out Predicate<T>? test, out string? error)
+    {
+        bool isBound = schema.TryBind(match, depth, out Predicate<object>? ofObject, out error);
+        test = (Predicate<T>?)(object?)ofObject;
+        return isBound;
+    }
 }
 
 /// <summary>Error texts for selectors (http-core 4.3).</summary>

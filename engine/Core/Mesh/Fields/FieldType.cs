@@ -20,7 +20,7 @@ public abstract class FieldType<T>
     internal abstract void Describe(GoJsonWriter json);
 
     /// <summary>Adds the field to the selectors of filters. Types that filters cannot select do nothing.</summary>
-    internal virtual void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, T> get)
+    internal virtual void Select(SelectorSchema<object> to, string name, Func<object, T> get)
     {
     }
 }
@@ -47,7 +47,7 @@ internal static class FieldTypes
 
         internal override bool IsEmpty(string value) => value.Length == 0;
 
-        internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, string> get) => to.String(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, string> get) => to.String(name, get);
     }
 
     private sealed class FlagType : FieldType<bool>
@@ -60,7 +60,7 @@ internal static class FieldTypes
 
         internal override bool IsEmpty(bool value) => !value;
 
-        internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, bool> get) => to.Bool(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, bool> get) => to.Bool(name, get);
     }
 
     private sealed class NumberType : FieldType<long>
@@ -73,7 +73,7 @@ internal static class FieldTypes
 
         internal override bool IsEmpty(long value) => value == 0;
 
-        internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, long> get) => to.Int(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, long> get) => to.Int(name, get);
     }
 
     private sealed class RealType : FieldType<double>
@@ -86,7 +86,7 @@ internal static class FieldTypes
 
         internal override bool IsEmpty(double value) => value == 0;
 
-        internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, double> get) => to.Float(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, double> get) => to.Float(name, get);
     }
 
     /// <summary>Nanoseconds.</summary>
@@ -106,7 +106,7 @@ internal static class FieldTypes
 
         internal override bool IsEmpty(long value) => value == 0;
 
-        internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, long> get) => to.Int(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, long> get) => to.Int(name, get);
     }
 
     /// <summary>A number whose 0 is different from "not given".</summary>
@@ -166,7 +166,12 @@ internal sealed class ListType<T>(FieldType<T> item) : FieldType<IReadOnlyList<T
     internal override IReadOnlyList<T>? Read(object? value, string path, DocumentReader reader)
     {
         IReadOnlyList<object?> items = Documents.Items(value);
-        return items.Count == 0 ? null : [.. items.Select((each, index) => item.Read(each, $"{path}[{index}]", reader))];
+        if (items.Count == 0)
+            return null;
+        var read = new T[items.Count];
+        for (int i = 0; i < read.Length; i++)
+            read[i] = item.Read(items[i], $"{path}[{i}]", reader);
+        return read;
     }
 
     internal override void Write(GoJsonWriter json, IReadOnlyList<T>? value, FieldStyle style)
@@ -185,12 +190,12 @@ internal sealed class ListType<T>(FieldType<T> item) : FieldType<IReadOnlyList<T
 
     internal override bool IsEmpty(IReadOnlyList<T>? value) => value is null or { Count: 0 };
 
-    internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, IReadOnlyList<T>?> get)
+    internal override void Select(SelectorSchema<object> to, string name, Func<object, IReadOnlyList<T>?> get)
     {
-        if (get is Func<TOwner, IReadOnlyList<string>?> texts)
+        if (get is Func<object, IReadOnlyList<string>?> texts)
             to.StringList(name, texts);
-        else if (item is ISelectableObject<T> fields)
-            to.ObjectList(name, get, fields.Selectors);
+        else if (item is ISelectableObject fields && get is Func<object, IReadOnlyList<object>?> objects)
+            to.ObjectList(name, objects, fields.Selectors);
     }
 }
 
@@ -241,17 +246,17 @@ internal sealed class MapType<T>(FieldType<T> item) : FieldType<IReadOnlyDiction
 
     internal override bool IsEmpty(IReadOnlyDictionary<string, T>? value) => value is null or { Count: 0 };
 
-    internal override void Select<TOwner>(SelectorSchema<TOwner> to, string name, Func<TOwner, IReadOnlyDictionary<string, T>?> get)
+    internal override void Select(SelectorSchema<object> to, string name, Func<object, IReadOnlyDictionary<string, T>?> get)
     {
-        if (get is Func<TOwner, IReadOnlyDictionary<string, string>?> texts)
+        if (get is Func<object, IReadOnlyDictionary<string, string>?> texts)
             to.StringMap(name, texts);
-        else if (item is ISelectableObject<T> fields)
-            to.ObjectMap(name, get, fields.Selectors);
+        else if (item is ISelectableObject fields)
+            to.AddMap(name, get, new ObjectKind<T>(fields.Selectors));
     }
 }
 
 /// <summary>An object whose fields filters can select.</summary>
-internal interface ISelectableObject<T>
+internal interface ISelectableObject
 {
-    SelectorSchema<T> Selectors { get; }
+    SelectorSchema<object> Selectors { get; }
 }
