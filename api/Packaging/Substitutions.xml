@@ -7,4 +7,10 @@
       <method signature="System.Void Deserialize(&amp;)" body="remove" />
     </type>
   </assembly>
+  <!-- HTTP checks accept gzip only, but the handler that unpacks it also refers to Brotli, whose code and dictionaries take 0.7 MB. -->
+  <assembly fullname="System.Net.Http">
+    <type fullname="System.Net.Http.DecompressionHandler/BrotliDecompressedContent">
+      <method signature="System.IO.Stream GetDecompressedStream(System.IO.Stream)" body="remove" />
+    </type>
+  </assembly>
 </linker>
