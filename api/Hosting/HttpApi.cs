@@ -137,7 +137,10 @@ internal sealed class HttpApi
         MetricsProxy metrics = new(http.UiEnabled, () => MetricsProxyOf(context.Current.Http.MetricsProxy), context.LogOf("agent.ui_metrics_proxy"));
         context.Keep(metrics).Map(routes);
         if (http.UiDirectory.Length > 0 || http.UiEnabled)
-            new UiPages(http.UiDirectory.Length > 0 ? new UiDirectory(http.UiDirectory) : EmbeddedUi.Instance.Value, FactsOf(context.Config), http.MetricsProviderFiles).Map(routes);
+        {
+            IUiFiles files = http.UiDirectory.Length > 0 ? new UiDirectory(http.UiDirectory) : EmbeddedUi.Instance;
+            new UiPages(files, FactsOf(context.Config), http.MetricsProviderFiles).Map(routes);
+        }
     }
 
     private static UiFacts FactsOf(AgentConfig config) => new()

@@ -35,33 +35,39 @@ internal sealed class EmbeddedUi : IUiFiles
     private const string Prefix = "ui/";
     private const int BuildChars = 8;
 
-    private readonly Dictionary<string, UiFile> _files = new(StringComparer.Ordinal);
+    private readonly Lazy<Contents> _contents = new(Read);
 
-    private EmbeddedUi()
+    /// <summary>The files are read at their first use: most agents never serve the UI.</summary>
+    public static EmbeddedUi Instance { get; } = new();
+
+    /// <summary>Names of all files.</summary>
+    public IReadOnlyCollection<string> Names => _contents.Value.Files.Keys;
+
+    public string Build => _contents.Value.Build;
+
+    public ValueTask<UiFile?> FindAsync(string name, CancellationToken cancellation) =>
+        new(_contents.Value.Files.TryGetValue(name, out UiFile file) ? file : null);
+
+    private static Contents Read()
     {
+        var files = new Dictionary<string, UiFile>(StringComparer.Ordinal);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Assembly program = typeof(EmbeddedUi).Assembly;
-        foreach (string resource in program.GetManifestResourceNames().Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal))
+        IEnumerable<string> resources = program.GetManifestResourceNames()
+            .Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal));
+        foreach (string resource in resources.Order(StringComparer.Ordinal))
         {
             using Stream stream = program.GetManifestResourceStream(resource)!;
             byte[] content = new byte[stream.Length];
             stream.ReadExactly(content);
             hash.AppendData(content);
-            _files.Add(resource[Prefix.Length..], new UiFile(content, IsCompressed: true));
+            files.Add(resource[Prefix.Length..], new UiFile(content, IsCompressed: true));
         }
 
-        Build = Convert.ToHexStringLower(hash.GetHashAndReset())[..BuildChars];
+        return new Contents(files, Convert.ToHexStringLower(hash.GetHashAndReset())[..BuildChars]);
     }
 
-    /// <summary>Read on the first use of the UI.</summary>
-    public static Lazy<EmbeddedUi> Instance { get; } = new(static () => new EmbeddedUi());
-
-    /// <summary>Names of all files.</summary>
-    public IReadOnlyCollection<string> Names => _files.Keys;
-
-    public string Build { get; }
-
-    public ValueTask<UiFile?> FindAsync(string name, CancellationToken cancellation) => new(_files.TryGetValue(name, out UiFile file) ? file : null);
+    private sealed record Contents(Dictionary<string, UiFile> Files, string Build);
 }
 
 /// <summary>The files of a directory, read at each request: for another UI, and for work on this one (ui_config.dir).</summary>

@@ -14,7 +14,12 @@ public sealed class UiPagesTests : IAsyncLifetime
     public async ValueTask InitializeAsync() => _server = await TestServer.StartAsync(new TestServerOptions
     {
         Http = new HttpOptions { UiEnabled = true },
-        Map = (routes, _) => new UiPages(EmbeddedUi.Instance.Value, new UiFacts { Datacenter = "dc1", Dashboards = new Dictionary<string, string> { ["service"] = "</script><b>" }, MetricsOptionsJson = """{"connect_src": ["https://user;sandbox:secret@metrics.example:8443/api", "'unsafe-inline'"]}""" }, [ProviderFile(), "/none.js"]).Map(routes),
+        Map = (routes, _) => new UiPages(EmbeddedUi.Instance, new UiFacts
+        {
+            Datacenter = "dc1",
+            Dashboards = new Dictionary<string, string> { ["service"] = "</script><b>" },
+            MetricsOptionsJson = """{"connect_src": ["https://user;sandbox:secret@metrics.example:8443/api", "'unsafe-inline'"]}""",
+        }, [ProviderFile(), "/none.js"]).Map(routes),
     });
 
     public async ValueTask DisposeAsync()
@@ -66,7 +71,7 @@ public sealed class UiPagesTests : IAsyncLifetime
     [Fact]
     public async Task Files_have_addresses_that_change_with_them_and_may_be_kept_for_ever()
     {
-        string build = EmbeddedUi.Instance.Value.Build;
+        string build = EmbeddedUi.Instance.Build;
         Reply script = await _server.GetAsync($"/ui/assets/{build}/app.js");
 
         Assert.Equal((200, "text/javascript; charset=utf-8", "public, max-age=31536000, immutable"), (script.Status, script.Header("Content-Type"), script.Header("Cache-Control")));
@@ -80,7 +85,7 @@ public sealed class UiPagesTests : IAsyncLifetime
     [InlineData("/ui/assets/BUILD/core/live.js")]
     public async Task Nothing_may_be_loaded_from_elsewhere(string path)
     {
-        Reply reply = await _server.GetAsync(path.Replace("BUILD", EmbeddedUi.Instance.Value.Build, StringComparison.Ordinal));
+        Reply reply = await _server.GetAsync(path.Replace("BUILD", EmbeddedUi.Instance.Build, StringComparison.Ordinal));
 
         string? policy = reply.Header("Content-Security-Policy");
         Assert.StartsWith("default-src 'none'; script-src 'self';", policy, StringComparison.Ordinal);
@@ -91,9 +96,10 @@ public sealed class UiPagesTests : IAsyncLifetime
     [Fact]
     public async Task Scripts_are_written_by_hand_and_import_only_each_other()
     {
-        foreach (string name in EmbeddedUi.Instance.Value.Names.Where(static name => name.EndsWith(".js", StringComparison.Ordinal)))
+        foreach (string name in EmbeddedUi.Instance.Names.Where(static name => name.EndsWith(".js", StringComparison.Ordinal)))
         {
-            string script = System.Text.Encoding.UTF8.GetString((await EmbeddedUi.Instance.Value.FindAsync(name, CancellationToken.None))!.Value.Unpack());
+            UiFile? file = await EmbeddedUi.Instance.FindAsync(name, CancellationToken.None);
+            string script = System.Text.Encoding.UTF8.GetString(file!.Value.Unpack());
             Assert.True(script.StartsWith("// ", StringComparison.Ordinal) && script.Split('\n').Average(static line => line.Length) < 150, $"{name} was not written by a person");
             Assert.All(script.Split('\n').Where(static line => line.StartsWith("import ", StringComparison.Ordinal)), line => Assert.Contains(" './", line.Replace("'../", "'./", StringComparison.Ordinal), StringComparison.Ordinal));
         }
@@ -104,8 +110,8 @@ public sealed class UiPagesTests : IAsyncLifetime
     {
         const int MaxBytes = 150 * 1024;
         int bytes = 0;
-        foreach (string name in EmbeddedUi.Instance.Value.Names)
-            bytes += (await EmbeddedUi.Instance.Value.FindAsync(name, CancellationToken.None))!.Value.Content.Length;
+        foreach (string name in EmbeddedUi.Instance.Names)
+            bytes += (await EmbeddedUi.Instance.FindAsync(name, CancellationToken.None))!.Value.Content.Length;
         Assert.InRange(bytes, 1, MaxBytes);
     }
 }
