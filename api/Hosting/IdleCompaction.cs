@@ -4,23 +4,40 @@ namespace Praetor.Api.Hosting;
 /// Releases memory after a burst. The garbage collector only releases unused memory in its next run, which an idle agent may not need for
 /// days. After ten seconds without a collection, this class compacts the heap once. The pause grows with the live heap (about 1 ms per 3
 /// MB), so a large heap is left alone. To measure the live heap, it first collects garbage in the background, without a pause.
+/// A process at rest gets two things more. Its timers and gossip would fill the collector's whole budget with garbage (tens of megabytes,
+/// by the size of the processor's cache), so its heap is also compacted when it has grown by half. And after a compaction it unmaps the
+/// pages of the program. Rest is judged by processor time, because requests may allocate nothing.
 /// </summary>
 /// <param name="collections">Returns the number of collections so far.</param>
 /// <param name="heapBytes">Returns the size of the heap.</param>
 /// <param name="sweep">Collects garbage in the background; counts as a collection.</param>
 /// <param name="compact">Compacts the heap; counts as a collection.</param>
-internal sealed class IdleCompaction(Func<int> collections, Func<long> heapBytes, Action sweep, Action compact)
+/// <param name="processorTime">Returns the processor time of the process so far.</param>
+/// <param name="releasePages">Unmaps the pages of the program.</param>
+internal sealed class IdleCompaction(
+    Func<int> collections, Func<long> heapBytes, Action sweep, Action compact, Func<TimeSpan> processorTime, Action releasePages)
 {
     /// <summary>Larger heaps are never compacted here.</summary>
     public const long MaxHeapBytes = 128 << 20;
 
+    /// <summary>Less growth is not worth a compaction.</summary>
+    public const long MinGrowthBytes = 1 << 20;
+
     /// <summary>Interval of the checks.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
 
+    /// <summary>A process is at rest if it takes less processor time than this between two checks: 3 % of a core.</summary>
+    public static readonly TimeSpan MaxRestingTime = LookEvery * 0.03;
+
     private const int QuietLooks = 2;
 
-    private int _seen;
-    private int _quiet;
+    private int _seen = collections();
+    private TimeSpan _worked = processorTime();
+    private long _settledBytes;
+
+    // The garbage of the start goes at the first check.
+    private int _quiet = QuietLooks - 1;
+    private bool _isReleaseDue;
     private bool _isDue = true;
     private bool _isSweeping;
     private bool _isSwept;
@@ -32,7 +49,9 @@ internal sealed class IdleCompaction(Func<int> collections, Func<long> heapBytes
             static () => GC.CollectionCount(0),
             static () => GC.GetTotalMemory(forceFullCollection: false),
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false),
-            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true));
+            static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
+            static () => Environment.CpuUsage.TotalTime,
+            ProgramPages.Release);
         return compaction.Start(time);
     }
 
@@ -40,6 +59,21 @@ internal sealed class IdleCompaction(Func<int> collections, Func<long> heapBytes
     public ITimer Start(TimeProvider time) => time.CreateTimer(static self => ((IdleCompaction)self!).Look(), this, LookEvery, LookEvery);
 
     private void Look()
+    {
+        TimeSpan worked = processorTime();
+        bool isResting = worked - _worked < MaxRestingTime;
+        _worked = worked;
+        if (isResting && heapBytes() - _settledBytes > Math.Max(_settledBytes / 2, MinGrowthBytes))
+            _isDue = true;
+        CompactIfQuiet();
+        if (isResting && _isReleaseDue)
+        {
+            _isReleaseDue = false;
+            releasePages();
+        }
+    }
+
+    private void CompactIfQuiet()
     {
         if (collections() is var count && count != _seen)
         {
@@ -61,11 +95,14 @@ internal sealed class IdleCompaction(Func<int> collections, Func<long> heapBytes
             }
 
             _isDue = false;
+            _settledBytes = heapBytes();
             return;
         }
 
         compact();
         _isDue = false;
+        _isReleaseDue = true;
         _seen = collections();
+        _settledBytes = heapBytes();
     }
 }

@@ -9,6 +9,9 @@ public sealed class IdleCompactionTests
     private int _collections;
     private int _compactions;
     private int _sweeps;
+    private int _releases;
+    private TimeSpan _worked;
+    private TimeSpan _workPerLook;
     private long _heapBytes = 1 << 20;
     private long _liveBytes = 1 << 20;
 
@@ -67,7 +70,49 @@ public sealed class IdleCompactionTests
         Assert.Equal((1, 1), (_compactions, _sweeps));
     }
 
-    private ITimer Start() => new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact).Start(_time);
+    [Fact]
+    public void The_first_check_after_the_start_compacts_and_releases_pages_once()
+    {
+        _collections = 3;
+        using ITimer timer = Start();
+        LookAgain(1);
+        Assert.Equal((1, 1), (_compactions, _releases));
+        LookAgain(100);
+        Assert.Equal((1, 1), (_compactions, _releases));
+    }
+
+    [Theory]
+    [InlineData(100_000, IdleCompaction.MinGrowthBytes)]
+    [InlineData(10_000_000, 5_000_000)]
+    public void At_rest_a_heap_is_compacted_when_garbage_has_added_half_of_it(long live, long allowed)
+    {
+        _heapBytes = _liveBytes = live;
+        using ITimer timer = Start();
+        LookAgain(1);
+        _heapBytes += allowed;
+        LookAgain(10);
+        Assert.Equal(1, _compactions);
+        _heapBytes++;
+        LookAgain(10);
+        Assert.Equal((2, 2), (_compactions, _releases));
+    }
+
+    [Fact]
+    public void A_process_that_works_without_collections_keeps_its_pages_and_its_garbage_until_it_rests()
+    {
+        using ITimer timer = Start();
+        _workPerLook = IdleCompaction.MaxRestingTime;
+        LookAgain(1);
+        _heapBytes *= 10;
+        LookAgain(100);
+        Assert.Equal((1, 0), (_compactions, _releases));
+        _workPerLook = TimeSpan.Zero;
+        LookAgain(1);
+        Assert.Equal((2, 1), (_compactions, _releases));
+    }
+
+    private ITimer Start() =>
+        new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, () => _releases++).Start(_time);
 
     private void Sweep()
     {
@@ -80,6 +125,7 @@ public sealed class IdleCompactionTests
     {
         _collections++;
         _compactions++;
+        _heapBytes = _liveBytes;
     }
 
     /// <summary>Collections between two looks.</summary>
@@ -92,6 +138,9 @@ public sealed class IdleCompactionTests
     private void LookAgain(int times)
     {
         for (int i = 0; i < times; i++)
+        {
+            _worked += _workPerLook;
             _time.Advance(IdleCompaction.LookEvery);
+        }
     }
 }
