@@ -1,3 +1,5 @@
+using Praetor.Transport.Http1;
+
 namespace Praetor.Api.Proxy;
 
 /// <summary>The limits that hold unless a plan names others. Most are Envoy's defaults (dataplane 11.1, 12.1, 12.4, 12.7).</summary>
@@ -6,9 +8,10 @@ internal static class ProxyLimits
     /// <summary>Size of a read buffer. A connection holds one only while bytes are under way. The largest head fits in.</summary>
     public const int BufferBytes = 64 * 1024;
 
-    public const int MaxHeadBytes = 60 * 1024;
+    /// <summary>HTTP/2 has the limits of HTTP/1.1.</summary>
+    public static int MaxHeadBytes => Http1Policy.Strict.MaxHeadBytes;
 
-    public const int MaxHeaders = 100;
+    public static int MaxHeaders => Http1Policy.Strict.MaxHeaders;
 
     /// <summary>Of a request that may be retried, and of a gRPC response for an HTTP/1.1 client.</summary>
     public const int MaxKeptBodyBytes = 1024 * 1024;

@@ -1,7 +1,6 @@
 using System.Text;
-using Praetor.Api.Proxy.Http1;
 using Praetor.Api.Proxy.Links;
-using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Proxy;
 
@@ -258,7 +257,10 @@ public sealed class BadInputTests : ProxyTest
         {
             ClientHello.ServerName(Damaged(hello));
             (string text, MessageHead head) = round % 2 == 0 ? (Get, (MessageHead)new RequestHead()) : (Ok, new ResponseHead());
-            Assert.True(Record.Exception(() => new HeadParser().Parse(Damaged(Encoding.ASCII.GetBytes(text)), head)) is null or BadMessageException);
+            int searched = 0;
+            byte[] bytes = Damaged(Encoding.ASCII.GetBytes(text));
+            Exception? error = Record.Exception(() => new HeadParser(Http1Policy.Strict).Parse(bytes, ref searched, head));
+            Assert.True(error is null or BadMessageException);
         }
     }
 }

@@ -1,10 +1,10 @@
 using Praetor.Api.AuthMethods;
-using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.AuthMethods;
 using Praetor.Tests.Support;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Proxy;
 

@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http1;
 
@@ -12,8 +13,7 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
 {
     private const int MaxInterimResponses = 8;
 
-    private readonly HeadParser _parser = new();
-    private readonly Http1Body _body = new(link);
+    private readonly MessageReader _reader = new(link);
     private readonly MessageWriter _writer = new(link);
     private readonly CancellationTokenSource _abandoned = new();
     private Task<bool>? _sending;
@@ -44,7 +44,7 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
             int interim = 0;
             do
             {
-                while (!_parser.TryRead(link, Response))
+                while (!_reader.TryReadHead(Response))
                 {
                     if (!await link.FillAsync(cancellation).ConfigureAwait(false))
                         throw new IOException("the connection was closed before a response");
@@ -61,13 +61,13 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
             throw new UpstreamException(error is BadMessageException ? Failure.Protocol : Failure.Reset, error.GetBaseException().Message);
         }
 
-        Body = Response.HasBodyFor(request) ? _body.Begin(Response) : null;
+        Body = Response.HasBodyFor(request) ? _reader.BeginBody(Response) : null;
         _isReusable = !Response.Closes && request.Upgrade is null;
     }
 
     public async ValueTask EndAsync()
     {
-        if (_isReusable && _sending is { IsCompletedSuccessfully: true, Result: true } && _body.IsComplete && link.Unread.IsEmpty)
+        if (_isReusable && _sending is { IsCompletedSuccessfully: true, Result: true } && _reader.IsBodyComplete && link.Unread.IsEmpty)
         {
             pool.Return(this);
             return;

@@ -2,6 +2,7 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http1;
 
@@ -11,8 +12,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
     private static readonly byte[] s_continue = "HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray();
 
     private readonly Link _link = connection.Link;
-    private readonly HeadParser _parser = new();
-    private readonly Http1Body _body = new(connection.Link);
+    private readonly MessageReader _reader = new(connection.Link);
     private readonly MessageWriter _writer = new(connection.Link);
     private bool _closes;
 
@@ -27,7 +27,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
             Answer? refusal = null;
             try
             {
-                while (!_parser.TryRead(_link, Request))
+                while (!_reader.TryReadHead(Request))
                 {
                     if (!await _link.FillAsync(Watchdog.Token).ConfigureAwait(false))
                         return;
@@ -40,7 +40,7 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
                 (Request.Method, Request.Target, Request.Closes) = ("", "", true);
             }
 
-            await ServeAsync(_body.Begin(Request), refusal).ConfigureAwait(false);
+            await ServeAsync(_reader.BeginBody(Request), refusal).ConfigureAwait(false);
         }
 
         // A tunnel has ended both directions already.
@@ -53,7 +53,8 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
     protected override ValueTask WriteAsync(ResponseHead response, IBody? body)
     {
         // The rest of an unread body, and what follows a refused upgrade, must never be taken for a request.
-        _closes = Request.Closes || !_body.IsComplete || Request.Upgrade is not null || Request.Method == "CONNECT" || Connection.IsDraining;
+        _closes = Request.Closes || !_reader.IsBodyComplete || Request.Upgrade is not null
+            || Request.Method == "CONNECT" || Connection.IsDraining;
         return _writer.WriteAsync(response, body, _closes && response.Upgrade is null, Watchdog.Token);
     }
 }

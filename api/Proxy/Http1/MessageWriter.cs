@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
-using Microsoft.AspNetCore.WebUtilities;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http1;
 
@@ -26,7 +26,7 @@ internal sealed class MessageWriter(Link link)
 
     public ValueTask WriteAsync(ResponseHead response, IBody? body, bool closes, CancellationToken cancellation)
     {
-        Add("HTTP/1.1 "u8).Add(response.Status).Add(" "u8).Add(ReasonPhrases.GetReasonPhrase(response.Status)).Add(closes ? "\r\nConnection: close\r\n"u8 : "\r\n"u8);
+        Add(StatusLines.Of(response.Status)).Add(closes ? "Connection: close\r\n"u8 : default);
         return WriteRestAsync(response, body, cancellation);
     }
 

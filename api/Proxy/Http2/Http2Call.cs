@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http2;
 

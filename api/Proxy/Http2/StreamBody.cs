@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Http2;
 

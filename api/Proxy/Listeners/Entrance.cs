@@ -1,12 +1,12 @@
 using System.Net;
 using Praetor.Api.Proxy.Clusters;
-using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Listeners;
 

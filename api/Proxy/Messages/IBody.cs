@@ -1,3 +1,5 @@
+using Praetor.Transport.Http1;
+
 namespace Praetor.Api.Proxy.Messages;
 
 /// <summary>A body that arrives in pieces. Reading and waiting are separate, so that a writer knows when to flush.</summary>

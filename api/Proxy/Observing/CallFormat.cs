@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Observing;
 

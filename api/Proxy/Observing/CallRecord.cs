@@ -1,6 +1,6 @@
 using System.Net;
 using Praetor.Api.Proxy.Listeners;
-using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Observing;
 

@@ -1,7 +1,7 @@
 using System.Text;
-using Microsoft.AspNetCore.WebUtilities;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
 
@@ -23,7 +23,7 @@ internal sealed record Answer(int Status, string Text, string? Flags, string Det
     public static readonly Answer Idle = RequestIncomplete with { Status = 504 };
     public static readonly Answer Late = new(504, "upstream request timeout", "UT", "response_timeout");
 
-    public static Answer Malformed(int status) => new(status, ReasonPhrases.GetReasonPhrase(status), "DPE", "codec_error");
+    public static Answer Malformed(int status) => new(status, StatusLines.Phrase(status), "DPE", "codec_error");
 
     public static Answer Of(UpstreamException error, bool isRetried)
     {

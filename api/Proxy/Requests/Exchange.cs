@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Listeners;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
 

@@ -1,6 +1,7 @@
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
 

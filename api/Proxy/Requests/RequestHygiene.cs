@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
 

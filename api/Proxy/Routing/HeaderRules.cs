@@ -1,6 +1,6 @@
-using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 

@@ -1,5 +1,5 @@
-using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 

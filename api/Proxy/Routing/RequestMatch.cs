@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 

@@ -3,6 +3,7 @@ using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 

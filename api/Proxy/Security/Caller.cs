@@ -1,8 +1,8 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Identities;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;
 

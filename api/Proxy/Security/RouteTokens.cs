@@ -1,6 +1,6 @@
-using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;
 

@@ -1,14 +1,17 @@
-namespace Praetor.Api.Proxy.Messages;
+namespace Praetor.Transport.Http1;
 
 /// <summary>A header. Each character stands for one byte.</summary>
-internal readonly record struct Header(string Name, string Value)
+public readonly record struct Header(string Name, string Value)
 {
     public bool Is(ReadOnlySpan<char> name) => name.Length == Name.Length && name.Equals(Name, StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>Headers in their order and spelling. Names are compared without case.</summary>
-internal sealed class HeaderList
+public sealed class HeaderList
 {
+    /// <summary>A larger array is not kept for the next message.</summary>
+    private const int MaxKeptItems = 128;
+
     private Header[] _items = [];
     private int _count;
 
@@ -16,14 +19,17 @@ internal sealed class HeaderList
 
     public void Clear()
     {
-        Array.Clear(_items);
+        if (_items.Length > MaxKeptItems)
+            _items = [];
+        else
+            _items.AsSpan(0, _count).Clear();
         _count = 0;
     }
 
     public void Add(string name, string value)
     {
         if (_count == _items.Length)
-            Array.Resize(ref _items, Math.Max(8, _count * 2));
+            Array.Resize(ref _items, Math.Max(4, _count * 2));
         _items[_count++] = new Header(name, value);
     }
 
@@ -31,6 +37,18 @@ internal sealed class HeaderList
     {
         Remove(name);
         Add(name, value);
+    }
+
+    /// <summary>Returns the first value of a name; null if there is none.</summary>
+    public string? First(string name)
+    {
+        foreach (Header header in All)
+        {
+            if (header.Is(name))
+                return header.Value;
+        }
+
+        return null;
     }
 
     /// <summary>Returns the values of a name, joined; null if there is none.</summary>
@@ -65,5 +83,9 @@ internal sealed class HeaderList
         }
     }
 
-    public void RemoveAt(int at) => Array.Copy(_items, at + 1, _items, at, --_count - at);
+    public void RemoveAt(int at)
+    {
+        Array.Copy(_items, at + 1, _items, at, --_count - at);
+        _items[_count] = default;
+    }
 }

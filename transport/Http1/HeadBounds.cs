@@ -1,0 +1,80 @@
+namespace Praetor.Transport.Http1;
+
+/// <summary>Finds where a head begins and ends, and holds it to its size. A head that arrives in drops costs linear time.</summary>
+internal static class HeadBounds
+{
+    /// <summary>Each call may look again at this much: the empty lines before a head, and its first line.</summary>
+    private const int Lookback = 4096;
+
+    /// <summary>Returns false if the head is not complete.</summary>
+    /// <exception cref="BadMessageException">It is too large, or no HTTP.</exception>
+    public static bool TryFind(ReadOnlySpan<byte> bytes, Http1Policy policy, ref int searched, out int start, out int end)
+    {
+        end = 0;
+        start = bytes is [>= (byte)'A' and <= (byte)'Z', ..] ? 0 : Start(bytes, policy.IsLenient);
+        if (start == bytes.Length)
+            return false;
+        int from = Math.Max(start, searched);
+        end = policy.IsLenient ? LenientEnd(bytes, from) : StrictEnd(bytes[..Math.Min(bytes.Length, policy.MaxHeadBytes)], from);
+        if (!policy.IsLenient && end == 0 && bytes.Length >= policy.MaxHeadBytes)
+            throw TooLarge();
+        if (policy.IsLenient && (end > 0 ? end : bytes.Length) - start >= policy.MaxHeadBytes)
+            CheckSizes(end > 0 ? bytes[start..end] : bytes[start..], from - start, end > 0, policy.MaxHeadBytes);
+        searched = end > 0 ? 0 : bytes.Length;
+        return end > 0;
+    }
+
+    /// <summary>Some clients send an empty line after a body. Other protocols are refused at once: they would wait in vain.</summary>
+    private static int Start(ReadOnlySpan<byte> bytes, bool isLenient)
+    {
+        if (!isLenient)
+        {
+            int length = bytes.StartsWith("\r\n"u8) ? 2 : bytes is [(byte)'\r'] ? 1 : 0;
+            return bytes[length..] is [(byte)'\r' or (byte)'\n', ..] ? throw NotHttp() : length;
+        }
+
+        int start = bytes.IndexOfAnyExcept((byte)'\r', (byte)'\n') is >= 0 and int found ? found : bytes.Length;
+        return start > Lookback || (start < bytes.Length && !HttpSyntax.TokenBytes.Contains(bytes[start])) ? throw NotHttp() : start;
+    }
+
+    private static int StrictEnd(ReadOnlySpan<byte> bytes, int at)
+    {
+        while (bytes[at..].IndexOfAny((byte)'\n', (byte)0) is >= 0 and int next)
+        {
+            at += next;
+            if (bytes[at] == 0 || bytes[at - 1] != '\r')
+                throw NotHttp();
+            if (bytes[at++ - 2] == '\n')
+                return at;
+        }
+
+        return 0;
+    }
+
+    private static int LenientEnd(ReadOnlySpan<byte> bytes, int at)
+    {
+        while (bytes[at..].IndexOf((byte)'\n') is >= 0 and int next)
+        {
+            at += next + 1;
+            if (bytes[at - 2] == '\n' || (bytes[at - 2] == '\r' && bytes[at - 3] == '\n'))
+                return at;
+        }
+
+        return 0;
+    }
+
+    /// <summary>The first line and the headers each have the limit, the latter without their empty line.</summary>
+    private static void CheckSizes(ReadOnlySpan<byte> head, int searched, bool isComplete, int limit)
+    {
+        // A long first line is measured when the limit is reached and at the end. Between those it counts as the longest allowed.
+        if (searched < limit && !head[..limit].Contains((byte)'\n'))
+            throw new BadMessageException("the request line is too long", 414);
+        int line = (isComplete ? head : head[..Math.Min(head.Length, Lookback)]).IndexOf((byte)'\n') + 1;
+        if (head.Length - (line > 0 ? line : limit) - (isComplete ? 2 : 1) > limit)
+            throw TooLarge();
+    }
+
+    private static BadMessageException TooLarge() => new("the head is too large", 431);
+
+    private static BadMessageException NotHttp() => new("this is not HTTP");
+}
