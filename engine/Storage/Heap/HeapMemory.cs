@@ -4,7 +4,7 @@ namespace Praetor.Storage.Heap;
 
 /// <summary>
 /// Determines how many pages of the log stay in memory: all live and uncompacted records, within the configured limits. Writing thread
-/// only.
+/// only. With a fixed amount of memory, most reads of a large store would wait for the file.
 /// </summary>
 internal sealed class HeapMemory
 {
