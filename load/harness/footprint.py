@@ -2,11 +2,13 @@
 
 import contextlib
 import http.client
+import itertools
 import resource
 import socket
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from statistics import median
 
 import data
 from generators import Wrk
@@ -26,24 +28,21 @@ def young_generation(megabytes: int) -> dict[str, str]:
 
 
 def allocation(lab: Lab, plan: Plan) -> Iterator[Row]:
-    """Without collections every allocated byte is new resident memory. The run ends before the first idle compaction."""
+    """Without collections, every allocated byte is new resident memory."""
 
     def bytes_for_a_get(binary: Path) -> float:
-        began = time.monotonic()
         server = lab.server(binary, environment=young_generation(1024))
         data.put_keys(server, data.KEYS_READ)
-        gets = Wrk(lab, server, GETS)
-        gets(1)
+        readings = []
         # One wrk runs throughout, so that no connection opens between the readings.
-        with gets.meanwhile() as result:
-            time.sleep(1)
-            before = server.status("RssAnon")
-            time.sleep(3)
-            grown = server.status("RssAnon") - before
-        if time.monotonic() - began > 10:
-            raise Failure("the server was too slow: it may have compacted its heap during the run")
+        with Wrk(lab, server, GETS).meanwhile() as result:
+            for _ in range(10):
+                time.sleep(0.5)
+                readings.append((time.monotonic(), server.status("RssAnon") * 1024))
         server.kill()
-        return grown * 1024 / (3 * result[0].rate)
+        # The median ignores the warm-up, and an interval in which the agent has compacted its heap.
+        growth = median((after - before) / (end - began) for (began, before), (end, after) in itertools.pairwise(readings))
+        return growth / result[0].rate
 
     # The smallest object has 24 bytes. The bound leaves room for timers and gossip.
     yield limit("GET: allocation", "B", bytes_for_a_get(plan.ours), bytes_for_a_get(plan.previous), 4)
