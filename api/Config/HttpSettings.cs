@@ -19,6 +19,9 @@ public sealed class HttpSettings(ConfigReader keys)
     /// <summary>Host names that requests may use; empty means all. Consul has no such key.</summary>
     public IReadOnlyList<string> AllowedHosts { get; } = keys.List("http_config.allowed_hosts");
     public bool UseCache { get; } = keys.Flag("http_config.use_cache", true);
+
+    /// <summary>False to serve HTTP with the sockets of the runtime also on Linux.</summary>
+    public bool UseEventLoops { get; } = keys.Flag("http_config.use_event_loops", true);
     /// <summary>0 means 1 MiB.</summary>
     public int MaxHeaderBytes { get; } = keys.Integer("http_config.max_header_bytes");
     public bool UiEnabled { get; } = keys.Flag("ui_config.enabled");

@@ -81,7 +81,7 @@ public sealed class AgentHost : IAsyncDisposable
             var leave = new GracefulLeave(context, datacenter);
             var reload = new ConfigReload(context, certificates, services, watches);
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
-            http = await HttpApi.StartAsync(context, certificates, datacenter, agent, events, cancellation).ConfigureAwait(false);
+            http = HttpApi.Start(context, certificates, datacenter, agent, events);
             proxies?.Start(services.Agent, datacenter.AskAsync);
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 

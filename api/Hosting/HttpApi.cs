@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Agent.Connect;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Description;
 using Praetor.Api.Http.Event;
 using Praetor.Api.Http.Fairness;
@@ -34,8 +35,8 @@ internal sealed class HttpApi
 
     /// <summary>Maps all routes, binds the addresses and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
-    public static async Task<HttpApi> StartAsync(
-        AgentContext context, AgentCertificates certificates, IDatacenter datacenter, AgentDependencies agent, UserEvents events, CancellationToken cancellation)
+    public static HttpApi Start(
+        AgentContext context, AgentCertificates certificates, IDatacenter datacenter, AgentDependencies agent, UserEvents events)
     {
         AgentConfig config = context.Config;
         var routes = new RouteTable();
@@ -50,11 +51,11 @@ internal sealed class HttpApi
         ApiServices services = datacenter.ServeState(routes, state, OptionsOf(config));
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
-        var server = new HttpServer(services, routes, context.Loggers);
+        var server = new HttpServer(services, routes);
         try
         {
             EndPoint[] plain = [.. config.Addresses.Http.Select(EndPointOf)], secured = [.. config.Addresses.Https.Select(EndPointOf)];
-            await server.StartAsync(plain, secured, certificates.Https, cancellation).ConfigureAwait(false);
+            server.Start(plain, secured, certificates.Https);
         }
         catch (Exception cause) when (cause is IOException or SocketException or UnauthorizedAccessException)
         {
@@ -87,6 +88,7 @@ internal sealed class HttpApi
         AllowWriteFrom = config.Http.AllowWriteFrom,
         AllowedHosts = config.Http.AllowedHosts,
         UseCache = config.Http.UseCache,
+        UseEventLoops = config.Http.UseEventLoops,
         MaxHeaderBytes = config.Http.MaxHeaderBytes > 0 ? config.Http.MaxHeaderBytes : new HttpOptions().MaxHeaderBytes,
         AllowUnprintablePath = config.AllowUnprintableInPaths,
         DiscoveryMaxStale = config.DiscoveryMaxStale,

@@ -7,6 +7,7 @@ using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting;
 

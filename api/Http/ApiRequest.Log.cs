@@ -1,7 +1,4 @@
 using System.Net;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
@@ -56,15 +53,15 @@ public sealed partial class ApiRequest
     {
         get
         {
-            if (_features.Get<IHttpConnectionFeature>() is not { RemoteIpAddress: { } address } connection)
+            if (_exchange.Client is not { Address: var address, Port: var port })
                 return "@";
             address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-            return connection.RemotePort == 0 ? address.ToString() : new IPEndPoint(address, connection.RemotePort).ToString();
+            return port == 0 ? address.ToString() : new IPEndPoint(address, port).ToString();
         }
     }
 
     /// <summary>True for a request that a part of an agent makes, and not one of its clients. That part logs what came of it.</summary>
-    internal bool IsOfAgent => _features.Get<IForwardingAgent>() is not null && _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress is null;
+    internal bool IsOfAgent => IsForwarded && RemoteAddress is null;
 
     /// <summary>Logs the error text of the answer. Tools ask for objects before they create them, so a missing one is not an error of the cluster.</summary>
     internal void LogError(int status, string error, Exception? cause = null)
@@ -73,7 +70,7 @@ public sealed partial class ApiRequest
             return;
         if (AccessorPaths.IdIn(Path) is { } id)
             error = error.Replace($"\"{id}\"", $"\"{Hidden}\"", StringComparison.Ordinal);
-        if (status == StatusCodes.Status404NotFound)
+        if (status == 404)
             HttpLog.NotFound(Services.Log, Method, LoggedUrl, LoggedClient, error);
         else
             HttpLog.RequestFailed(Services.Log, FailureLevel.Of(status, cause), Method, LoggedUrl, LoggedClient, error);

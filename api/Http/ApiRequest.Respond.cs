@@ -4,14 +4,12 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
+using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http;
@@ -24,10 +22,10 @@ public sealed partial class ApiRequest
     /// <summary>Longest piece. The end of each piece shows that the client still reads.</summary>
     private const int MaxPieceBytes = 256 * 1024;
 
-    private static readonly string[] s_contacts = [.. Enumerable.Range(0, 512).Select(static ms => ms.ToString(CultureInfo.InvariantCulture))];
+    /// <summary>Longest body that an event loop sends. It takes about as long as ten short answers.</summary>
+    private const int MaxLoopBytes = 128 * 1024;
 
-    private long _lastIndex;
-    private string _lastIndexText = "";
+    private PipeWriter? _output;
     private PooledBuffer? _rendering;
     private PooledBuffer? _compressed;
     private GoJsonWriter? _json;
@@ -37,56 +35,42 @@ public sealed partial class ApiRequest
     public bool IsPretty => Options.AlwaysIndentJson || Query.Has("pretty");
 
     /// <summary>True if the client accepts compressed answers.</summary>
-    internal bool AcceptsGzip => GzipEncoding.IsAccepted(_in.Headers.AcceptEncoding);
+    internal bool AcceptsGzip => GzipEncoding.IsAccepted(RequestHeaders.Find("Accept-Encoding"));
 
     /// <summary>True after the status line was sent. The status can no longer change.</summary>
-    internal bool HasResponseStarted => _out.HasStarted;
+    internal bool HasResponseStarted => _exchange.HasStarted;
 
     /// <summary>Output of the response body. Set headers and Content-Length first and call <see cref="StartResponse"/>.</summary>
-    internal PipeWriter BodyWriter => _body.Writer;
+    internal PipeWriter BodyWriter => _output ?? throw new InvalidOperationException("the answer has not started");
 
     /// <summary>Status of the answer.</summary>
-    internal int AnsweredStatus => _out.StatusCode;
+    internal int AnsweredStatus => Answer.Status;
 
-    internal IHeaderDictionary ResponseHeaders => _out.Headers;
+    /// <summary>Status and headers of the answer. Change them only before answering.</summary>
+    internal AnswerHead Answer { get; } = new();
+
+    /// <summary>True if another agent has forwarded the request, and the answer returns as one frame.</summary>
+    internal bool IsCall => _exchange is ForwardedCall;
 
     /// <summary>The socket, if it carries nothing but this answer; otherwise null.</summary>
-    internal Socket? OwnSocket => HttpProtocol.IsHttp2(_in.Protocol) ? null : _features.Get<IConnectionSocketFeature>()?.Socket;
+    internal Socket? OwnSocket => _exchange.OwnSocket;
 
     private PooledBuffer Rendering => _rendering ??= new PooledBuffer();
 
     /// <summary>Sets a response header to any text. Only before answering.</summary>
-    public void SetHeader(string name, string value) => _out.Headers[name] = HeaderText.Of(value);
+    public void SetHeader(string name, string value) => Answer.Set(name, HeaderText.Of(value));
 
     /// <summary>Index, leader and back-end headers of a read (http-core 1.5). Only before answering.</summary>
-    public void SetMetadata(long index, QueryOptions options, bool effectiveConsistency)
-    {
-        var headers = _out.Headers;
-        headers[HeaderNames.Index] = IndexText(Math.Max(index, 1));
-        SetLeaderMetadata(options);
-        headers[HeaderNames.QueryBackend] = "blocking-query";
-        if (effectiveConsistency)
-            headers[HeaderNames.EffectiveConsistency] = AnswerMetadata.NameOf(options.Consistency);
-    }
+    public void SetMetadata(long index, QueryOptions options, bool effectiveConsistency) =>
+        SetReadHeaders(Math.Max(index, 1), options, effectiveConsistency ? AnswerMetadata.NameOf(options.Consistency) : null);
 
     /// <summary>Headers with the existence of a leader and the time since its last message. Only before answering.</summary>
-    public void SetLeaderMetadata(QueryOptions options)
-    {
-        var headers = _out.Headers;
-        bool isStale = options.Consistency == ReadConsistency.Stale;
-        headers[HeaderNames.KnownLeader] = !isStale || State.KnowsLeader ? "true" : "false";
-        headers[HeaderNames.LastContact] = isStale ? ContactText((long)State.SinceLeaderContact.TotalMilliseconds) : "0";
-    }
+    public void SetLeaderMetadata(QueryOptions options) => SetReadHeaders(0, options, null);
 
-    /// <summary>The same headers on an error: index 1, no known leader.</summary>
-    private void SetErrorMetadata()
-    {
-        var headers = _out.Headers;
-        headers[HeaderNames.Index] = "1";
-        headers[HeaderNames.KnownLeader] = "false";
-        headers[HeaderNames.LastContact] = "0";
-        headers[HeaderNames.QueryBackend] = "blocking-query";
-    }
+    private void SetReadHeaders(long index, QueryOptions options, string? consistency) =>
+        Answer.Set(options.Consistency == ReadConsistency.Stale
+            ? new ReadHeaders(index, State.KnowsLeader, (long)State.SinceLeaderContact.TotalMilliseconds, consistency)
+            : new ReadHeaders(index, KnowsLeader: true, ContactMs: 0, consistency));
 
     /// <summary>Reports that rows without the right to read them were left out. Only callers with a token get this header (acl 2).</summary>
     public void SetFilteredHeader()
@@ -108,14 +92,14 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Answers with the JSON written since <see cref="BeginJson"/>.</summary>
-    public ValueTask RespondJsonAsync(int status = StatusCodes.Status200OK)
+    public ValueTask RespondJsonAsync(int status = 200)
     {
         FinishJson();
         return SendAsync(status, ContentTypes.Json, Rendering.Memory);
     }
 
     /// <summary>Answers with a JSON value.</summary>
-    public ValueTask RespondJsonAsync(Action<GoJsonWriter> write, int status = StatusCodes.Status200OK)
+    public ValueTask RespondJsonAsync(Action<GoJsonWriter> write, int status = 200)
     {
         write(BeginJson());
         return RespondJsonAsync(status);
@@ -152,7 +136,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Answers 200 without a body. The Content-Type depends on the path (http-core 1.5).</summary>
-    public ValueTask RespondEmptyAsync() => SendAsync(StatusCodes.Status200OK, EmptyContentType(), default);
+    public ValueTask RespondEmptyAsync() => SendAsync(200, EmptyContentType(), default);
 
     /// <summary>Answers with a status only, without body and Content-Type, as for a missing key.</summary>
     public ValueTask RespondStatusAsync(int status) => SendAsync(status, null, default);
@@ -161,8 +145,8 @@ public sealed partial class ApiRequest
     public ValueTask RespondErrorAsync(int status, string text, Exception? cause = null)
     {
         LogError(status, text, cause);
-        if (Rules.HasErrorMetadata && status == StatusCodes.Status500InternalServerError && Method == "GET" && !_out.Headers.ContainsKey(HeaderNames.Index))
-            SetErrorMetadata();
+        if (Rules.HasErrorMetadata && status == 500 && Method == "GET" && Answer.First(HeaderNames.Index) is null)
+            Answer.Set(new ReadHeaders(Index: 1, KnowsLeader: false, ContactMs: 0, Consistency: null));
         return RespondTextAsync(status, text);
     }
 
@@ -183,6 +167,8 @@ public sealed partial class ApiRequest
     {
         if (body.Length < GzipEncoding.MinBodyBytes || !AcceptsGzip)
             return SendAsItIsAsync(status, contentType, body);
+        if (EventLoop.Current is not null)
+            return OnPoolAsync(static (request, it) => request.SendAsync(it.status, it.contentType, it.body), (status, contentType, body));
         _compressed ??= new PooledBuffer();
         _compressed.Clear();
         GzipEncoding.Compress(body.Span, _compressed);
@@ -194,7 +180,7 @@ public sealed partial class ApiRequest
     /// <summary>Answers with a body that is already compressed.</summary>
     internal ValueTask SendCompressedAsync(int status, string? contentType, ReadOnlyMemory<byte> compressed)
     {
-        _out.Headers.ContentEncoding = "gzip";
+        Answer.Set(HeaderNames.ContentEncoding, "gzip");
         return SendAsItIsAsync(status, contentType, compressed);
     }
 
@@ -207,33 +193,28 @@ public sealed partial class ApiRequest
     /// </summary>
     internal Span<byte> BeginInPlace(string contentType, int lengthBytes)
     {
-        _out.StatusCode = StatusCodes.Status200OK;
-        _out.Headers.ContentType = contentType;
-        _out.Headers.ContentLength = lengthBytes;
+        SetHead(200, contentType, lengthBytes);
         StartResponse();
-        return _body.Writer.GetSpan(lengthBytes);
+        return BodyWriter.GetSpan(lengthBytes);
     }
 
     /// <summary>Ends an answer of <see cref="BeginInPlace"/>.</summary>
-    internal void EndInPlace(int lengthBytes) => _body.Writer.Advance(lengthBytes);
+    internal void EndInPlace(int lengthBytes) => BodyWriter.Advance(lengthBytes);
 
     /// <summary>Answers with a body that is never compressed here.</summary>
     /// <exception cref="NoRoomException">The body is long, and the read must be repeated with <see cref="RepeatAsync"/>.</exception>
     internal ValueTask SendAsItIsAsync(int status, string? contentType, ReadOnlyMemory<byte> body)
     {
-        _out.StatusCode = status;
-        if (contentType is not null)
-            _out.Headers.ContentType = contentType;
-        _out.Headers.ContentLength = body.Length;
-        if (Method == HttpMethods.Head || status == StatusCodes.Status304NotModified)
+        SetHead(status, contentType, body.Length);
+        if (Method == "HEAD" || status == 304)
             return ValueTask.CompletedTask;
-        if (_body is CollectedBody call)
+        if (_exchange is ForwardedCall call)
         {
-            call.Take(body);
+            call.Take(Answer, body);
             return ValueTask.CompletedTask;
         }
 
-        UnreadAnswers.Hold? hold = Hold(body, mayWait: _room is null && status == StatusCodes.Status200OK && Method == HttpMethods.Get);
+        UnreadAnswers.Hold? hold = Hold(body, mayWait: _room is null && status == 200 && Method == "GET");
         if (hold is null && body.Length >= UnreadAnswers.MinBytes)
             throw new NoRoomException(body.Length);
         _room?.Dispose();
@@ -253,20 +234,21 @@ public sealed partial class ApiRequest
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
         ReleaseBuffers();
-        _out.Headers.Clear();
-        string target = RawTarget;
+        Answer.Clear();
+        ReadOnlyMemory<char> target = _target;
         using IDisposable room = await Services.Budgets.Unread.WaitForRoomAsync(this, bytes).ConfigureAwait(false);
         try
         {
             _room = room;
             // A blocking query has done its waiting.
             if (Query.HasValue("index") || Query.HasValue("hash"))
-                RawTarget = TargetWaiting(TimeSpan.Zero);
+                SetTarget(TargetWaiting(TimeSpan.Zero).AsMemory());
             await answer(this).ConfigureAwait(false);
         }
         finally
         {
-            (_room, RawTarget) = (null, target);
+            _room = null;
+            SetTarget(target);
         }
     }
 
@@ -282,36 +264,52 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Ends the connection, or the stream of an HTTP/2 connection. Any thread may call it while the request runs.</summary>
-    internal void Abort() => _features.Get<IHttpRequestLifetimeFeature>()?.Abort();
+    internal void Abort() => _exchange.Abort();
 
     private async ValueTask SendHeldAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold hold)
     {
         using (hold)
         {
+            if (body.Length > MaxLoopBytes && EventLoop.Current is not null)
+                await Task.Yield();
             StartResponse();
             await WriteLongAsync(body, hold).ConfigureAwait(false);
         }
     }
 
     /// <summary>Writes status line and headers to the output. They are sent together with the first part of the body.</summary>
-    internal void StartResponse()
+    internal void StartResponse() => _output ??= _exchange.Start(Answer);
+
+    /// <summary>Follows the handler. One that has written no body has not started its answer.</summary>
+    internal void StartUnlessStarted()
     {
-        Task started = _body.StartAsync();
-        if (!started.IsCompletedSuccessfully)
-            throw new InvalidOperationException("The response could not start at once.", started.Exception);
+        if (_output is not null)
+            return;
+        Answer.ContentLength ??= 0;
+        StartResponse();
+    }
+
+    /// <summary>Leaves an event loop: continues on the thread pool with work that may take long.</summary>
+    internal async ValueTask OnPoolAsync<T>(Func<ApiRequest, T, ValueTask> work, T state)
+    {
+        await Task.Yield();
+        ValueTask rest;
+        using (Bill.Measure())
+            rest = work(this, state);
+        await rest.ConfigureAwait(false);
     }
 
     /// <summary>Starts an answer of unknown length. Write the body to <see cref="BodyWriter"/>.</summary>
     internal void StartStream(int status)
     {
-        _out.StatusCode = status;
+        Answer.Status = status;
         StartResponse();
     }
 
     /// <summary>
     /// Answers with the data of a pipe, as fast as the client reads. If the pipe fails before the first byte, another answer is possible. Later, the connection breaks.
     /// </summary>
-    internal async ValueTask StreamAsync(PipeReader source, int status = StatusCodes.Status200OK)
+    internal async ValueTask StreamAsync(PipeReader source, int status = 200)
     {
         while (true)
         {
@@ -321,7 +319,7 @@ public sealed partial class ApiRequest
             foreach (ReadOnlyMemory<byte> piece in read.Buffer)
                 Write(piece.Span);
             source.AdvanceTo(read.Buffer.End);
-            FlushResult flushed = await _body.Writer.FlushAsync(Aborted).ConfigureAwait(false);
+            FlushResult flushed = await BodyWriter.FlushAsync(Aborted).ConfigureAwait(false);
             if (read.IsCompleted || flushed.IsCompleted)
                 return;
         }
@@ -341,10 +339,10 @@ public sealed partial class ApiRequest
     {
         while (!bytes.IsEmpty)
         {
-            Span<byte> room = _body.Writer.GetSpan(1);
+            Span<byte> room = BodyWriter.GetSpan(1);
             int count = Math.Min(room.Length, bytes.Length);
             bytes[..count].CopyTo(room);
-            _body.Writer.Advance(count);
+            BodyWriter.Advance(count);
             bytes = bytes[count..];
         }
     }
@@ -352,13 +350,16 @@ public sealed partial class ApiRequest
     /// <summary>Writes as fast as the client reads, in long pieces if <see cref="OutputBudget"/> allows it.</summary>
     private async ValueTask WriteLongAsync(ReadOnlyMemory<byte> body, UnreadAnswers.Hold? hold = null)
     {
-        int reserved = Services.Budgets.Output.Reserve(Math.Min(body.Length, MaxPieceBytes));
+        // A socket of its own takes the pieces without a copy, and a write to it ends when the client goes.
+        bool isCopied = OwnSocket is null;
+        int reserved = isCopied ? Services.Budgets.Output.Reserve(Math.Min(body.Length, MaxPieceBytes)) : 0;
+        (int pieceBytes, CancellationToken aborted) = isCopied ? (Math.Max(reserved, PieceBytes), Aborted) : (MaxPieceBytes, default);
         try
         {
             while (!body.IsEmpty)
             {
-                ReadOnlyMemory<byte> piece = body[..Math.Min(Math.Max(reserved, PieceBytes), body.Length)];
-                FlushResult flushed = await _body.Writer.WriteAsync(piece, Aborted).ConfigureAwait(false);
+                ReadOnlyMemory<byte> piece = body[..Math.Min(pieceBytes, body.Length)];
+                FlushResult flushed = await BodyWriter.WriteAsync(piece, aborted).ConfigureAwait(false);
                 if (flushed.IsCompleted)
                     return;
                 body = body[piece.Length..];
@@ -390,18 +391,12 @@ public sealed partial class ApiRequest
             Rendering.Write("\n"u8);
     }
 
-    private string IndexText(long index)
+    private void SetHead(int status, string? contentType, int lengthBytes)
     {
-        if (index != _lastIndex)
-        {
-            _lastIndexText = index.ToString(CultureInfo.InvariantCulture);
-            _lastIndex = index;
-        }
-        return _lastIndexText;
+        (Answer.Status, Answer.ContentLength) = (status, lengthBytes);
+        if (contentType is not null)
+            Answer.Set(HeaderNames.ContentType, contentType);
     }
-
-    /// <summary>Returns a cached text for short times, which nearly all answers have.</summary>
-    private static string ContactText(long ms) => ms < s_contacts.Length ? s_contacts[ms] : ms.ToString(CultureInfo.InvariantCulture);
 
     private string EmptyContentType() => Method switch
     {

@@ -3,9 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
@@ -13,24 +10,22 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http;
 
 /// <summary>
-/// One request and its answer. A connection reuses the object for its next request, so a handler must not keep it or any of its memory after it has
-/// ended. Answer exactly once. Not thread-safe.
+/// One request and its answer. The object serves another client next, so a handler must not keep it or any of its memory after it
+/// has ended. Answer exactly once. Not thread-safe.
 /// </summary>
 public sealed partial class ApiRequest
 {
     private const int KeptTailBytes = 4096;
 
-    private static readonly FeatureCollection s_noFeatures = new();
+    private static readonly TimeSpan s_transferLimit = TimeSpan.FromMinutes(5);
 
-    private readonly RunningRequests? _running;
-    private IFeatureCollection _features = s_noFeatures;
-    private IHttpRequestFeature _in = null!;
-    private IHttpResponseFeature _out = null!;
-    private IHttpResponseBodyFeature _body = null!;
+    private IExchange _exchange = null!;
+    private ReadOnlyMemory<char> _target;
     private byte[] _tail = [];
     private int _tailLength;
     private string? _path;
@@ -38,14 +33,8 @@ public sealed partial class ApiRequest
     private string? _tailText;
     private IReadState? _state;
 
-    /// <summary>Creates the object for one connection, or for one stream of an HTTP/2 connection.</summary>
-    /// <param name="services">Services for endpoints.</param>
-    /// <param name="running">Counts running requests. Optional.</param>
-    internal ApiRequest(ApiServices services, RunningRequests? running)
-    {
-        Services = services;
-        _running = running;
-    }
+    /// <summary>Creates the object. <see cref="Begin"/> follows.</summary>
+    internal ApiRequest(ApiServices services) => Services = services;
 
     /// <summary>Services for endpoints.</summary>
     public ApiServices Services { get; }
@@ -57,10 +46,13 @@ public sealed partial class ApiRequest
     public string Method { get; private set; } = "";
 
     /// <summary>Target as sent: the still-encoded path with the query.</summary>
-    public string RawTarget { get; private set; } = "";
+    public string RawTarget => _target.ToString();
+
+    /// <summary>The same without an allocation.</summary>
+    internal ReadOnlySpan<char> TargetChars => _target.Span;
 
     /// <summary>Still-encoded path.</summary>
-    public ReadOnlySpan<char> EncodedPath => RawTarget.AsSpan(0, PathLength);
+    public ReadOnlySpan<char> EncodedPath => TargetChars[..PathLength];
 
     /// <summary>Decoded path.</summary>
     public string Path => _path ??= DecodeText(EncodedPath);
@@ -81,36 +73,37 @@ public sealed partial class ApiRequest
     public CancellationToken Aborted => Method is "GET" or "HEAD" ? ClientGone : default;
 
     /// <summary>Cancelled when the client disconnects, for reads and writes.</summary>
-    internal CancellationToken ClientGone => _features.Get<IHttpRequestLifetimeFeature>()?.RequestAborted ?? default;
+    internal CancellationToken ClientGone => _exchange.ClientGone;
 
     /// <summary>Content-Length as sent; null without one (no body, or a chunked one).</summary>
-    public long? ContentLength => _in.Headers.ContentLength;
+    public long? ContentLength => _exchange.ContentLength;
 
     /// <summary>Address of the client; null on a Unix socket.</summary>
-    public IPAddress? RemoteAddress => _features.Get<IHttpConnectionFeature>()?.RemoteIpAddress;
+    public IPAddress? RemoteAddress => _exchange.Client?.Address;
 
     /// <summary>Node name of the agent that received the request: this one, or a client agent that forwarded it.</summary>
-    public string AgentNode => _features.Get<IForwardingAgent>()?.Node ?? Options.NodeName;
+    public string AgentNode => _exchange.Agent?.Node ?? Options.NodeName;
 
     /// <summary>True if another agent has forwarded the request.</summary>
-    internal bool IsForwarded => _features.Get<IForwardingAgent>() is not null;
+    internal bool IsForwarded => _exchange.Agent is not null;
 
     /// <summary>What the request costs, and whom.</summary>
     internal RequestBill Bill { get; } = new();
 
     internal int PathLength { get; private set; }
 
-    internal IHeaderDictionary RequestHeaders => _in.Headers;
+    internal HeaderList RequestHeaders => _exchange.Headers;
+
+    /// <summary>The host that the request names. That of an absolute target overrides the header.</summary>
+    internal string Host => AuthorityOf(_exchange.Target.Span) is { } authority
+        ? _exchange.Target.Span[authority].ToString()
+        : _exchange.Host ?? "";
 
     /// <summary>First value of a request header; empty if there is none.</summary>
-    public string Header(string name)
-    {
-        _in.Headers.TryGetValue(name, out var values);
-        return values.Count > 0 ? values[0] ?? "" : "";
-    }
+    public string Header(string name) => _exchange.Headers.First(name) ?? "";
 
-    /// <summary>The caller and its rights. Set before the handler runs.</summary>
-    public Caller Caller { get; internal set; } = Caller.Unrestricted;
+    /// <summary>The caller and its rights. A request has none until its route has resolved its token.</summary>
+    public Caller Caller { get; internal set; } = Caller.None;
 
     /// <summary>The token of the request, or the agent's default; empty for none. Secret.</summary>
     internal string Token => RequestToken.Of(this) is { Length: > 0 } own ? own : Services.DefaultToken();
@@ -167,7 +160,7 @@ public sealed partial class ApiRequest
         CommandResult result = await Services.Runtime.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
         if (result.Outcome != CommandOutcome.Refused)
             return result;
-        await RespondErrorAsync(StatusCodes.Status500InternalServerError, errorPrefix + result.Refusal).ConfigureAwait(false);
+        await RespondErrorAsync(500, errorPrefix + result.Refusal).ConfigureAwait(false);
         return null;
     }
 
@@ -185,8 +178,8 @@ public sealed partial class ApiRequest
         return own;
     }
 
-    /// <summary>The request body. Nothing is read ahead beyond Kestrel's buffer.</summary>
-    public PipeReader BodyReader => _features.Get<IRequestBodyPipeFeature>()!.Reader;
+    /// <summary>The request body. Nothing is read ahead beyond one buffer.</summary>
+    public PipeReader BodyReader => _exchange.Body;
 
     /// <summary>The body after it was read, to pass the request on; empty before.</summary>
     internal ReadOnlyMemory<byte> AlreadyRead => _readBody;
@@ -265,77 +258,64 @@ public sealed partial class ApiRequest
 
     /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
     internal ITimer LimitTransfer() =>
-        Services.Time.CreateTimer(static life => ((IHttpRequestLifetimeFeature?)life)?.Abort(), _features.Get<IHttpRequestLifetimeFeature>(), TimeSpan.FromMinutes(5), Timeout.InfiniteTimeSpan);
+        Services.Time.CreateTimer(static exchange => ((IExchange)exchange!).Abort(), _exchange, s_transferLimit, Timeout.InfiniteTimeSpan);
 
     /// <summary>Call it before a large value is added to the answer.</summary>
     /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>
     internal void ExpectLargeAnswer()
     {
-        if (_features.Get<IForwardingAgent>() is { MayRepeatAsStream: true })
+        if (_exchange.Agent is { MayRepeatAsStream: true })
             throw new StreamNeededException();
     }
 
     /// <summary>Returns a request with the same method and another target. It can be parsed, but not answered.</summary>
     internal ApiRequest WithTarget(string target)
     {
-        var features = new FeatureCollection();
-        features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = Method, RawTarget = target });
-        var other = new ApiRequest(Services, running: null);
-        other.Begin(features);
+        var other = new ApiRequest(Services);
+        other.Begin(_exchange);
+        other.SetTarget(target.AsMemory());
         return other;
     }
 
-    /// <summary>Starts the next request of the connection.</summary>
-    internal void Begin(IFeatureCollection features)
+    /// <summary>Starts the next request.</summary>
+    internal void Begin(IExchange exchange)
     {
-        _running?.Begin();
-        _features = features;
-        _in = features.Get<IHttpRequestFeature>()!;
-        _out = features.Get<IHttpResponseFeature>()!;
-        _body = features.Get<IHttpResponseBodyFeature>()!;
-        Method = _in.Method;
-        RawTarget = OriginForm(_in.RawTarget);
-        int query = RawTarget.IndexOf('?');
-        PathLength = query < 0 ? RawTarget.Length : query;
-        _tailLength = 0;
-        _path = null;
-        _tailText = null;
+        _exchange = exchange;
+        Method = exchange.Method;
+        SetTarget(OriginForm(exchange.Target));
+        Answer.Clear();
+        (_tailLength, _path, _tailText) = (0, null, null);
         Rules = RouteRules.None;
-        Caller = Caller.Unrestricted;
+        ReadOptions = default;
     }
 
-    /// <summary>Releases the buffers of this request, because the connection may be idle for hours.</summary>
+    /// <summary>Releases the buffers and the rights of this request, because the object may be unused for hours.</summary>
     internal void End()
     {
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
-        _running?.End();
-        _features = s_noFeatures;
-        _in = null!;
-        _out = null!;
-        _body = null!;
-        _readBody = null;
-        _state = null;
-        _rendering?.Release();
-        _compressed?.Release();
+        (_exchange, _output, _readBody, _state, _target) = (null!, null, null, null, default);
+        Caller = Caller.None;
+        Query.Clear();
+        ReleaseBuffers();
         if (_tail.Length > KeptTailBytes)
             _tail = [];
     }
 
     /// <summary>Parses the query string; false if it does not parse.</summary>
-    internal bool TryParseQuery() => Query.TryParse(RawTarget, Math.Min(PathLength + 1, RawTarget.Length));
+    internal bool TryParseQuery() => Query.TryParse(_target[Math.Min(PathLength + 1, _target.Length)..]);
 
     /// <summary>Adds a parameter to the query. Name and value need no escapes.</summary>
     internal void AddParameter(string name, string value)
     {
-        RawTarget = $"{RawTarget}{(PathLength == RawTarget.Length ? '?' : '&')}{name}={value}";
+        SetTarget($"{TargetChars}{(PathLength == _target.Length ? '?' : '&')}{name}={value}".AsMemory());
         TryParseQuery();
     }
 
     /// <summary>Removes a parameter from the query.</summary>
     internal void RemoveParameter(string name)
     {
-        RawTarget = $"{EncodedPath}?{Query.Without(name)}";
+        SetTarget($"{EncodedPath}?{Query.Without(name)}".AsMemory());
         TryParseQuery();
     }
 
@@ -344,20 +324,31 @@ public sealed partial class ApiRequest
     {
         ReadOnlySpan<char> encoded = EncodedPath[start..];
         if (_tail.Length < encoded.Length)
-            _tail = new byte[Math.Max(128, encoded.Length)];
+            _tail = new byte[(encoded.Length + 31) & ~31];
         return PercentCoding.TryDecode(encoded, _tail, plusIsSpace: false, out _tailLength);
     }
 
-    /// <summary>"http://host/path" (absolute form, as proxies send it) becomes "/path".</summary>
-    private static string OriginForm(string target)
+    private void SetTarget(ReadOnlyMemory<char> target)
     {
-        if (target.StartsWith('/'))
+        _target = target;
+        PathLength = target.Span.IndexOf('?') is >= 0 and int query ? query : target.Length;
+    }
+
+    /// <summary>"http://host/path" (absolute form, as proxies send it) becomes "/path".</summary>
+    private static ReadOnlyMemory<char> OriginForm(ReadOnlyMemory<char> target)
+    {
+        if (AuthorityOf(target.Span) is not { } authority)
             return target;
-        int scheme = target.IndexOf("://", StringComparison.Ordinal);
-        if (scheme < 0)
-            return target;
-        int path = target.IndexOfAny(['/', '?'], scheme + 3);
-        return path < 0 ? "/" : target[path] == '?' ? string.Concat("/", target.AsSpan(path)) : target[path..];
+        target = target[authority.End..];
+        return target.Span.StartsWith('/') ? target : string.Concat("/", target.Span).AsMemory();
+    }
+
+    /// <summary>Null unless the target has the absolute form.</summary>
+    private static Range? AuthorityOf(ReadOnlySpan<char> target)
+    {
+        if (target.StartsWith('/') || target.IndexOf("://") + "://".Length is not (> 2 and int start))
+            return null;
+        return start..(target[start..].IndexOfAny('/', '?') is >= 0 and int length ? start + length : target.Length);
     }
 
     private static string DecodeText(ReadOnlySpan<char> encoded)

@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.StaticFiles;
-
 namespace Praetor.Api.Http;
 
 /// <summary>Header names exactly as they stand on the wire (http-core 1.5).</summary>
@@ -16,6 +14,10 @@ internal static class HeaderNames
     public const string Namespace = "X-Consul-Namespace";
     public const string Partition = "X-Consul-Partition";
     public const string Cache = "X-Cache";
+    public const string ContentType = "Content-Type";
+    public const string ContentEncoding = "Content-Encoding";
+    public const string SecurityPolicy = "Content-Security-Policy";
+    public const string TraceParent = "traceparent";
     public const string Age = "Age";
     public const string FilteredByAcls = "X-Consul-Results-Filtered-By-Acls";
     /// <summary>Only between agents: the datacenter that passed a request on.</summary>
@@ -38,10 +40,4 @@ internal static class ContentTypes
     public const string Text = "text/plain; charset=utf-8";
     public const string Html = "text/html; charset=utf-8";
     public const string Octets = "application/octet-stream";
-
-    private static readonly FileExtensionContentTypeProvider s_ofFiles = new();
-
-    /// <summary>The type of a file by its name.</summary>
-    public static string OfFile(string name) =>
-        !s_ofFiles.TryGetContentType(name, out string? type) ? Octets : type.StartsWith("text/", StringComparison.Ordinal) ? type + "; charset=utf-8" : type;
 }

@@ -5,21 +5,11 @@ namespace Praetor.Api.Http;
 
 /// <summary>
 /// Converts header values. Headers contain bytes, and each is one character here (Latin-1), so that forwarded values do not change. Texts of this program are sent as UTF-8.
-/// Control characters become spaces, because Kestrel would refuse the whole answer. Stateless.
+/// Control characters become spaces, because a line break would begin another header. Stateless.
 /// </summary>
 internal static class HeaderText
 {
     private static readonly SearchValues<char> s_controls = SearchValues.Create([.. Enumerable.Range(0, 32).Where(static code => code != '\t').Select(static code => (char)code), '\x7f']);
-
-    /// <summary>Encoding of all request headers.</summary>
-    public static Encoding Bytes(string name) => Encoding.Latin1;
-
-    /// <summary>Encoding of answer headers. Null for those that always contain ASCII, because Kestrel writes them faster.</summary>
-    public static Encoding? BytesOfAnswer(string name) => name switch
-    {
-        HeaderNames.Index or HeaderNames.KnownLeader or HeaderNames.LastContact or HeaderNames.DefaultAclPolicy or HeaderNames.EffectiveConsistency or HeaderNames.QueryBackend => null,
-        _ => Bytes(name),
-    };
 
     /// <summary>Converts a text to a header value.</summary>
     public static string Of(string text) => Ascii.IsValid(text) ? Passed(text) : Passed(Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text)));

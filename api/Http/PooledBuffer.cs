@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 
 namespace Praetor.Api.Http;
 
@@ -37,6 +38,31 @@ public sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
     {
         EnsureFree(sizeHint);
         return _bytes.AsSpan(Length);
+    }
+
+    /// <summary>Adds bytes.</summary>
+    public PooledBuffer Append(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(GetSpan(bytes.Length));
+        Length += bytes.Length;
+        return this;
+    }
+
+    /// <summary>Adds a number in decimal digits.</summary>
+    public PooledBuffer Append(long number)
+    {
+        number.TryFormat(GetSpan(20), out int digits, default, CultureInfo.InvariantCulture);
+        Length += digits;
+        return this;
+    }
+
+    /// <summary>Puts bytes before those at a position.</summary>
+    public void Insert(int position, ReadOnlySpan<byte> bytes)
+    {
+        EnsureFree(bytes.Length);
+        Span[position..].CopyTo(_bytes.AsSpan(position + bytes.Length));
+        bytes.CopyTo(_bytes.AsSpan(position));
+        Length += bytes.Length;
     }
 
     /// <summary>Empties the buffer, but keeps its memory.</summary>

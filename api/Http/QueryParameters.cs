@@ -12,10 +12,10 @@ public sealed class QueryParameters
 {
     private const int KeptPairs = 64;
 
-    private string _target = "";
+    private ReadOnlyMemory<char> _query;
     private Pair[] _pairs = [];
 
-    /// <summary>One name and value: positions in the target, or the decoded text where it was encoded.</summary>
+    /// <summary>One name and value: positions in the query, or the decoded text where it was encoded.</summary>
     private struct Pair
     {
         public Range Name;
@@ -60,6 +60,9 @@ public sealed class QueryParameters
     public KeyValuePair<string, string> At(int position) =>
         new(NameSpan(ref _pairs[position]).ToString(), Text(ref _pairs[position]));
 
+    /// <summary>The name at a position, without an allocation.</summary>
+    internal ReadOnlySpan<char> NameAt(int position) => NameSpan(ref _pairs[position]);
+
     /// <summary>The query without a name, still encoded.</summary>
     internal string Without(string name)
     {
@@ -67,25 +70,33 @@ public sealed class QueryParameters
         for (int i = 0; i < Count; i++)
         {
             if (!NameSpan(ref _pairs[i]).SequenceEqual(name))
-                kept.Add(_target[_pairs[i].Name.Start.._pairs[i].Value.End]);
+                kept.Add(_query[_pairs[i].Name.Start.._pairs[i].Value.End].ToString());
         }
 
         return string.Join('&', kept);
     }
 
-    /// <summary>Parses the query that starts at <paramref name="start"/>. Returns false for a broken escape or a ';'.</summary>
-    internal bool TryParse(string target, int start)
+    /// <summary>Forgets the query, which may hold a token.</summary>
+    internal void Clear()
     {
-        _target = target;
-        Count = 0;
         if (_pairs.Length > KeptPairs)
             _pairs = [];
-        if (target.AsSpan(start).Contains(';'))
+        else
+            _pairs.AsSpan(0, Count).Clear();
+        (_query, Count) = (default, 0);
+    }
+
+    /// <summary>Parses a query, which must stay unchanged. Returns false for a broken escape or a ';'.</summary>
+    internal bool TryParse(ReadOnlyMemory<char> query)
+    {
+        Clear();
+        _query = query;
+        if (query.Span.Contains(';'))
             return false;
-        while (start < target.Length)
+        for (int start = 0; start < query.Length;)
         {
-            int length = target.AsSpan(start).IndexOf('&');
-            int end = length < 0 ? target.Length : start + length;
+            int length = query.Span[start..].IndexOf('&');
+            int end = length < 0 ? query.Length : start + length;
             if (end > start && !TryAdd(start, end))
                 return false;
             start = end + 1;
@@ -95,13 +106,13 @@ public sealed class QueryParameters
 
     private bool TryAdd(int start, int end)
     {
-        int length = _target.AsSpan(start, end - start).IndexOf('=');
+        int length = _query.Span[start..end].IndexOf('=');
         int nameEnd = length < 0 ? end : start + length;
         Pair pair = new() { Name = start..nameEnd, Value = Math.Min(nameEnd + 1, end)..end };
         if (!TryDecode(pair.Name, out pair.DecodedName) || !TryDecode(pair.Value, out pair.DecodedValue))
             return false;
         if (Count == _pairs.Length)
-            Array.Resize(ref _pairs, Math.Max(8, Count * 2));
+            Array.Resize(ref _pairs, Math.Max(3, Count * 2));
         _pairs[Count++] = pair;
         return true;
     }
@@ -110,7 +121,7 @@ public sealed class QueryParameters
     private bool TryDecode(Range range, out string? decoded)
     {
         decoded = null;
-        ReadOnlySpan<char> encoded = _target.AsSpan(range);
+        ReadOnlySpan<char> encoded = _query.Span[range];
         if (!encoded.ContainsAny('%', '+'))
             return true;
         byte[] bytes = new byte[encoded.Length];
@@ -130,9 +141,9 @@ public sealed class QueryParameters
         return -1;
     }
 
-    private ReadOnlySpan<char> NameSpan(ref Pair pair) => pair.DecodedName ?? _target.AsSpan(pair.Name);
+    private ReadOnlySpan<char> NameSpan(ref Pair pair) => pair.DecodedName ?? _query.Span[pair.Name];
 
-    private ReadOnlySpan<char> ValueSpan(ref Pair pair) => pair.DecodedValue ?? _target.AsSpan(pair.Value);
+    private ReadOnlySpan<char> ValueSpan(ref Pair pair) => pair.DecodedValue ?? _query.Span[pair.Value];
 
-    private string Text(ref Pair pair) => pair.DecodedValue ??= _target[pair.Value];
+    private string Text(ref Pair pair) => pair.DecodedValue ??= _query[pair.Value].ToString();
 }

@@ -56,8 +56,8 @@ internal sealed class UiPages(IUiFiles files, UiFacts facts, IReadOnlyList<strin
     {
         SetHeaders(request, caching);
         return file.IsCompressed && request.AcceptsGzip
-            ? request.SendCompressedAsync(200, ContentTypes.OfFile(name), file.Content)
-            : request.SendAsync(200, ContentTypes.OfFile(name), file.Unpack());
+            ? request.SendCompressedAsync(200, FileTypes.Of(name), file.Content)
+            : request.SendAsync(200, FileTypes.Of(name), file.Unpack());
     }
 
     /// <summary>The operator's scripts that register providers of metrics, one after the other (ui 1.4).</summary>
@@ -77,7 +77,7 @@ internal sealed class UiPages(IUiFiles files, UiFacts facts, IReadOnlyList<strin
         }
 
         SetHeaders(request, "no-cache");
-        await request.SendAsync(200, ContentTypes.OfFile(Providers), Encoding.UTF8.GetBytes(scripts.ToString())).ConfigureAwait(false);
+        await request.SendAsync(200, FileTypes.Of(Providers), Encoding.UTF8.GetBytes(scripts.ToString())).ConfigureAwait(false);
     }
 
     private async ValueTask SendIndexAsync(ApiRequest request)

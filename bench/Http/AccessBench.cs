@@ -4,6 +4,7 @@ using BenchmarkDotNet.Attributes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Health;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
@@ -20,7 +21,7 @@ namespace Praetor.Bench.Http;
 
 /// <summary>
 /// The same requests without access control and with a token of twenty policies. Budget: the difference is less than 5 % of what a request takes on a socket,
-/// which is 20 us for a GET.
+/// which is 12 us for a GET.
 /// </summary>
 [MemoryDiagnoser]
 [ShortRunJob]
@@ -28,11 +29,9 @@ public class AccessBench
 {
     private const string Secret = "8f246b77-f3e1-ff88-5b48-8ec93abf3e05";
 
-    private readonly MemoryConnection _connection = new();
-    private readonly MemoryConnection _putConnection = new() { Method = "PUT" };
     private readonly byte[] _body = Encoding.UTF8.GetBytes(new string('x', 128));
     private ServerRuntime _runtime = null!;
-    private ApiApplication _application = null!;
+    private MemoryConnection _connection = null!;
 
     /// <summary>Access control is on.</summary>
     [Params(false, true)]
@@ -55,27 +54,33 @@ public class AccessBench
         KvEndpoints.Map(routes);
         CatalogEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
-        _application = new ApiApplication(new ApiServices(_runtime, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance)
+        var services = new ApiServices(_runtime, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance)
         {
             Callers = IsOn ? new StateCallers(() => _runtime.Root, "dc1", allowsByDefault: false, TimeProvider.System) : null,
-        }, routes);
-        _connection.Token = _putConnection.Token = Secret;
+        };
+        _connection = new MemoryConnection(new HttpServer(services, routes), Secret);
         for (int i = 0; i < 50; i++)
-            await PutAsync("/v1/catalog/register", Encoding.UTF8.GetBytes($$$"""{"Node":"node{{{i}}}","Address":"10.0.0.{{{i}}}","Service":{"Service":"web0","Port":80},"Check":{"CheckID":"serfHealth","Status":"passing"}}"""));
-        await Put();
+        {
+            _connection.Send("PUT", "/v1/catalog/register", Encoding.UTF8.GetBytes($$$"""
+                {"Node":"node{{{i}}}","Address":"10.0.0.{{{i}}}","Service":{"Service":"web0","Port":80},
+                 "Check":{"CheckID":"serfHealth","Status":"passing"}}
+                """));
+        }
+
+        Put();
     }
 
     [GlobalCleanup]
     public async Task StopAsync() => await _runtime.DisposeAsync();
 
     [Benchmark]
-    public long Get() => Read("/v1/kv/app0/key");
+    public int Get() => _connection.Send("GET", "/v1/kv/app0/key");
 
     [Benchmark]
-    public Task Put() => PutAsync("/v1/kv/app0/key", _body);
+    public int Put() => _connection.Send("PUT", "/v1/kv/app0/key", _body);
 
     [Benchmark]
-    public long Health() => Read("/v1/health/service/web0?passing");
+    public int Health() => _connection.Send("GET", "/v1/health/service/web0?passing");
 
     /// <summary>Rules for names of their own, with a right to see all nodes and to register them.</summary>
     private static string RulesOf(string id) => $$"""
@@ -86,20 +91,4 @@ public class AccessBench
         """;
 
     private async Task ApplyAsync(CommandBuffer command) => await _runtime.ProposeAsync(command, CancellationToken.None);
-
-    private long Read(string target)
-    {
-        _connection.RawTarget = target;
-        Task done = _connection.RunAsync(_application);
-        return done.IsCompletedSuccessfully && _connection.StatusCode == 200 ? _connection.BodyBytes : throw new InvalidOperationException($"{target}: {_connection.StatusCode}");
-    }
-
-    private async Task PutAsync(string target, byte[] body)
-    {
-        _putConnection.RawTarget = target;
-        _putConnection.SetBody(body);
-        await _putConnection.RunAsync(_application);
-        if (_putConnection.StatusCode != 200)
-            throw new InvalidOperationException($"{target}: {_putConnection.StatusCode}");
-    }
 }

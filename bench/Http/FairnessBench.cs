@@ -1,6 +1,7 @@
 using BenchmarkDotNet.Attributes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
@@ -12,9 +13,8 @@ namespace Praetor.Bench.Http;
 [MemoryDiagnoser]
 public class FairnessBench : ICallerResolver
 {
-    private readonly MemoryConnection _connection = new() { RawTarget = "/v1/kv/a", Token = "8f246b77-f3e1-ff88-5b48-8ec93abf3e05" };
     private readonly Caller _caller = new("accessor", Authorizer.Everything);
-    private ApiApplication _application = null!;
+    private MemoryConnection _connection = null!;
 
     /// <summary>Requests pass the gate.</summary>
     [Params(false, true)]
@@ -26,11 +26,16 @@ public class FairnessBench : ICallerResolver
         var routes = new RouteTable();
         routes.Map("GET", "/v1/kv/", static request => request.RespondStatusAsync(200), RouteRules.State);
         FairGate? gate = IsOn ? new FairGate(new ClientTable(TimeProvider.System, new ThreadWaitProbe(), NullLogger.Instance)) : null;
-        _application = new ApiApplication(new ApiServices(null, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance) { Callers = this, Fairness = gate }, routes);
+        var services = new ApiServices(null, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance)
+        {
+            Callers = this,
+            Fairness = gate,
+        };
+        _connection = new MemoryConnection(new HttpServer(services, routes), "8f246b77-f3e1-ff88-5b48-8ec93abf3e05");
     }
 
     [Benchmark]
-    public bool Get() => _connection.RunAsync(_application).IsCompletedSuccessfully;
+    public int Get() => _connection.Send("GET", "/v1/kv/a");
 
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(_caller);
 }

@@ -2,6 +2,7 @@ using System.Text;
 using BenchmarkDotNet.Attributes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime;
@@ -13,8 +14,8 @@ using Praetor.Storage.Snapshots;
 namespace Praetor.Bench.Http;
 
 /// <summary>
-/// The application from request line to response body, without sockets and without Kestrel. Budget: a KV GET allocates less than
-/// 200 B of ours, whatever the size of the value.
+/// The server from the bytes of a request to those of its answer, without the kernel. Budget: a KV GET allocates nothing, whatever the
+/// size of the value.
 /// </summary>
 [MemoryDiagnoser]
 [ShortRunJob]
@@ -23,11 +24,9 @@ public class KvHttpBench
     private const int Keys = 1000;
 
     private readonly string[] _targets = [.. Enumerable.Range(0, Keys).Select(i => $"/v1/kv/bench/0/{i}")];
-    private readonly MemoryConnection _connection = new();
-    private readonly MemoryConnection _putConnection = new() { Method = "PUT" };
     private readonly byte[] _body = Encoding.UTF8.GetBytes(new string('x', 128));
     private ServerRuntime _runtime = null!;
-    private ApiApplication _application = null!;
+    private MemoryConnection _connection = null!;
     private int _next;
 
     /// <summary>Bytes of a value.</summary>
@@ -43,14 +42,11 @@ public class KvHttpBench
         await _runtime.WaitForLeaderAsync(TimeSpan.FromSeconds(10), CancellationToken.None);
         var routes = new RouteTable();
         KvEndpoints.Map(routes);
-        _application = new ApiApplication(new ApiServices(_runtime, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance), routes);
+        var services = new ApiServices(_runtime, new HttpOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        _connection = new MemoryConnection(new HttpServer(services, routes));
         byte[] value = Encoding.UTF8.GetBytes(new string('x', ValueBytes));
         foreach (string target in _targets)
-        {
-            _putConnection.RawTarget = target;
-            _putConnection.SetBody(value);
-            await _putConnection.RunAsync(_application);
-        }
+            _connection.Send("PUT", target, value);
     }
 
     [GlobalCleanup]
@@ -59,41 +55,18 @@ public class KvHttpBench
     private string NextTarget() => _targets[_next++ % Keys];
 
     [Benchmark]
-    public long Get()
-    {
-        _connection.RawTarget = NextTarget();
-        Run();
-        return _connection.BodyBytes;
-    }
+    public int Get() => _connection.Send("GET", NextTarget());
 
     [Benchmark]
-    public long Get_raw()
-    {
-        _connection.RawTarget = "/v1/kv/bench/0/7?raw";
-        Run();
-        return _connection.BodyBytes;
-    }
+    public int Get_raw() => _connection.Send("GET", "/v1/kv/bench/0/7?raw");
 
     [Benchmark]
-    public long Get_missing()
-    {
-        _connection.RawTarget = "/v1/kv/bench/none";
-        Run();
-        return _connection.StatusCode;
-    }
+    public int Get_missing() => _connection.Send("GET", "/v1/kv/bench/none", status: 404);
 
     [Benchmark]
-    public async Task Put()
+    public int Put()
     {
-        _putConnection.RawTarget = NextTarget();
         _body[0] = (byte)(_next & 0x7f);
-        _putConnection.SetBody(_body);
-        await _putConnection.RunAsync(_application);
-    }
-
-    private void Run()
-    {
-        if (!_connection.RunAsync(_application).IsCompletedSuccessfully)
-            throw new InvalidOperationException("A read on a leader completes at once.");
+        return _connection.Send("PUT", NextTarget(), _body);
     }
 }

@@ -1,178 +1,41 @@
 using System.Buffers;
-using System.Collections;
-using System.Diagnostics.CodeAnalysis;
-using System.IO.Pipelines;
-using Microsoft.AspNetCore.Hosting.Server.Abstractions;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Primitives;
+using System.Globalization;
 using Praetor.Api.Http;
-using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Connections;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Bench.Http;
 
-/// <summary>
-/// What Kestrel hands to the application for one connection, without Kestrel: requests are set, answers are counted and dropped.
-/// Reused from request to request and free of allocation itself, so that a bench sees the application's alone.
-/// </summary>
-internal sealed class MemoryConnection : IFeatureCollection, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature,
-    IRequestBodyPipeFeature, IHttpRequestLifetimeFeature, IHostContextContainer<ApiRequest>
+/// <summary>A client of HTTP/1.1 on a connection in memory. It allocates nothing, so that a benchmark sees the server alone.</summary>
+internal sealed class MemoryConnection : IDisposable
 {
-    private readonly MemoryHeaders _requestHeaders = new();
-    private readonly MemoryHeaders _responseHeaders = new();
-    private readonly DroppingWriter _writer = new();
-    private readonly Pipe _requestBody = new();
+    private readonly MemorySocket _socket = new();
+    private readonly ArrayBufferWriter<byte> _request = new();
+    private readonly ArrayBufferWriter<byte> _answer = new();
+    private readonly string _headers;
 
-    /// <summary>Bytes of the last answer's body.</summary>
-    public long BodyBytes => _writer.Written;
-
-    /// <summary>Status of the last answer.</summary>
-    public int StatusCode { get; set; }
-
-    public ApiRequest? HostContext { get; set; }
-
-    public string Method { get; set; } = "GET";
-
-    public string RawTarget { get; set; } = "/";
-
-    /// <summary>Secret of the token that each request carries.</summary>
-    public string Token { set => _requestHeaders["X-Consul-Token"] = value; }
-
-    /// <summary>Runs one request through the application.</summary>
-    public Task RunAsync(ApiApplication application)
+    public MemoryConnection(HttpServer server, string token = "")
     {
-        _writer.Written = 0;
-        _responseHeaders.Clear();
-        StatusCode = 200;
-        ApiRequest request = application.CreateContext(this);
-        Task done = application.ProcessRequestAsync(request);
-        if (!done.IsCompletedSuccessfully)
-            return FinishAsync(application, request, done);
-        application.DisposeContext(request, null);
-        return Task.CompletedTask;
+        _headers = token.Length == 0 ? "Host: bench\r\n" : $"Host: bench\r\n{HeaderNames.Token}: {token}\r\n";
+        server.Accept(_socket);
     }
 
-    private static async Task FinishAsync(ApiApplication application, ApiRequest request, Task done)
+    /// <summary>Sends a request, and returns the length of its answer, which must be short enough to leave in one piece.</summary>
+    public int Send(string method, string target, ReadOnlySpan<byte> body = default, int status = 200)
     {
-        await done;
-        application.DisposeContext(request, null);
+        _request.ResetWrittenCount();
+        _answer.ResetWrittenCount();
+        System.Text.Unicode.Utf8.TryWrite(
+            _request.GetSpan(1024), CultureInfo.InvariantCulture,
+            $"{method} {target} HTTP/1.1\r\n{_headers}Content-Length: {body.Length}\r\n\r\n", out int length);
+        _request.Advance(length);
+        _request.Write(body);
+        _socket.Deliver(_request.WrittenMemory);
+        while (_socket.TakeSent(_answer) == 0)
+            Thread.Yield();
+        int answered = int.Parse(_answer.WrittenSpan.Slice("HTTP/1.1 ".Length, 3), CultureInfo.InvariantCulture);
+        return answered == status ? _answer.WrittenCount : throw new InvalidOperationException($"{target}: {answered}");
     }
 
-    /// <summary>Sets the body of the next request.</summary>
-    public void SetBody(ReadOnlySpan<byte> body)
-    {
-        _requestBody.Writer.Complete();
-        _requestBody.Reader.Complete();
-        _requestBody.Reset();
-        _requestBody.Writer.Write(body);
-        _requestBody.Writer.Complete();
-        _requestHeaders.ContentLength = body.Length;
-    }
-
-    TFeature? IFeatureCollection.Get<TFeature>() where TFeature : default => this is TFeature feature ? feature : default;
-
-    IHeaderDictionary IHttpRequestFeature.Headers { get => _requestHeaders; set => throw new NotSupportedException(); }
-
-    IHeaderDictionary IHttpResponseFeature.Headers { get => _responseHeaders; set => throw new NotSupportedException(); }
-
-    PipeWriter IHttpResponseBodyFeature.Writer => _writer;
-
-    Task IHttpResponseBodyFeature.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    PipeReader IRequestBodyPipeFeature.Reader => _requestBody.Reader;
-
-    CancellationToken IHttpRequestLifetimeFeature.RequestAborted { get; set; }
-
-    string IHttpRequestFeature.Protocol { get; set; } = "HTTP/1.1";
-
-    string IHttpRequestFeature.Scheme { get; set; } = "http";
-
-    string IHttpRequestFeature.PathBase { get; set; } = "";
-
-    string IHttpRequestFeature.Path { get; set; } = "";
-
-    string IHttpRequestFeature.QueryString { get; set; } = "";
-
-    Stream IHttpRequestFeature.Body { get; set; } = Stream.Null;
-
-    string? IHttpResponseFeature.ReasonPhrase { get; set; }
-
-    Stream IHttpResponseFeature.Body { get; set; } = Stream.Null;
-
-    bool IHttpResponseFeature.HasStarted => false;
-
-    Stream IHttpResponseBodyFeature.Stream => Stream.Null;
-
-    bool IFeatureCollection.IsReadOnly => true;
-
-    int IFeatureCollection.Revision => 0;
-
-    object? IFeatureCollection.this[Type key] { get => null; set => throw new NotSupportedException(); }
-
-    void IFeatureCollection.Set<TFeature>(TFeature? instance) where TFeature : default => throw new NotSupportedException();
-
-    IEnumerator<KeyValuePair<Type, object>> IEnumerable<KeyValuePair<Type, object>>.GetEnumerator() => throw new NotSupportedException();
-
-    IEnumerator IEnumerable.GetEnumerator() => throw new NotSupportedException();
-
-    void IHttpRequestLifetimeFeature.Abort() => throw new NotSupportedException();
-
-    void IHttpResponseFeature.OnStarting(Func<object, Task> callback, object state) => throw new NotSupportedException();
-
-    void IHttpResponseFeature.OnCompleted(Func<object, Task> callback, object state) => throw new NotSupportedException();
-
-    void IHttpResponseBodyFeature.DisableBuffering()
-    {
-    }
-
-    Task IHttpResponseBodyFeature.SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken) =>
-        throw new NotSupportedException();
-
-    Task IHttpResponseBodyFeature.CompleteAsync() => Task.CompletedTask;
-
-    /// <summary>Headers in a dictionary that is cleared, not replaced; Content-Length stays a number as in Kestrel.</summary>
-    private sealed class MemoryHeaders : Dictionary<string, StringValues>, IHeaderDictionary
-    {
-        public MemoryHeaders()
-            : base(StringComparer.OrdinalIgnoreCase)
-        {
-        }
-
-        public long? ContentLength { get; set; }
-
-        public new StringValues this[string key]
-        {
-            get => TryGetValue(key, out StringValues value) ? value : default;
-            set => base[key] = value;
-        }
-    }
-
-    /// <summary>Counts and drops.</summary>
-    private sealed class DroppingWriter : PipeWriter
-    {
-        private byte[] _buffer = new byte[64 * 1024];
-
-        public long Written { get; set; }
-
-        public override void Advance(int bytes) => Written += bytes;
-
-        public override Memory<byte> GetMemory(int sizeHint = 0)
-        {
-            if (sizeHint > _buffer.Length)
-                _buffer = new byte[sizeHint];
-            return _buffer;
-        }
-
-        public override Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
-
-        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) => default;
-
-        public override void CancelPendingFlush()
-        {
-        }
-
-        public override void Complete(Exception? exception = null)
-        {
-        }
-    }
+    public void Dispose() => _socket.Dispose();
 }

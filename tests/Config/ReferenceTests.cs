@@ -233,6 +233,7 @@ public sealed class ReferenceTests
         new("http_config.response_headers", ConfigType.StringMap, static c => c.Http.ResponseHeaders.GetValueOrDefault("A"), "", "{\"A\":\"b\"}"),
         new("http_config.allow_write_http_from", ConfigType.StringList, static c => c.Http.AllowWriteFrom, "", "[\"10.0.0.0/8\"]"),
         new("http_config.allowed_hosts", ConfigType.StringList, static c => c.Http.AllowedHosts, "", "[\"a\"]"),
+        new("http_config.use_event_loops", ConfigType.Bool, static c => c.Http.UseEventLoops, "true", "false"),
         new("http_config.use_cache", ConfigType.Bool, static c => c.Http.UseCache, "true", "false"),
         new("http_config.max_header_bytes", ConfigType.Int, static c => c.Http.MaxHeaderBytes, "0", "9"),
         new("ui_config.enabled", ConfigType.Bool, static c => c.Http.UiEnabled, "false", "true"),

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Security.Cryptography;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Fairness;
@@ -124,19 +122,22 @@ public sealed class FairGateTests : IDisposable
         var forwarder = new RequestForwarder(static (_, _, _, _) => throw new InvalidOperationException(), static _ => { }) { Large = RelayAsync };
         routes.Map("PUT", "/key", forwarder.ForwardAsync, RouteRules.Public);
         var client = new ApiApplication(new ApiServices(null, new HttpOptions { NodeName = "c1" }, _time, NullLoggerFactory.Instance), routes);
-        var call = new DefaultHttpContext { RequestAborted = TestContext.Current.CancellationToken, Connection = { RemoteIpAddress = new IPAddress(1) } };
-        call.Features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = "PUT", RawTarget = "/key", Headers = ForwardedCodec.HeadersOf("flood") });
-        call.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(call));
-        call.Request.ContentLength = 600_000;
+        var call = new ApiRequest(client.Services);
+        call.Begin(new TestExchange("PUT", "/key", Stream.Null)
+        {
+            Client = new IPEndPoint(1, 0),
+            Headers = ForwardedCodec.HeadersOf("flood"),
+            ContentLength = 600_000,
+        });
         Flood(last: MoreThanFit);
         int timers = _time.ActiveTimers;
 
-        Task refused = client.ProcessRequestAsync(client.CreateContext(call.Features));
+        Task refused = client.ServeAsync(call);
 
         Assert.Equal(timers + 1, _time.ActiveTimers);
         _time.Advance(s_second);
         await refused;
-        Assert.Equal(429, call.Response.StatusCode);
+        Assert.Equal(429, call.AnsweredStatus);
 
         async Task RelayAsync(ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
         {
@@ -267,7 +268,7 @@ public sealed class FairGateTests : IDisposable
         var encoded = new ArrayBufferWriter<byte>();
         ForwardedCodec.Write(encoded, agent, new IPAddress(address), request[..3], request[4..], ForwardedCodec.HeadersOf(token), new byte[bodyBytes]);
         var (status, headers, _) = ForwardedCodec.ReadAnswer((await _http.AnswerAsync(encoded.WrittenMemory, gone?.Token ?? default)).Span);
-        return $"{status} {headers["Retry-After"]}".Trim();
+        return $"{status} {headers.First("Retry-After") ?? ""}".Trim();
     }
 
     private sealed class FixedProbe : IThreadWaitProbe

@@ -1,9 +1,9 @@
 using System.Buffers;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Ports;
 using Praetor.Tests.Support;
+using Praetor.Transport.Http1;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Tests.Host;
@@ -74,7 +74,7 @@ public sealed class ClientAgentTests(SharedCluster cluster) : IClassFixture<Shar
     public async Task Client_agents_reach_only_the_state_endpoints_of_a_server(string path, int status)
     {
         var request = new ArrayBufferWriter<byte>();
-        ForwardedCodec.Write(request, "c9", null, "GET", path, new HeaderDictionary(), []);
+        ForwardedCodec.Write(request, "c9", null, "GET", path, new HeaderList(), []);
         await using var calls = new RpcClient(new NodeIdentity("id-c9", "c9", "dc1", IsServer: false), new RpcOptions(), tls: null, TimeProvider.System, NullLogger.Instance);
 
         ReadOnlyMemory<byte> answer = await calls.CallAsync(

@@ -46,7 +46,7 @@ public sealed class RawConnection(Socket socket, SslStream? secured = null) : ID
         foreach (string line in lines[1..])
             headers.Add(KeyValuePair.Create(line[..line.IndexOf(':')], line[(line.IndexOf(':') + 1)..].Trim()));
         var reply = new Reply(status, headers, []);
-        byte[] body = headRequest ? []
+        byte[] body = headRequest || status == 100 ? []
             : reply.Header("Transfer-Encoding") == "chunked" ? await ReadChunksAsync()
             : reply.Header("Content-Length") is { } length ? await TakeAsync(int.Parse(length, CultureInfo.InvariantCulture))
             : await ReadToEndAsync();

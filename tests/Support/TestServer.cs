@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Status;
@@ -106,8 +107,8 @@ public sealed class TestServer : IAsyncDisposable
         KvEndpoints.Map(routes);
         StatusEndpoints.Map(routes);
         options.Map(routes, services);
-        var http = new HttpServer(services, routes, NullLoggerFactory.Instance);
-        await http.StartAsync([new IPEndPoint(IPAddress.Loopback, 0)]);
+        var http = new HttpServer(services, routes);
+        http.Start([new IPEndPoint(IPAddress.Loopback, 0)]);
         return new TestServer(runtime, authority, services, http);
     }
 

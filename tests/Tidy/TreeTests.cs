@@ -58,9 +58,8 @@ public partial class TreeTests
     [Fact]
     public void Endpoints_do_not_depend_on_the_web_server()
     {
-        string[] shared = ["Connections", "Forwarding", "Json", "Pipeline", "Reads"];
         string[] offenders = [.. Sources("api/Http")
-            .Where(path => Path.GetRelativePath(Path.Combine(Top(), "api/Http"), path).Split('/') is { Length: > 1 } parts && !shared.Contains(parts[0]))
+            .Where(path => !Path.GetFileName(path).StartsWith("Http2", StringComparison.Ordinal))
             .Where(path => File.ReadAllText(path).Contains("Microsoft.AspNetCore", StringComparison.Ordinal))];
         Assert.Empty(offenders);
     }

@@ -1,4 +1,5 @@
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Tests.Transport;
 

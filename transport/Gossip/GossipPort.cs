@@ -8,6 +8,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Gossip;
 

@@ -33,10 +33,12 @@ public sealed class HeaderList
         _items[_count++] = new Header(name, value);
     }
 
-    public void Set(string name, string value)
+    /// <summary>Replaces the values of a name; null only removes them.</summary>
+    public void Set(string name, string? value)
     {
         Remove(name);
-        Add(name, value);
+        if (value is not null)
+            Add(name, value);
     }
 
     /// <summary>Returns the first value of a name; null if there is none.</summary>

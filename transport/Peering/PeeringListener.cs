@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Peering;
 

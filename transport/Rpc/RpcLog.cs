@@ -24,9 +24,6 @@ internal static partial class RpcLog
     [LoggerMessage(405, LogLevel.Error, "Call failed: from={From} method={Method}")]
     public static partial void CallFailed(ILogger logger, string from, byte method, Exception fault);
 
-    [LoggerMessage(419, LogLevel.Error, "too many open files: connections are closed at once, the rest is kept for the log and snapshots: open={Open} refused={Count}")]
-    public static partial void FewHandlesLeft(ILogger logger, long open, long count);
-
     [LoggerMessage(406, LogLevel.Error, "Accepting server connections failed")]
     public static partial void AcceptFailed(ILogger logger, Exception fault);
 

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;

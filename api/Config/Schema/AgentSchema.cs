@@ -111,7 +111,8 @@ internal static partial class AgentSchema
 
     private static IEnumerable<ConfigField> HttpAndUi() =>
     [
-        .. Block("http_config", Lists("block_endpoints", "allow_write_http_from", "allowed_hosts"), Maps("response_headers"), Bools("use_cache"), Ints("max_header_bytes")),
+        .. Block("http_config", Lists("block_endpoints", "allow_write_http_from", "allowed_hosts"), Maps("response_headers"),
+            Bools("use_cache", "use_event_loops"), Ints("max_header_bytes")),
         .. Block("ui_config", Bools("enabled"), Strings("dir", "content_path", "metrics_provider", "metrics_provider_options_json"),
             Lists("metrics_provider_files"), Maps("dashboard_url_templates"),
             Block("metrics_proxy", Strings("base_url"), Lists("path_allowlist"), Blocks("add_headers", new ConfigBlock(Strings("name", "value"))))),

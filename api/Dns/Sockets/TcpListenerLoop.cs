@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Core;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 

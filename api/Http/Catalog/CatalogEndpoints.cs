@@ -12,6 +12,9 @@ namespace Praetor.Api.Http.Catalog;
 /// <summary>The endpoints under <c>/v1/catalog</c> (http-agent 5). Thread-safe.</summary>
 public static class CatalogEndpoints
 {
+    /// <summary>The rules of the lists whose answers are shared.</summary>
+    private static readonly RouteRules s_quick = RouteRules.Read with { HasRowsOfAll = true, IsQuick = ReadEndpoint.HasNoFilter };
+
     /// <summary>Adds the routes of this room.</summary>
     public static void Map(RouteTable routes)
     {
@@ -21,17 +24,17 @@ public static class CatalogEndpoints
         routes.Map("PUT", "/v1/catalog/deregister", CatalogWrites.DeregisterAsync, write);
         routes.Map("PUT", "/v1/internal/service-virtual-ip", VirtualIpWrites.SetAsync, write);
         routes.Map("GET", "/v1/catalog/datacenters", DatacentersAsync, new RouteRules { IsPublic = true, HasReadParameters = true, IsLimited = true });
-        MapRead(routes, "/v1/catalog/nodes", TryMakeNodes, hasRowsOfAll: true);
-        MapRead(routes, "/v1/catalog/services", TryMakeServices, hasRowsOfAll: true);
-        MapRead(routes, "/v1/catalog/service/", TryMakeService, "catalog.service", hasRowsOfAll: true);
-        MapRead(routes, "/v1/catalog/connect/", TryMakeConnect, "catalog.connect", hasRowsOfAll: true);
+        MapRead(routes, "/v1/catalog/nodes", TryMakeNodes, s_quick);
+        MapRead(routes, "/v1/catalog/services", TryMakeServices, s_quick);
+        MapRead(routes, "/v1/catalog/service/", TryMakeService, s_quick, "catalog.service");
+        MapRead(routes, "/v1/catalog/connect/", TryMakeConnect, s_quick, "catalog.connect");
         MapRead(routes, "/v1/catalog/node/", TryMakeNode);
         MapRead(routes, "/v1/catalog/node-services/", TryMakeNodeServices);
         MapRead(routes, "/v1/catalog/gateway-services/", TryMakeGatewayServices);
     }
 
-    private static void MapRead(RouteTable routes, string path, QueryMaker make, string meters = "", bool hasRowsOfAll = false) =>
-        routes.Map("GET", path, new ReadEndpoint(make, meters).HandleAsync, RouteRules.Read with { HasRowsOfAll = hasRowsOfAll });
+    private static void MapRead(RouteTable routes, string path, QueryMaker make, RouteRules? rules = null, string meters = "") =>
+        routes.Map("GET", path, new ReadEndpoint(make, meters).HandleAsync, rules ?? RouteRules.Read);
 
     /// <summary>Names of all datacenters by round-trip time, the own one first; no metadata headers.</summary>
     private static ValueTask DatacentersAsync(ApiRequest request)

@@ -24,24 +24,28 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
 
     private sealed record Kept(string Target, BlockingQuery Query);
 
+    /// <summary>For <see cref="RouteRules.IsQuick"/>: compiling a filter can take long.</summary>
+    public static bool HasNoFilter(ApiRequest request) => !request.Query.Has("filter");
+
     /// <summary>Answers a request.</summary>
     public ValueTask HandleAsync(ApiRequest request)
     {
         if (meters.Length > 0 && request.Services.Meters is { } counted)
             (_queries ??= counted.QueriesOf(meters)).Count(request);
-        string target = request.RawTarget;
-        ref Kept? slot = ref _recent[(uint)target.GetHashCode(StringComparison.Ordinal) % SlotCount];
-        if (slot is { } kept && kept.Target == target)
+        ReadOnlySpan<char> target = request.TargetChars;
+        ref Kept? slot = ref _recent[(uint)string.GetHashCode(target) % SlotCount];
+        if (slot is { } kept && target.SequenceEqual(kept.Target))
             return kept.Query.AnswerAsync(request);
         if (!make(request, out BlockingQuery? query, out Refusal refusal))
             return request.RefuseAsync(refusal);
         query = ImportedQuery.IfWanted(request, query);
         if (MayBeKept(request))
-            slot = new Kept(target, query);
+            slot = new Kept(request.RawTarget, query);
         return query.AnswerAsync(request);
     }
 
     /// <summary>A target with an index is hardly ever sent again, one with a token must not stay in memory, and what is near depends on who was asked.</summary>
     private static bool MayBeKept(ApiRequest request) =>
-        request.RawTarget.Length <= LongestKeptTarget && !request.Query.Has("index") && !request.Query.Has("token") && !request.Query.Has("near");
+        request.TargetChars.Length <= LongestKeptTarget && !request.Query.Has("index") && !request.Query.Has("token")
+            && !request.Query.Has("near");
 }

@@ -1,8 +1,7 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using System.Net.Security;
 using Praetor.Core;
-using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
 
@@ -10,9 +9,13 @@ namespace Praetor.Api.Http.Connections;
 /// The connection below TLS. <see cref="SslStream"/> sends the server's last handshake messages before it shows the client's certificate,
 /// and has no way to send an alert. So this holds them back until the certificate is judged. Not thread-safe during the handshake.
 /// </summary>
-internal sealed class HandshakeStream(IDuplexPipe pipe) : PipeStream(pipe)
+internal sealed class HandshakeStream(AcceptedSocket socket) : SocketStream(socket)
 {
     private ArrayBufferWriter<byte>? _held;
+    private bool _hasRead;
+
+    /// <summary>True if the client speaks HTTP without TLS: a request begins with a letter, a handshake with 0x16.</summary>
+    public bool IsPlainHttp { get; private set; }
 
     /// <summary>Does the handshake. If it succeeds, <see cref="ReleaseAsync"/> or <see cref="SendAlertAsync"/> must follow.</summary>
     public async Task AuthenticateAsync(SslStream secured, SslServerAuthenticationOptions options, CancellationToken cancellation)
@@ -49,7 +52,9 @@ internal sealed class HandshakeStream(IDuplexPipe pipe) : PipeStream(pipe)
 
     /// <inheritdoc/>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _held is { WrittenCount: > 0 } ? SendAndReadAsync(buffer, cancellationToken) : base.ReadAsync(buffer, cancellationToken);
+        _held is { WrittenCount: > 0 } ? SendAndReadAsync(buffer, cancellationToken)
+        : _hasRead || buffer.IsEmpty ? base.ReadAsync(buffer, cancellationToken)
+        : ReadFirstAsync(buffer, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -58,6 +63,14 @@ internal sealed class HandshakeStream(IDuplexPipe pipe) : PipeStream(pipe)
             return base.WriteAsync(buffer, cancellationToken);
         _held.Write(buffer.Span);
         return default;
+    }
+
+    private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        _hasRead = true;
+        int count = await base.ReadAsync(buffer, cancellation).ConfigureAwait(false);
+        IsPlainHttp = count > 0 && char.IsAsciiLetter((char)buffer.Span[0]);
+        return IsPlainHttp ? throw new IOException("this is not TLS") : count;
     }
 
     /// <summary>The handshake waits for the client, so these were not its last messages.</summary>

@@ -5,7 +5,9 @@ using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Http.Fairness;
 
-/// <summary>The client, the lane and the cost of a request. It remembers the client for the next request of the connection. Not thread-safe.</summary>
+/// <summary>
+/// The client, the lane and the cost of a request. It remembers the client, which mostly sends the next one, too. Not thread-safe.
+/// </summary>
 internal sealed class RequestBill
 {
     private const int MaxSmallBodyBytes = 4096;
@@ -41,7 +43,8 @@ internal sealed class RequestBill
     {
         // Without access control a token proves nothing.
         string token = request.Services.Callers is null ? "" : RequestToken.Peek(request);
-        if (_client is not { IsListed: true, Key.Token: not ClientKey.UnknownToken } || token != _token)
+        if (_client is not { IsListed: true, Key.Token: not ClientKey.UnknownToken } || token != _token
+            || !Equals(request.RemoteAddress, _key.Address))
             _client = Identify(request, token, table);
         (_route, Lane, _isMeasured) = (route, LaneOf(request, route.Rules), _client.ToMeasure > 0);
         PaidUs = ReceivedBytes = StreamedBytes = _measuredUs = 0;
@@ -87,7 +90,7 @@ internal sealed class RequestBill
             return;
         _route = null;
         bool isExpensive = _measuredUs >= ExpensiveUs;
-        long bodiesUs = RequestCost.BodiesUs(ReceivedBytes, request.ResponseHeaders.ContentLength ?? 0, StreamedBytes);
+        long bodiesUs = RequestCost.BodiesUs(ReceivedBytes, request.Answer.ContentLength ?? 0, StreamedBytes);
         long costUs = RequestCost.BaseUs(request.Method != "GET", _isForwarded) + Math.Max(bodiesUs, isExpensive ? _measuredUs : 0);
         // A request from before the slowing owes nothing, but tells what the next ones will cost.
         client.Throttle?.Settle(Lane, PaidUs > 0 ? PaidUs : costUs, costUs);
@@ -106,7 +109,8 @@ internal sealed class RequestBill
     }
 
     /// <summary>An agent that forwards a request does not resolve its token. The answer shows whether the server accepted it.</summary>
-    private static bool HasValidToken(ApiRequest request, Route route) => ReferenceEquals(request.Caller, Caller.Unrestricted)
+    private static bool HasValidToken(ApiRequest request, Route route) =>
+        ReferenceEquals(request.Caller, Caller.Unrestricted) || ReferenceEquals(request.Caller, Caller.None)
         ? route.Rules is { IsLimited: true } and ({ IsPublic: false } or { IsCheckedByServer: true }) && request.HasResponseStarted && request.AnsweredStatus is 200 or 404
         : IsResolved(request.Caller);
 

@@ -33,7 +33,7 @@ internal sealed class AllDatacenters(Func<IReadOnlyList<string>> datacenters, Fu
     public async ValueTask AnswerAsync(ApiRequest request)
     {
         if (request.Token is { Length: > 0 } token)
-            request.RequestHeaders[HeaderNames.Token] = token;
+            request.RequestHeaders.Set(HeaderNames.Token, token);
         // Indexes of datacenters have nothing in common, so there is nothing to wait for.
         foreach (string parameter in (string[])["dc", "datacenter", "token", "index"])
             request.RemoveParameter(parameter);

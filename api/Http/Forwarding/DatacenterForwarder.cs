@@ -74,7 +74,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
         catch (NoRoomException)
         {
             request.RequestHeaders.Remove(HeaderNames.Via);
-            request.RequestHeaders[HeaderNames.Token] = token.Length > 0 ? token : null;
+            request.RequestHeaders.Set(HeaderNames.Token, token.Length > 0 ? token : null);
             throw;
         }
     }
@@ -88,7 +88,7 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     private void Sign(ApiRequest request)
     {
         if (isForeign)
-            request.RequestHeaders[HeaderNames.Via] = request.Options.Datacenter;
+            request.RequestHeaders.Set(HeaderNames.Via, request.Options.Datacenter);
         RequestToken.AddDefault(request);
         if (isLocalToken(RequestToken.Of(request)))
             RequestToken.Remove(request);

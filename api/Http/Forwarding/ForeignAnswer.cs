@@ -1,4 +1,4 @@
-using Microsoft.AspNetCore.Http;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -8,18 +8,23 @@ internal static class ForeignAnswer
     private static readonly string[] s_headers = ["Age", "Allow", "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Type", "Retry-After", "Vary", "X-Cache"];
 
     /// <summary>Removes all headers but those that the API has, and forbids scripts.</summary>
-    public static void Restrict(IHeaderDictionary headers)
+    public static void Restrict(HeaderList headers)
     {
-        foreach (string name in headers.Keys.Where(static name => !IsOfApi(name)).ToArray())
-            headers.Remove(name);
-        ForbidScripts(headers);
+        for (int at = headers.All.Length - 1; at >= 0; at--)
+        {
+            if (!IsOfApi(headers.All[at].Name))
+                headers.RemoveAt(at);
+        }
+
+        headers.Add(HeaderNames.SecurityPolicy, "sandbox");
+        headers.Add("X-Content-Type-Options", "nosniff");
     }
 
     /// <summary>Forbids scripts. That is enough for an answer that this agent renders from the rows of another datacenter.</summary>
-    public static void ForbidScripts(IHeaderDictionary headers)
+    public static void ForbidScripts(AnswerHead answer)
     {
-        headers.ContentSecurityPolicy = "sandbox";
-        headers.XContentTypeOptions = "nosniff";
+        answer.Set(HeaderNames.SecurityPolicy, "sandbox");
+        answer.Set("X-Content-Type-Options", "nosniff");
     }
 
     private static bool IsOfApi(string name) =>

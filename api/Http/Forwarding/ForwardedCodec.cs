@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Net;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Primitives;
 using Praetor.Core.Codec;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -28,7 +27,8 @@ internal static class ForwardedCodec
     /// <param name="target">Path and query as sent.</param>
     /// <param name="headers">Headers; null for none.</param>
     /// <param name="body">Body.</param>
-    public static void Write(IBufferWriter<byte> output, string agent, IPAddress? client, string method, string target, IHeaderDictionary? headers, ReadOnlySpan<byte> body)
+    public static void Write(IBufferWriter<byte> output, string agent, IPAddress? client, string method, string target,
+        HeaderList? headers, ReadOnlySpan<byte> body)
     {
         var writer = new FieldWriter(output);
         writer.Byte(Version);
@@ -36,16 +36,16 @@ internal static class ForwardedCodec
         writer.Bytes(client?.GetAddressBytes() ?? []);
         writer.Text(method);
         writer.Text(target);
-        WriteHeaders(writer, headers ?? new HeaderDictionary());
+        WriteHeaders(writer, headers ?? new HeaderList());
         writer.Bytes(body);
     }
 
     /// <summary>Returns the headers of an agent's own request with a token; an empty token is left out.</summary>
-    public static IHeaderDictionary HeadersOf(string token)
+    public static HeaderList HeadersOf(string token)
     {
-        var headers = new HeaderDictionary();
+        var headers = new HeaderList();
         if (token.Length > 0)
-            headers[HeaderNames.Token] = token;
+            headers.Add(HeaderNames.Token, token);
         return headers;
     }
 
@@ -60,7 +60,7 @@ internal static class ForwardedCodec
             throw new InvalidDataException("a client's address that is none");
         string method = reader.Text();
         string target = reader.Text();
-        HeaderDictionary headers = ReadHeaders(ref reader);
+        HeaderList headers = ReadHeaders(ref reader);
         ReadOnlyMemory<byte> body = request[^reader.Bytes().Length..];
         reader.End();
         // A read may wait for minutes, and all of its request with it.
@@ -73,11 +73,11 @@ internal static class ForwardedCodec
     public static bool IsForwarded(string header) => !s_ofConnection.Contains(header);
 
     /// <summary>Encodes a short answer.</summary>
-    public static byte[] EncodeAnswer(int status, IHeaderDictionary headers, ReadOnlySpan<byte> body) =>
+    public static byte[] EncodeAnswer(int status, HeaderList headers, ReadOnlySpan<byte> body) =>
         JoinAnswer(status, headers, body.ToArray()).ToArray();
 
     /// <summary>Encodes an answer. Its body is copied once, or not at all if it is <see cref="SharedBytes"/>.</summary>
-    public static ReadOnlyMemory<byte> JoinAnswer(int status, IHeaderDictionary headers, ReadOnlyMemory<byte> body)
+    public static ReadOnlyMemory<byte> JoinAnswer(int status, HeaderList headers, ReadOnlyMemory<byte> body)
     {
         using var head = new PooledBuffer();
         var writer = new FieldWriter(head);
@@ -89,41 +89,41 @@ internal static class ForwardedCodec
     }
 
     /// <summary>Reads an answer's head; the body is what is left of <paramref name="answer"/> from the returned offset on.</summary>
-    public static (int Status, HeaderDictionary Headers, int BodyOffset) ReadAnswer(ReadOnlySpan<byte> answer)
+    public static (int Status, HeaderList Headers, int BodyOffset) ReadAnswer(ReadOnlySpan<byte> answer)
     {
         var reader = new FieldReader(answer);
         CheckVersion(reader.Byte());
         int status = (int)Math.Min(reader.UInt(), 999);
-        HeaderDictionary headers = ReadHeaders(ref reader);
+        HeaderList headers = ReadHeaders(ref reader);
         int length = reader.Bytes().Length;
         return (status, headers, answer.Length - length);
     }
 
-    private static void WriteHeaders(FieldWriter writer, IHeaderDictionary headers)
+    private static void WriteHeaders(FieldWriter writer, HeaderList headers)
     {
-        writer.UInt((ulong)headers.Sum(header => s_ofConnection.Contains(header.Key) ? 0 : header.Value.Count) + 1);
-        foreach ((string name, StringValues values) in headers)
+        ulong count = 1;
+        foreach (Header header in headers.All)
+            count += IsForwarded(header.Name) ? 1u : 0;
+        writer.UInt(count);
+        foreach ((string name, string value) in headers.All)
         {
-            if (s_ofConnection.Contains(name))
+            if (!IsForwarded(name))
                 continue;
-            foreach (string? value in values)
-            {
-                writer.Text(name);
-                writer.Text(value ?? "");
-            }
+            writer.Text(name);
+            writer.Text(value);
         }
     }
 
-    private static HeaderDictionary ReadHeaders(ref FieldReader reader)
+    private static HeaderList ReadHeaders(ref FieldReader reader)
     {
         int count = Math.Max(0, reader.OptionalCount(2));
-        var headers = new HeaderDictionary(count);
+        var headers = new HeaderList();
         for (int i = 0; i < count; i++)
         {
             string name = reader.Text();
             if (name.Length == 0)
                 throw new InvalidDataException("a header without a name");
-            headers.Append(name, reader.Text());
+            headers.Add(name, reader.Text());
         }
 
         return headers;
@@ -143,4 +143,5 @@ internal static class ForwardedCodec
 /// <param name="Target">Path and query as sent.</param>
 /// <param name="Headers">Headers.</param>
 /// <param name="Body">Body.</param>
-internal sealed record ForwardedRequest(string Agent, IPAddress? Client, string Method, string Target, HeaderDictionary Headers, ReadOnlyMemory<byte> Body);
+internal sealed record ForwardedRequest(
+    string Agent, IPAddress? Client, string Method, string Target, HeaderList Headers, ReadOnlyMemory<byte> Body);

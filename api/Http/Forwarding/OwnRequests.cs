@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
-using Microsoft.AspNetCore.Http;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Tracing;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -15,14 +15,14 @@ internal sealed class OwnRequests(ForwardedAsk ask, string node)
     public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
     {
         var encoded = new ArrayBufferWriter<byte>(512 + request.Body.Length);
-        IHeaderDictionary sent = ForwardedCodec.HeadersOf(request.Token);
+        HeaderList sent = ForwardedCodec.HeadersOf(request.Token);
         using TraceSpan? span = TraceSpan.Current?.Child("ask server", SpanKind.Client);
         if (span is not null)
-            sent.TraceParent = TraceParent.Of(span);
+            sent.Add(HeaderNames.TraceParent, TraceParent.Of(span));
         ForwardedCodec.Write(encoded, node, null, request.Method, request.Target, sent, request.Body.Span);
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, isRead: true, RequestForwarder.LongestWait(request.Wait), cancellation).ConfigureAwait(false);
-        (int status, HeaderDictionary headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
-        _ = long.TryParse(headers[HeaderNames.Index], NumberStyles.None, CultureInfo.InvariantCulture, out long index);
+        (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
+        _ = long.TryParse(headers.First(HeaderNames.Index), NumberStyles.None, CultureInfo.InvariantCulture, out long index);
         return new DatacenterAnswer(status, index, answer[body..]);
     }
 }

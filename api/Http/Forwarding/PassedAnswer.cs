@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Microsoft.Extensions.Primitives;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -7,7 +7,7 @@ namespace Praetor.Api.Http.Forwarding;
 internal interface IAnswerReader
 {
     /// <summary>Takes status and headers.</summary>
-    ValueTask TakeHeadAsync(int status, IDictionary<string, StringValues> headers);
+    ValueTask TakeHeadAsync(int status, HeaderList headers);
 
     /// <summary>Takes the next piece of the body, which is not empty.</summary>
     ValueTask TakeBodyAsync(ReadOnlyMemory<byte> piece, CancellationToken cancellation);
@@ -16,7 +16,7 @@ internal interface IAnswerReader
 /// <summary>Passes an answer on to the client as it arrives. Not thread-safe.</summary>
 internal sealed class PassedAnswer(ApiRequest request) : IAnswerReader
 {
-    public ValueTask TakeHeadAsync(int status, IDictionary<string, StringValues> headers)
+    public ValueTask TakeHeadAsync(int status, HeaderList headers)
     {
         SetHeaders(headers);
         if (request.Method != "GET")
@@ -33,9 +33,5 @@ internal sealed class PassedAnswer(ApiRequest request) : IAnswerReader
     }
 
     /// <summary>Takes the headers without starting the answer.</summary>
-    public void SetHeaders(IDictionary<string, StringValues> headers)
-    {
-        foreach ((string name, StringValues values) in headers)
-            request.ResponseHeaders[name] = values;
-    }
+    public void SetHeaders(HeaderList headers) => request.Answer.Take(headers);
 }

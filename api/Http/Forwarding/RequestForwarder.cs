@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Text;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
@@ -9,6 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Tracing;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -72,7 +71,7 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         WanAddresses.Ask(request);
-        request.RequestHeaders[HeaderNames.MayStream] = MayRepeat(request) ? "1" : null;
+        request.RequestHeaders.Set(HeaderNames.MayStream, MayRepeat(request) ? "1" : null);
         ReadOnlyMemory<byte> answer = await CallAsync(request).ConfigureAwait(false);
         if (answer.IsEmpty && Here is not null)
             await Here(request).ConfigureAwait(false);
@@ -132,15 +131,12 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
     }
 
     /// <summary>A current answer of a server is a miss here, even if it was reused there. One with an age stays a hit.</summary>
-    private static void CorrectCacheHeaders(ApiRequest request, HeaderDictionary headers)
+    private static void CorrectCacheHeaders(ApiRequest request, HeaderList headers)
     {
-        if (headers.TryGetValue(HeaderNames.Age, out StringValues age) && age != "0")
+        if (headers.First(HeaderNames.Age) is not (null or "0"))
             return;
         headers.Remove(HeaderNames.Age);
-        if (request.Options.UseCache)
-            headers[HeaderNames.Cache] = "MISS";
-        else
-            headers.Remove(HeaderNames.Cache);
+        headers.Set(HeaderNames.Cache, request.Options.UseCache ? "MISS" : null);
     }
 
     private async ValueTask RespondAsync(ApiRequest request, ReadOnlyMemory<byte> answer)
@@ -157,22 +153,15 @@ internal sealed class RequestForwarder(ForwardedAsk ask, Action<ApiRequest> sign
 
         if (isForeign)
             ForeignAnswer.Restrict(headers);
-        if (headers.ContainsKey(HeaderNames.Cache))
+        if (headers.First(HeaderNames.Cache) is not null)
             CorrectCacheHeaders(request, headers);
-        string? contentType = null;
-        foreach ((string name, StringValues values) in headers)
-        {
-            if (name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
-                contentType = values;
-            else
-                request.ResponseHeaders[name] = values;
-        }
-
+        request.Answer.Take(headers);
+        bool isText = headers.First(HeaderNames.ContentType) == ContentTypes.Text && headers.First(HeaderNames.ContentEncoding) is null;
         if (FairGate.IsRefusal(request, status))
             await FairGate.DelayForwardedAsync(request).ConfigureAwait(false);
-        else if (status >= 400 && contentType == ContentTypes.Text && request.ResponseHeaders.ContentEncoding.Count == 0)
+        else if (status >= 400 && isText)
             request.LogError(status, Encoding.UTF8.GetString(answer.Span[bodyOffset..]));
         // The server has compressed it already if that was wanted.
-        await request.SendAsItIsAsync(status, contentType, answer[bodyOffset..]).ConfigureAwait(false);
+        await request.SendAsItIsAsync(status, contentType: null, answer[bodyOffset..]).ConfigureAwait(false);
     }
 }

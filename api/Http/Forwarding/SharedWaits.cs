@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Microsoft.Extensions.Primitives;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -55,12 +54,10 @@ internal sealed class SharedWaits(ForwardedAsk ask)
     {
         var key = new StringBuilder();
         key.Append(CultureInfo.InvariantCulture, $"{request.RemoteAddress} {request.EncodedPath}?{request.Query.Without("wait")}");
-        foreach ((string name, StringValues values) in request.RequestHeaders)
+        foreach ((string name, string value) in request.RequestHeaders.All)
         {
-            if (!ForwardedCodec.IsForwarded(name) || name.Equals("User-Agent", StringComparison.OrdinalIgnoreCase))
-                continue;
-            foreach (string? value in values)
-                key.Append(CultureInfo.InvariantCulture, $"\n{name}:{value?.Length}:{value}");
+            if (ForwardedCodec.IsForwarded(name) && !name.Equals("User-Agent", StringComparison.OrdinalIgnoreCase))
+                key.Append(CultureInfo.InvariantCulture, $"\n{name}:{value.Length}:{value}");
         }
 
         return key.ToString();

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime.Tracing;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -26,7 +27,7 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     /// <summary>Passes one request on and answers it.</summary>
     public ValueTask ForwardAsync(ApiRequest request)
     {
-        request.RequestHeaders[HeaderNames.StreamLength] = request.ContentLength?.ToString(CultureInfo.InvariantCulture);
+        request.RequestHeaders.Set(HeaderNames.StreamLength, request.ContentLength?.ToString(CultureInfo.InvariantCulture));
         return SendAsync(request, new StreamedBody(request).AsStream(), new PassedAnswer(request));
     }
 
@@ -44,21 +45,13 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     }
 
     /// <summary>Takes an answer as it arrives: the head first, then the body, which goes on at once.</summary>
-    private sealed class AnswerRelay(IAnswerReader reader, bool isForeign) : Stream
+    private sealed class AnswerRelay(IAnswerReader reader, bool isForeign) : AsyncStream
     {
         private readonly ArrayBufferWriter<byte> _head = new(1024);
 
         public bool HasStarted { get; private set; }
 
         public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
@@ -67,18 +60,6 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
             if (!buffer.IsEmpty)
                 await reader.TakeBodyAsync(buffer, cancellationToken).ConfigureAwait(false);
         }
-
-        public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override void Flush() => throw new NotSupportedException("asynchronous only");
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
         /// <summary>Starts the answer once its head is there, and returns what of the buffer is body.</summary>
         private async ValueTask<ReadOnlyMemory<byte>> TakeHeadAsync(ReadOnlyMemory<byte> buffer)

@@ -12,13 +12,15 @@ namespace Praetor.Api.Http.Health;
 /// <summary>The endpoints under <c>/v1/health</c> (http-agent 6). Thread-safe.</summary>
 public static class HealthEndpoints
 {
+    private static readonly RouteRules s_instances = RouteRules.State with { HasRowsOfAll = true };
+
     /// <summary>Adds the routes of this room.</summary>
     public static void Map(RouteTable routes)
     {
         MapRead(routes, "/v1/health/node/", TryMakeNode);
         MapRead(routes, "/v1/health/checks/", TryMakeChecks);
         MapRead(routes, "/v1/health/state/", TryMakeState);
-        MapInstances(routes, "/v1/health/services", TryMakeServices, meters: "");
+        routes.Map("GET", "/v1/health/services", new ReadEndpoint(TryMakeServices).HandleAsync, s_instances);
         MapInstances(routes, "/v1/health/service/", TryMakeService, "health.service");
         MapInstances(routes, "/v1/health/connect/", TryMakeConnect, "health.connect");
         MapInstances(routes, "/v1/health/ingress/", TryMakeIngress, "health.ingress");
@@ -28,7 +30,7 @@ public static class HealthEndpoints
         routes.Map("GET", path, new ReadEndpoint(make).HandleAsync, RouteRules.Read);
 
     private static void MapInstances(RouteTable routes, string path, QueryMaker make, string meters) =>
-        routes.Map("GET", path, new ReadEndpoint(make, meters).HandleAsync, RouteRules.State with { HasRowsOfAll = true });
+        routes.Map("GET", path, new ReadEndpoint(make, meters).HandleAsync, s_instances with { IsQuick = ReadEndpoint.HasNoFilter });
 
     private static bool TryMakeNode(ApiRequest request, [NotNullWhen(true)] out BlockingQuery? query, out Refusal refusal)
     {

@@ -7,18 +7,17 @@ public static class KvEndpoints
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes)
     {
-        routes.Map("GET", "/v1/kv/", GetAsync, RouteRules.State);
-        routes.Map("PUT", "/v1/kv/", KvPut.AnswerAsync, RouteRules.State.Leasing("ttl") with { TakesFence = true });
-        routes.Map("DELETE", "/v1/kv/", KvDelete.AnswerAsync, RouteRules.State with { TakesFence = true });
+        RouteRules write = RouteRules.State with { TakesFence = true, IsQuick = static _ => true };
+        routes.Map("GET", "/v1/kv/", GetAsync, RouteRules.State with { IsQuick = IsOfOneKey });
+        routes.Map("PUT", "/v1/kv/", KvPut.AnswerAsync, write.Leasing("ttl"));
+        routes.Map("DELETE", "/v1/kv/", KvDelete.AnswerAsync, write);
     }
 
-    private static ValueTask GetAsync(ApiRequest request)
-    {
-        QueryParameters query = request.Query;
-        return query.Count == 0 ? KvEntryGet.AnswerAsync(request)
-            : KvPastGet.IsAsked(request) ? KvPastGet.AnswerAsync(request)
-            : query.Has("keys") ? KvKeysGet.AnswerAsync(request)
-            : query.Has("recurse") ? KvListGet.AnswerAsync(request)
-            : KvEntryGet.AnswerAsync(request);
-    }
+    private static ValueTask GetAsync(ApiRequest request) => IsOfOneKey(request) ? KvEntryGet.AnswerAsync(request)
+        : KvPastGet.IsAsked(request) ? KvPastGet.AnswerAsync(request)
+        : request.Query.Has("keys") ? KvKeysGet.AnswerAsync(request)
+        : KvListGet.AnswerAsync(request);
+
+    private static bool IsOfOneKey(ApiRequest request) =>
+        request.Query.Count == 0 || !(KvPastGet.IsAsked(request) || request.Query.Has("keys") || request.Query.Has("recurse"));
 }

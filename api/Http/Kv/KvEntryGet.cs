@@ -17,6 +17,9 @@ internal static class KvEntryGet
     /// <summary>A root's record can be gone only if the key was written since; so each further look has a newer root.</summary>
     private const int MaxLooks = 64;
 
+    /// <summary>Longest value that an event loop encodes.</summary>
+    private const int MaxLoopValueBytes = 32 * 1024;
+
     public static ValueTask AnswerAsync(ApiRequest request)
     {
         if (request.TailBytes.IsEmpty)
@@ -48,6 +51,8 @@ internal static class KvEntryGet
                 request.SetMetadata(root.Kv.TableIndex, options, effectiveConsistency: false);
                 return request.RespondStatusAsync(404);
             }
+            if (entry.ValueLength > MaxLoopValueBytes && EventLoop.Current is not null)
+                return request.OnPoolAsync(static (request, read) => AnswerAsync(request, read.options, read.root), (options, root));
             request.SetMetadata(entry.ModifyIndex, options, effectiveConsistency: false);
             if (entry.IsLarge)
                 return LargeValues.AnswerAsync(request, entry);
@@ -161,5 +166,5 @@ internal readonly struct KvEntryBody : IRecordReader
         return Request.TakeJson(ReadOutcome.Found).Span;
     }
 
-    private void SetRawHeaders() => Request.SetHeader("Content-Security-Policy", "sandbox");
+    private void SetRawHeaders() => Request.SetHeader(HeaderNames.SecurityPolicy, "sandbox");
 }

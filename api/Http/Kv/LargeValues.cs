@@ -40,9 +40,9 @@ internal static class LargeValues
 
         using IDisposable held = request.Services.Runtime.Hold(entry);
         RecordParts value = await OpenAsync(request, entry).ConfigureAwait(false) ?? throw Replaced();
-        request.ResponseHeaders.ContentSecurityPolicy = "sandbox";
-        request.ResponseHeaders.ContentType = "text/plain";
-        request.ResponseHeaders.ContentLength = entry.ValueLength;
+        request.SetHeader(HeaderNames.SecurityPolicy, "sandbox");
+        request.SetHeader(HeaderNames.ContentType, "text/plain");
+        request.Answer.ContentLength = entry.ValueLength;
         request.StartStream(200);
         while (value.Left > 0)
         {

@@ -1,49 +1,45 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Abstractions;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
-using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Core.Acl;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Watches;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Pipeline;
 
-/// <summary>Takes requests from Kestrel to their handlers, in the order of processing that clients see (http-core 1.2). Thread-safe.</summary>
-internal sealed class ApiApplication(ApiServices services, RouteTable routes) : IHttpApplication<ApiRequest>
+/// <summary>Takes requests to their handlers, in the order of processing that clients see (http-core 1.2). Thread-safe.</summary>
+internal sealed class ApiApplication(ApiServices services, RouteTable routes)
 {
     private const string UiDisabledText =
         "Consul Agent: UI disabled. To enable, set ui_config.enabled=true in the agent configuration and restart.";
     private const string NotAnEndpointText = "Invalid URL path: not a recognized HTTP API endpoint\n";
     private const string NotTheApiText = "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n";
 
+    /// <summary>A stored value is never loaded as a script of this origin (ui 1.6).</summary>
+    private static readonly Header s_noSniffing = new("X-Content-Type-Options", "nosniff");
+    private static readonly PreparedHeaders s_least = new(s_noSniffing);
+
     private readonly HttpOptions _options = services.Options;
+    private readonly PreparedHeaders _configured = new([s_noSniffing, .. ConfiguredOf(services.Options)]);
+    private readonly PreparedHeaders _conventions =
+        new([s_noSniffing, .. ConfiguredOf(services.Options), .. ConventionsOf(services.Options)]);
 
-    public ApiRequest CreateContext(IFeatureCollection contextFeatures)
-    {
-        ApiRequest request;
-        if (contextFeatures is IHostContextContainer<ApiRequest> container)
-            request = container.HostContext ??= new ApiRequest(services, contextFeatures.Get<RunningRequests>());
-        else
-            request = new ApiRequest(services, null);
-        request.Begin(contextFeatures);
-        return request;
-    }
+    public ApiServices Services => services;
 
-    public void DisposeContext(ApiRequest context, Exception? exception) => context.End();
+    /// <summary>Answers a request that has begun.</summary>
+    /// <exception cref="BadMessageException">Its body is malformed.</exception>
+    /// <exception cref="Exception">The answer has started, and cannot be completed.</exception>
+    public Task ServeAsync(ApiRequest request) => services.Tracer is { } tracer && RequestTraces.Begin(tracer, request) is { } span
+        ? RequestTraces.RunAsync(request, span, ServeUntracedAsync)
+        : ServeUntracedAsync(request);
 
-    public Task ProcessRequestAsync(ApiRequest context) =>
-        services.Tracer is { } tracer && RequestTraces.Begin(tracer, context) is { } span ? RequestTraces.RunAsync(context, span, ServeAsync) : ServeAsync(context);
-
-    private Task ServeAsync(ApiRequest context) => services.Audit is { } audit ? AuditAsync(context, audit) : AnswerAsync(context);
+    private Task ServeUntracedAsync(ApiRequest request) => services.Audit is { } audit ? AuditAsync(request, audit) : AnswerAsync(request);
 
     private async Task AuditAsync(ApiRequest request, AuditLog audit)
     {
@@ -84,38 +80,41 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         {
             // The client has disconnected, so there is no answer.
         }
-        catch (Exception fault) when (!request.HasResponseStarted && fault is not StreamNeededException)
+        catch (Exception fault) when (!request.HasResponseStarted && fault is not (StreamNeededException or BadMessageException))
         {
             await AnswerFaultAsync(request, fault).ConfigureAwait(false);
+        }
+        catch (Exception fault) when (request.HasResponseStarted && !request.IsForwarded)
+        {
+            request.LogError(500, fault.Message, fault);
+            throw;
         }
     }
 
     private static ValueTask AnswerFaultAsync(ApiRequest request, Exception fault)
     {
-        if (fault is ConnectionResetException or BadHttpRequestException)
-            return ValueTask.FromException(fault);
         if (fault is PermissionDeniedException denied)
             return request.Services.Budgets.Denials.AnswerAsync(request, denied);
         int status = fault switch
         {
-            OverloadedException or TooManyWaitersException or CallRateException => StatusCodes.Status429TooManyRequests,
-            CommandTooLongException => StatusCodes.Status413PayloadTooLarge,
-            _ => StatusCodes.Status500InternalServerError,
+            OverloadedException or TooManyWaitersException or CallRateException => 429,
+            CommandTooLongException => 413,
+            _ => 500,
         };
         return request.RespondErrorAsync(status, fault.Message, fault);
     }
 
     private ValueTask DispatchAsync(ApiRequest request)
     {
-        // A stored value is never loaded as a script of this origin (ui 1.6).
-        request.ResponseHeaders.XContentTypeOptions = "nosniff";
+        request.Answer.Set(s_least);
         // Web pages cannot send requests to a Unix socket, so it needs no check.
-        if (_options.AllowedHosts.Count > 0 && request.RemoteAddress is not null && !HostRules.IsAllowed(_options.AllowedHosts, request.Header("Host"), request.Header("Origin")))
-            return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Host or Origin is not one of http_config.allowed_hosts");
+        if (_options.AllowedHosts.Count > 0 && request.RemoteAddress is not null
+            && !HostRules.IsAllowed(_options.AllowedHosts, request.Host, request.Header("Origin")))
+            return request.RespondErrorAsync(403, "Host or Origin is not one of http_config.allowed_hosts");
         ReadOnlySpan<char> path = request.EncodedPath;
         PathRules.Verdict verdict = PathRules.Judge(path);
         if (verdict == PathRules.Verdict.Malformed || (verdict == PathRules.Verdict.Unprintable && !_options.AllowUnprintablePath))
-            return request.RespondStatusAsync(StatusCodes.Status400BadRequest);
+            return request.RespondStatusAsync(400);
         if (PathRules.NeedsCleaning(path))
             return path is "*" ? request.RespondEmptyAsync() : RedirectAsync(request, PathRules.Clean(path));
         RouteMatch match = routes.Find(path);
@@ -142,31 +141,42 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
     /// <summary>Steps 4 to 10 of the order of processing (http-core 1.2).</summary>
     private ValueTask EnterAsync(ApiRequest request, PathRoutes path)
     {
-        SetConventionHeaders(request);
+        request.Answer.Set(_conventions);
         if (!request.TryParseQuery())
         {
             HttpLog.BadQuery(services.Log, request.Method, request.LoggedPath);
-            return request.RespondStatusAsync(StatusCodes.Status500InternalServerError);
+            return request.RespondStatusAsync(500);
         }
         if (_options.BlockEndpoints.Count > 0 && IsBlocked(request.Path))
-            return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Endpoint is blocked by agent configuration");
+            return request.RespondErrorAsync(403, "Endpoint is blocked by agent configuration");
         string method = request.Method;
         if (path.Find(method) is not { } route)
         {
-            request.ResponseHeaders.Allow = path.Allow;
-            return method == HttpMethods.Options
+            request.SetHeader("Allow", path.Allow);
+            return method == "OPTIONS"
                 ? request.RespondEmptyAsync()
-                : request.RespondErrorAsync(StatusCodes.Status405MethodNotAllowed, $"method {method} not allowed");
+                : request.RespondErrorAsync(405, $"method {method} not allowed");
         }
         request.Trace?.SetRoute(route);
         if (_options.AllowWriteFrom.Count > 0 && !MayWrite(request))
-            return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Access is restricted");
+            return request.RespondErrorAsync(403, "Access is restricted");
         if (IsCrossSiteWrite(request))
-            return request.RespondErrorAsync(StatusCodes.Status403Forbidden, "Cross-site request refused");
-        if (method == HttpMethods.Get && request.ContentLength > 0)
+            return request.RespondErrorAsync(403, "Cross-site request refused");
+        if (method == "GET" && request.ContentLength > 0)
             HttpLog.BodyIgnored(services.Log, request.LoggedPath);
-        return services.Meters is { WantsRequests: true } meters ? MeasureAsync(request, route, meters) : route.AnswerAsync(request);
+        return EventLoop.Current is null || route.Rules.IsQuick?.Invoke(request) == true
+            ? RunAsync(request, route)
+            : RunOnPoolAsync(request, route);
     }
+
+    private async ValueTask RunOnPoolAsync(ApiRequest request, Route route)
+    {
+        await Task.Yield();
+        await RunAsync(request, route).ConfigureAwait(false);
+    }
+
+    private ValueTask RunAsync(ApiRequest request, Route route) =>
+        services.Meters is { WantsRequests: true } meters ? MeasureAsync(request, route, meters) : route.AnswerAsync(request);
 
     private static ValueTask MeasureAsync(ApiRequest request, Route route, HttpMeters meters)
     {
@@ -190,22 +200,18 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         }
     }
 
-    private void SetConventionHeaders(ApiRequest request)
+    private static IEnumerable<Header> ConfiguredOf(HttpOptions options)
     {
-        IHeaderDictionary headers = request.ResponseHeaders;
-        SetConfiguredHeaders(request);
-        if (_options.TranslateWanAddresses)
-            headers[HeaderNames.TranslateAddresses] = "true";
-        headers[HeaderNames.DefaultAclPolicy] = _options.DefaultAclPolicy;
-        headers.Vary = "Accept-Encoding";
+        foreach ((string name, string value) in options.ResponseHeaders)
+            yield return new Header(name, value);
     }
 
-    private void SetConfiguredHeaders(ApiRequest request)
+    private static IEnumerable<Header> ConventionsOf(HttpOptions options)
     {
-        if (_options.ResponseHeaders.Count == 0)
-            return;
-        foreach (KeyValuePair<string, string> header in _options.ResponseHeaders)
-            request.ResponseHeaders[header.Key] = header.Value;
+        if (options.TranslateWanAddresses)
+            yield return new Header(HeaderNames.TranslateAddresses, "true");
+        yield return new Header(HeaderNames.DefaultAclPolicy, options.DefaultAclPolicy);
+        yield return new Header("Vary", "Accept-Encoding");
     }
 
     private bool IsBlocked(string path)
@@ -223,11 +229,11 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
     /// </summary>
     private static bool IsCrossSiteWrite(ApiRequest request) =>
         request.Method is not ("GET" or "HEAD" or "OPTIONS") && request.Header("Sec-Fetch-Site") is ("cross-site" or "same-site") && request.Header(HeaderNames.Token).Length == 0
-        && request.ResponseHeaders.AccessControlAllowOrigin.Count == 0;
+        && request.Answer.First("Access-Control-Allow-Origin") is null;
 
     private bool MayWrite(ApiRequest request)
     {
-        if (HttpMethods.IsGet(request.Method) || request.Method is "HEAD" or "OPTIONS")
+        if (request.Method is "GET" or "HEAD" or "OPTIONS")
             return true;
         if (request.RemoteAddress is not { } address)
             return false;
@@ -247,25 +253,26 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes) : 
         string path = request.Path;
         if (MissingFeatures.Find(path, request.Options) is { } missing)
         {
-            SetConventionHeaders(request);
+            request.Answer.Set(_conventions);
             return request.RefuseAsync(missing);
         }
 
-        SetConfiguredHeaders(request);
+        request.Answer.Set(_configured);
         if (path != "/")
-            return request.RespondTextAsync(StatusCodes.Status404NotFound, path.Contains("/v1/", StringComparison.Ordinal) ? NotAnEndpointText : NotTheApiText);
-        return _options.UiEnabled ? RedirectAsync(request, _options.UiPath, withQuery: false) : request.RespondTextAsync(StatusCodes.Status200OK, UiDisabledText);
+            return request.RespondTextAsync(404, path.Contains("/v1/", StringComparison.Ordinal) ? NotAnEndpointText : NotTheApiText);
+        return _options.UiEnabled ? RedirectAsync(request, _options.UiPath, withQuery: false)
+            : request.RespondTextAsync(200, UiDisabledText);
     }
 
     /// <summary>Answers 301, for GET with the HTML body of Go's server.</summary>
     private static ValueTask RedirectAsync(ApiRequest request, string path, bool withQuery = true)
     {
-        string location = withQuery ? string.Concat(path, request.RawTarget.AsSpan(request.PathLength)) : path;
-        request.ResponseHeaders.Location = location;
+        string location = withQuery ? string.Concat(path, request.TargetChars[request.PathLength..]) : path;
+        request.SetHeader("Location", location);
         if (request.Method is not ("GET" or "HEAD"))
-            return request.RespondStatusAsync(StatusCodes.Status301MovedPermanently);
+            return request.RespondStatusAsync(301);
         string body = $"<a href=\"{EscapeHtml(location)}\">Moved Permanently</a>.\n\n";
-        return request.SendAsync(StatusCodes.Status301MovedPermanently, ContentTypes.Html, Encoding.UTF8.GetBytes(body));
+        return request.SendAsync(301, ContentTypes.Html, Encoding.UTF8.GetBytes(body));
     }
 
     private static string EscapeHtml(string text) => text

@@ -82,13 +82,12 @@ internal static class CommonParameters
     private static bool TryReadCacheControl(ApiRequest request, ref QueryOptions options, out Refusal refusal)
     {
         refusal = default;
-        var values = request.RequestHeaders.CacheControl;
-        if (values.Count == 0)
+        if (request.RequestHeaders.First("Cache-Control") is not { } header)
             return true;
         (long? maxAge, long? ifError, bool mustRevalidate) = (null, null, false);
-        foreach (Range part in (values[0] ?? "").AsSpan().Split(','))
+        foreach (Range part in header.AsSpan().Split(','))
         {
-            ReadOnlySpan<char> directive = values[0].AsSpan(part).Trim();
+            ReadOnlySpan<char> directive = header.AsSpan(part).Trim();
             if (!TryReadSeconds(directive, "max-age=", ref maxAge) || !TryReadSeconds(directive, "stale-if-error=", ref ifError))
                 return Refuse("Invalid Cache-Control header.", out refusal);
             mustRevalidate |= directive.Equals("must-revalidate", StringComparison.OrdinalIgnoreCase);

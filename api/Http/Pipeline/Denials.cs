@@ -42,7 +42,7 @@ internal sealed class Denials
         bool isLogged = _pace.MayWrite(kind, Environment.TickCount64, out long leftOut);
         bool isShown = missing is not null && caller.Authorizer.AclRead;
         string reason = missing is { } right && (isLogged || isShown) ? caller.Authorizer.Explain(right).ToString() : "";
-        if (isShown && !request.ResponseHeaders.ContainsKey(HeaderNames.DeniedBy))
+        if (isShown && request.Answer.First(HeaderNames.DeniedBy) is null)
             request.SetHeader(HeaderNames.DeniedBy, reason);
         if (isLogged && missing is not null)
             request.LogDenial(text, reason + LogPace.More(leftOut));

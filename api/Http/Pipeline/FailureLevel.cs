@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
@@ -21,8 +20,8 @@ internal static class FailureLevel
     /// <param name="cause">The exception that ended the handler; null if the handler refused the request itself.</param>
     public static LogLevel Of(int status, Exception? cause) => status switch
     {
-        StatusCodes.Status429TooManyRequests => LogLevel.Warning,
-        < StatusCodes.Status500InternalServerError => LogLevel.Information,
+        429 => LogLevel.Warning,
+        < 500 => LogLevel.Information,
         _ => cause is null || IsExpected(cause) ? LogLevel.Warning : LogLevel.Error,
     };
 

@@ -60,6 +60,9 @@ internal static partial class HttpLog
     [LoggerMessage(1012, LogLevel.Warning, "Refused a malformed request: from={Client} status={Status} error={Error}")]
     public static partial void MalformedRequest(ILogger logger, string client, int status, string error);
 
+    [LoggerMessage(1040, LogLevel.Error, "A connection has failed: from={Client}")]
+    public static partial void ConnectionFailed(ILogger logger, string client, Exception error);
+
     [LoggerMessage(1006, LogLevel.Information, "Started HTTP server: address={Address}")]
     public static partial void Listening(ILogger logger, string address);
 }

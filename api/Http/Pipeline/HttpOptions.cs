@@ -58,6 +58,9 @@ public sealed record HttpOptions
     /// <summary><c>http_config.max_header_bytes</c>: request line and headers together.</summary>
     public int MaxHeaderBytes { get; init; } = 1 << 20;
 
+    /// <summary><c>http_config.use_event_loops</c>: false for the sockets of the runtime also on Linux.</summary>
+    public bool UseEventLoops { get; init; } = true;
+
     /// <summary><c>disable_http_unprintable_char_filter</c>.</summary>
     public bool AllowUnprintablePath { get; init; }
 

@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Http;
-
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>
@@ -7,8 +5,8 @@ namespace Praetor.Api.Http.Pipeline;
 /// </summary>
 internal static class MissingFeatures
 {
-    private static readonly Refusal s_accessControl = new(StatusCodes.Status401Unauthorized, "ACL support disabled");
-    private static readonly Refusal s_disabledMesh = new(StatusCodes.Status500InternalServerError, "Connect must be enabled in order to use this endpoint");
+    private static readonly Refusal s_accessControl = new(401, "ACL support disabled");
+    private static readonly Refusal s_disabledMesh = new(500, "Connect must be enabled in order to use this endpoint");
 
     private static readonly (string Path, Refusal Refusal)[] s_endpoints =
     [

@@ -1,8 +1,8 @@
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>
-/// Limits the output buffers for long answers. Kestrel never returns its buffers to the operating system. Without a limit, a thousand blocking queries that
-/// end together would occupy the memory of a thousand answers forever. Thread-safe, lock-free.
+/// Limits the copies of long answers that HTTP/2 and forwarded streams need. Without a limit, a thousand blocking queries that end
+/// together would occupy the memory of a thousand answers. Thread-safe, lock-free.
 /// </summary>
 internal sealed class OutputBudget(long limitBytes)
 {

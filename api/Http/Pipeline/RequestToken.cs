@@ -29,7 +29,7 @@ internal static class RequestToken
     public static void AddDefault(ApiRequest request)
     {
         if (Of(request).Length == 0 && request.Services.DefaultToken() is { Length: > 0 } token)
-            request.RequestHeaders[HeaderNames.Token] = token;
+            request.RequestHeaders.Set(HeaderNames.Token, token);
     }
 
     /// <summary>Removes the token before the request goes to a place where it is not valid.</summary>

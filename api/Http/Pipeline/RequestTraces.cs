@@ -8,8 +8,7 @@ internal static class RequestTraces
     /// <summary>Begins the span of a request; null if it is not traced.</summary>
     public static TraceSpan? Begin(Tracer tracer, ApiRequest request)
     {
-        // A repeated header is invalid.
-        string? parent = request.RequestHeaders.TraceParent is [var only] ? only : null;
+        string? parent = OnlyParent(request);
         // The background reads of agents start no traces.
         if (parent is null && request.IsOfAgent)
             return null;
@@ -50,7 +49,11 @@ internal static class RequestTraces
         if (request.Services.Tracer is null)
             return null;
         TraceSpan? span = request.Trace?.Child(isForeign ? "forward to datacenter" : "forward to server", SpanKind.Client);
-        request.RequestHeaders.TraceParent = span is null ? TraceParent.NotSampled : TraceParent.Of(span);
+        request.RequestHeaders.Set(HeaderNames.TraceParent, span is null ? TraceParent.NotSampled : TraceParent.Of(span));
         return span;
     }
+
+    /// <summary>A repeated header is invalid.</summary>
+    private static string? OnlyParent(ApiRequest request) =>
+        request.RequestHeaders.Find(HeaderNames.TraceParent, "\n") is { } all && !all.Contains('\n') ? all : null;
 }

@@ -82,6 +82,12 @@ public sealed record RouteRules
     /// <summary>The parameter without which a request renews no lease. Optional.</summary>
     public string? LeaseParameter { get; init; }
 
+    /// <summary>
+    /// True for a request whose handler may begin on an event loop. It must leave the loop before long work (Connections/README.md). Null
+    /// for a route that always runs on the thread pool.
+    /// </summary>
+    public Func<ApiRequest, bool>? IsQuick { get; init; }
+
     /// <summary>Returns the same rules for requests that do not wait behind a flood of their client.</summary>
     public RouteRules Urgent() => this with { Lane = Lane.Urgent };
 
@@ -89,7 +95,14 @@ public sealed record RouteRules
     public RouteRules Leasing(string? parameter = null) => this with { Lane = Lane.Lease, LeaseParameter = parameter };
 
     /// <summary>Returns the rules of a client agent, which leaves all checks to the answering server.</summary>
-    public RouteRules Forwarded() => Public with { Lane = Lane, LeaseParameter = LeaseParameter, IsLimited = IsLimited, IsCheckedByServer = !IsPublic };
+    public RouteRules Forwarded() => Public with
+    {
+        Lane = Lane,
+        LeaseParameter = LeaseParameter,
+        IsLimited = IsLimited,
+        IsCheckedByServer = !IsPublic,
+        IsQuick = IsQuick,
+    };
 
     /// <summary>Returns the same rules for something that the primary datacenter owns.</summary>
     public RouteRules OfPrimary() => this with { IsOfPrimary = true, HasDatacenter = false };

@@ -5,7 +5,7 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Pipeline;
 
-/// <summary>Answers one request. Runs on the thread pool; must not block.</summary>
+/// <summary>Answers one request. Runs on the thread pool unless its rules say otherwise; must not block.</summary>
 public delegate ValueTask ApiHandler(ApiRequest request);
 
 /// <summary>A route: methods of a path, with their handler and rules. Immutable.</summary>

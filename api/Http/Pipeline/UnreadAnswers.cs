@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Praetor.Api.Http.Connections;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Fairness;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
@@ -96,6 +97,15 @@ internal static class BlockingQueryRunner
     private static ValueTask SendAsync(ApiRequest request, BlockingQuery query, QueryOptions options, StateRoot root, long index)
     {
         using WorkTimer work = request.Bill.Measure();
+        if (EventLoop.Current is not null)
+        {
+            return RenderedAnswer.ReadyOf(query, root, request) is { } ready
+                ? SendAsync(request, query, options, root, index, ready, isShared: true, isReused: true)
+                : request.OnPoolAsync(
+                    static (request, read) => SendAsync(request, read.query, read.options, read.root, read.index),
+                    (query, options, root, index));
+        }
+
         try
         {
             RenderedAnswer answer = RenderedAnswer.Of(query, root, request, out bool isShared, out bool isReused);
@@ -130,7 +140,7 @@ internal static class BlockingQueryRunner
             return request.RespondErrorAsync(answer.Outcome.Status, text);
         if (answer.Outcome.Status != 200)
             return request.RespondStatusAsync(answer.Outcome.Status);
-        return isShared && answer.Body.Length >= GzipEncoding.MinBodyBytes && request.AcceptsGzip
+        return isShared && answer.IsSentCompressed(request)
             ? request.SendCompressedAsync(200, ContentTypes.Json, answer.Compressed())
             : request.SendAsync(200, ContentTypes.Json, answer.Body);
     }

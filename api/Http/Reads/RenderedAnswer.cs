@@ -12,6 +12,7 @@ internal sealed class RenderedAnswer
     private readonly Lock _gate = new();
     private ReadOnlyMemory<byte> _compressed;
     private volatile bool _isRendered;
+    private volatile bool _isCompressed;
     private bool _isCostly;
 
     /// <summary>Result of the read.</summary>
@@ -49,6 +50,16 @@ internal sealed class RenderedAnswer
         return shared;
     }
 
+    /// <summary>Returns the shared answer if no work is left to send it to this request; otherwise null.</summary>
+    public static RenderedAnswer? ReadyOf(BlockingQuery query, StateRoot root, ApiRequest request) =>
+        query.Shared(root)?.Find<RenderedAnswer>(FormKey(query.ShareKey, request)) is { _isRendered: true } kept
+        && (kept._isCompressed || !kept.IsSentCompressed(request))
+            ? kept
+            : null;
+
+    /// <summary>True if a shared answer goes to this request as <see cref="Compressed"/>.</summary>
+    public bool IsSentCompressed(ApiRequest request) => Body.Length >= GzipEncoding.MinBodyBytes && request.AcceptsGzip;
+
     /// <summary>Renders an answer that is not shared, in the buffer of the request.</summary>
     public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
     {
@@ -69,13 +80,16 @@ internal sealed class RenderedAnswer
     /// <summary>Returns the compressed body. For shared answers only.</summary>
     public ReadOnlyMemory<byte> Compressed()
     {
+        if (_isCompressed)
+            return _compressed;
         lock (_gate)
         {
-            if (_compressed.IsEmpty)
+            if (!_isCompressed)
             {
                 using var buffer = new PooledBuffer();
                 GzipEncoding.Compress(Body.Span, buffer);
                 _compressed = SharedBytes.Of(buffer.Span.ToArray());
+                _isCompressed = true;
             }
             return _compressed;
         }

@@ -93,9 +93,9 @@ public sealed class StreamedJson : IDisposable
         if (_request.AcceptsGzip)
         {
             _gzip = GzipEncoding.Over(_compressed);
-            _request.ResponseHeaders.ContentEncoding = "gzip";
+            _request.SetHeader(HeaderNames.ContentEncoding, "gzip");
         }
-        _request.ResponseHeaders.ContentType = ContentTypes.Json;
+        _request.SetHeader(HeaderNames.ContentType, ContentTypes.Json);
         _request.StartResponse();
     }
 }

@@ -1,9 +1,11 @@
 using System.IO.Pipelines;
 using System.Net.Http.Headers;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Ui;
 
@@ -41,8 +43,8 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
         AllowAutoRedirect = false,
         UseCookies = false,
         AutomaticDecompression = System.Net.DecompressionMethods.None,
-        RequestHeaderEncodingSelector = static (name, _) => HeaderText.Bytes(name),
-        ResponseHeaderEncodingSelector = static (name, _) => HeaderText.Bytes(name),
+        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
     });
 
     /// <summary>Adds the route.</summary>
@@ -114,12 +116,14 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
 
         using (answer)
         {
+            var passed = new HeaderList();
             foreach ((string name, IEnumerable<string> values) in answer.Headers.Concat(answer.Content.Headers))
             {
                 if (!s_notPassedOn.Contains(name) || name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase))
-                    request.ResponseHeaders[name] = values.Select(HeaderText.Passed).ToArray();
+                    values.ToList().ForEach(value => passed.Add(name, value));
             }
 
+            request.Answer.Take(passed);
             var body = PipeReader.Create(await answer.Content.ReadAsStreamAsync(request.Aborted).ConfigureAwait(false));
             await request.StreamAsync(body, (int)answer.StatusCode).ConfigureAwait(false);
             await body.CompleteAsync().ConfigureAwait(false);
@@ -128,11 +132,12 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
 
     private static void CopyHeaders(ApiRequest request, HttpRequestHeaders to)
     {
-        foreach ((string name, Microsoft.Extensions.Primitives.StringValues values) in request.RequestHeaders)
+        foreach ((string name, string value) in request.RequestHeaders.All)
         {
-            bool isToken = name.Equals("Authorization", StringComparison.OrdinalIgnoreCase) && values.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
+            bool isToken = name.Equals("Authorization", StringComparison.OrdinalIgnoreCase)
+                && value.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
             if (!isToken && !s_notPassedOn.Contains(name))
-                to.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
+                to.TryAddWithoutValidation(name, value);
         }
     }
 }

@@ -66,7 +66,7 @@ internal sealed class KeyWrites(ForwardedAsk ask)
     private static ReadOnlyMemory<byte> Encode(ApiRequest request, Call call)
     {
         var headers = ForwardedCodec.HeadersOf(call.Start.View.Token);
-        headers[WatchEndpoints.LastEventId] = string.Create(CultureInfo.InvariantCulture, $"{call.Start.After}-{call.Through}");
+        headers.Set(WatchEndpoints.LastEventId, string.Create(CultureInfo.InvariantCulture, $"{call.Start.After}-{call.Through}"));
         (string type, string name) = request.Query.Get("type") == "key" ? ("key", "key") : ("keyprefix", "prefix");
         string target = $"{WatchEndpoints.Path}?type={type}&{name}={Uri.EscapeDataString(request.Query.Get(name))}";
         var encoded = new ArrayBufferWriter<byte>(512);

@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Globalization;
-using Microsoft.Extensions.Primitives;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Watch;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Views;
 
@@ -48,7 +48,7 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
         ApiRequest request = events.Request;
         // The client's stream has its own compression.
         request.RequestHeaders.Remove("Accept-Encoding");
-        request.RequestHeaders[WatchEndpoints.LastEventId] = IsResync ? null : Last?.ToString(CultureInfo.InvariantCulture);
+        request.RequestHeaders.Set(WatchEndpoints.LastEventId, IsResync ? null : Last?.ToString(CultureInfo.InvariantCulture));
         request.RemoveParameter("index");
         if (request.HasResponseStarted)
         {
@@ -74,7 +74,7 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
     }
 
     /// <summary>A refusal ends a stream that has begun. The client's next connection gets it.</summary>
-    public ValueTask TakeHeadAsync(int status, IDictionary<string, StringValues> headers)
+    public ValueTask TakeHeadAsync(int status, HeaderList headers)
     {
         if (events.Request.HasResponseStarted)
             return status == 200 ? ValueTask.CompletedTask : throw Stop();

@@ -19,12 +19,23 @@ internal sealed record ViewRoute(Func<ApiRequest, ViewTopic?> TopicOf, string[] 
     {
         for (int i = 0; i < request.Query.Count; i++)
         {
-            string name = request.Query.At(i).Key;
-            if (!s_common.Contains(name) && !Parameters.Contains(name))
+            ReadOnlySpan<char> name = request.Query.NameAt(i);
+            if (!Has(s_common, name) && !Has(Parameters, name))
                 return null;
         }
 
         return TopicOf(request);
+    }
+
+    private static bool Has(string[] names, ReadOnlySpan<char> name)
+    {
+        foreach (string known in names)
+        {
+            if (name.SequenceEqual(known))
+                return true;
+        }
+
+        return false;
     }
 }
 

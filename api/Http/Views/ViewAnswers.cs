@@ -55,7 +55,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
                     (request.State, request.Caller, request.Rules) = (state, state.Rights.Caller, route.Rules);
                     request.SetHeader(HeaderNames.DefaultAclPolicy, state.Rights.AllowsByDefault ? "allow" : "deny");
                     if (elsewhere.Length > 0)
-                        ForeignAnswer.ForbidScripts(request.ResponseHeaders);
+                        ForeignAnswer.ForbidScripts(request.Answer);
                     await route.Handler(request).ConfigureAwait(false);
                     views.CountHit();
                     return;
@@ -65,7 +65,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
             {
                 (request.Caller, request.Rules) = (Caller.Unrestricted, forwarded);
                 if (elsewhere.Length > 0)
-                    request.ResponseHeaders.ContentSecurityPolicy = default;
+                    request.Answer.ToList().Remove(HeaderNames.SecurityPolicy);
             }
             finally
             {

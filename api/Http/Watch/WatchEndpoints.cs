@@ -25,7 +25,7 @@ public static class WatchEndpoints
 
     /// <summary>Maps the route.</summary>
     public static void Map(RouteTable routes) => routes.Map("GET", Path,
-        static request => request.BodyWriter is CollectedBody ? SendWritesAsync(request) : AnswerAsync(request),
+        static request => request.IsCall ? SendWritesAsync(request) : AnswerAsync(request),
         RouteRules.State, isStream: true);
 
     private static async ValueTask AnswerAsync(ApiRequest request)

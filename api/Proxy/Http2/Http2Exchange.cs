@@ -12,9 +12,8 @@ namespace Praetor.Api.Proxy.Http2;
 /// <summary>Serves one stream of a client's HTTP/2 connection.</summary>
 internal sealed class Http2Exchange(Connection connection, IFeatureCollection features, Watchdog watchdog) : Exchange(connection, new RequestHead { IsHttp2 = true }, watchdog)
 {
-    public static async Task RunAsync(IFeatureCollection features)
+    public static async Task RunAsync(Connection connection, IFeatureCollection features)
     {
-        Connection connection = features.GetRequiredFeature<Connection>();
         IHttpRequestLifetimeFeature lifetime = features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
         using var watchdog = new Watchdog(connection.Services.Time, ProxyLimits.Head);
         using CancellationTokenRegistration gone = lifetime.RequestAborted.UnsafeRegister(static state => ((Watchdog)state!).Expire(Expiry.Gone), watchdog);

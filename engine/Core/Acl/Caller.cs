@@ -20,6 +20,9 @@ public sealed record Caller(string AccessorId, Authorizer Authorizer)
     /// <summary>The caller of a request with an unknown token. It has no rights.</summary>
     public static Caller Unknown { get; } = new("", new Authorizer([], allowsByDefault: false));
 
+    /// <summary>The caller of a request whose token was not looked at yet. It has no rights.</summary>
+    public static Caller None { get; } = new("", Unknown.Authorizer);
+
     /// <summary>Returns the caller of requests without a token, if the anonymous token has no policies.</summary>
     /// <param name="allowsByDefault">True if rights without a rule are granted.</param>
     public static Caller Anonymous(bool allowsByDefault) => new(AclBuiltIn.AnonymousAccessor, new Authorizer([], allowsByDefault));

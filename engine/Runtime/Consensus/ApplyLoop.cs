@@ -264,6 +264,7 @@ internal sealed class ApplyLoop : LoopThread
         _appliedAt = begun;
         _state.Apply(_batch.AsSpan(0, count), _results.AsSpan(0, count), _changes, Meters is { WantsApplied: true } ? _onCommand : null);
         Meters?.AppliedTogether(count, ServerMeters.Since(begun));
+        using EventLoop.Batch wakes = EventLoop.BeginBatch();
         Publish();
         Traces?.Applied(_root.Index, count, begun);
         long bytes = 0;
@@ -282,6 +283,8 @@ internal sealed class ApplyLoop : LoopThread
 
         // The proposers own their proposals again from here on.
         ResultDispatcher.Queue(_owners.AsSpan(0, count), _results.AsSpan(0, count));
+        // Clients need not wait for what follows.
+        wakes.Dispose();
         long lastTerm = _batch[count - 1].Term;
         Array.Clear(_batch, 0, count);
         Array.Clear(_owners, 0, count);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Runtime.Tracing;
 
@@ -13,6 +14,8 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
     private const int MaxPooled = 4096;
 
     private ManualResetValueTaskSourceCore<CommandResult> _result = new() { RunContinuationsAsynchronously = true };
+    private EventLoop? _loop;
+    private CommandResult _posted;
 
     /// <summary>The command. It belongs to the proposer, who must keep it until the proposal ends.</summary>
     public CommandBuffer Command { get; private set; } = null!;
@@ -29,13 +32,24 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
             proposal = new Proposal();
         proposal.Command = command;
         proposal.Trace = trace;
+        proposal._loop = EventLoop.Current;
         proposal.RentedAt = Stopwatch.GetTimestamp();
         return proposal;
     }
 
     public ValueTask<CommandResult> Task => new(this, _result.Version);
 
-    /// <summary>Completes the proposal and runs the proposer's continuation within this call. Call only on a pool thread.</summary>
+    /// <summary>Completes the proposal on the event loop that made it. False if none did.</summary>
+    public bool TryCompleteOnLoop(CommandResult result)
+    {
+        if (_loop is not { } loop)
+            return false;
+        _posted = result;
+        loop.Post(static state => ((Proposal)state!).CompleteHere(((Proposal)state)._posted), this);
+        return true;
+    }
+
+    /// <summary>Completes the proposal and runs the proposer's continuation within this call. Call it on the pool or its loop.</summary>
     public void CompleteHere(CommandResult result)
     {
         Trace?.Dispose();
@@ -61,6 +75,7 @@ internal sealed class Proposal : IValueTaskSource<CommandResult>
         finally
         {
             _result.Reset();
+            _posted = default;
             if (s_pool.Count < MaxPooled)
                 s_pool.Enqueue(this);
         }

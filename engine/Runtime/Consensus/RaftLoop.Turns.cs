@@ -1,11 +1,12 @@
 using System.Runtime.ExceptionServices;
+using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Consensus;
 
 /// <summary>
 /// Decides which thread runs the next turn of the Raft core. Normally this is the Raft thread. On a server without followers, the thread
 /// that adds a proposal or completes a disk write may run the turn itself, which saves waking the Raft thread. With followers this gains
-/// nothing (bench/README.md), and the turn may have to read old entries from disk.
+/// nothing (bench/README.md), and the turn may have to read old entries from disk. An event loop never runs a turn.
 /// </summary>
 internal sealed partial class RaftLoop
 {
@@ -53,7 +54,7 @@ internal sealed partial class RaftLoop
             // A running turn checks the inbox when it ends. Without work, another turn has already taken the item.
             if (_isTurning || !HasWork)
                 return;
-            isMine = _isAlone && TryBeginTurn();
+            isMine = _isAlone && EventLoop.Current is null && TryBeginTurn();
         }
 
         if (!isMine || TurnHere())

@@ -77,15 +77,21 @@ internal sealed partial class RaftLoop : LoopThread
     /// <summary>Queues a proposal; false if the server is stopping or the queue is full.</summary>
     public bool TryPropose(Proposal proposal, out bool overloaded)
     {
+        bool isFirst;
         lock (Gate)
         {
             overloaded = _incoming.Count >= MaxQueuedProposals;
             if (Stopping || overloaded)
                 return false;
             _incoming.Add(proposal);
+            isFirst = _incoming.Count == 1;
         }
 
-        TakeTurn();
+        // An event loop first takes the proposals of all its ready connections. Later ones go with the first.
+        if (EventLoop.Current is not { } loop)
+            TakeTurn();
+        else if (isFirst)
+            loop.Post(static self => ((RaftLoop)self!).TakeTurn(), this);
         return true;
     }
 

@@ -22,7 +22,7 @@ internal sealed class ResultDispatcher : IThreadPoolWorkItem
     private readonly CommandResult[] _results = new CommandResult[Most];
     private int _count;
 
-    /// <summary>Delivers a result to each proposal that has an owner, on pool threads.</summary>
+    /// <summary>Delivers a result to each proposal that has an owner: on its event loop, or on pool threads.</summary>
     public static void Queue(ReadOnlySpan<Proposal?> owners, ReadOnlySpan<CommandResult> results)
     {
         // One item per processor, if each has enough results.
@@ -30,7 +30,7 @@ internal sealed class ResultDispatcher : IThreadPoolWorkItem
         ResultDispatcher? filling = null;
         for (int i = 0; i < owners.Length; i++)
         {
-            if (owners[i] is not { } owner)
+            if (owners[i] is not { } owner || owner.TryCompleteOnLoop(results[i]))
                 continue;
             filling ??= s_pool.TryDequeue(out ResultDispatcher? kept) ? kept : new ResultDispatcher();
             filling._proposals[filling._count] = owner;

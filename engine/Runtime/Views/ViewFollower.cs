@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -264,7 +265,8 @@ public sealed class ViewFollower : IDisposable
         calls?.ForEach(Send);
         if (hasMoved)
             _progress.Raise();
-        changed?.ForEach(Wake);
+        using (EventLoop.BeginBatch())
+            changed?.ForEach(Wake);
     }
 
     private void ForgetIfEnded(View view)

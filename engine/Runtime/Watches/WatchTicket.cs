@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Praetor.Core.Ports;
 using Praetor.Core.State;
 
 namespace Praetor.Runtime.Watches;
@@ -12,8 +13,10 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
     private readonly Lock _gate = new();
     private readonly WatchHub _hub;
     private readonly WatchTicket? _wakes;
-    private ManualResetValueTaskSourceCore<WakeReason> _wait = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<WakeReason> _wait;
     private CancellationTokenRegistration _cancellation;
+    private EventLoop? _loop;
+    private WakeReason _reason;
     private bool _waiting;
     private WakeReason? _kept;
 
@@ -35,7 +38,8 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
 
     /// <summary>
     /// Completes when the topic has changed since the registration, or since the last wait that reported a change. Also completes after
-    /// <paramref name="timeout"/>, or throws <see cref="OperationCanceledException"/>. Continuations run on the thread pool.
+    /// <paramref name="timeout"/>, or throws <see cref="OperationCanceledException"/>. A wait that begins on an event loop
+    /// continues there, any other on the thread pool.
     /// </summary>
     public ValueTask<WakeReason> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {
@@ -52,6 +56,8 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
             if (cancellation.IsCancellationRequested)
                 return ValueTask.FromCanceled<WakeReason>(cancellation);
             _wait.Reset();
+            _loop = EventLoop.Current;
+            _wait.RunContinuationsAsynchronously = _loop is null;
             _waiting = true;
         }
 
@@ -88,8 +94,14 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
             _waiting = false;
         }
 
-        _wait.SetResult(reason);
+        _reason = reason;
+        if (_loop is { } loop)
+            loop.Post(static ticket => ((WatchTicket)ticket!).Continue(), this);
+        else
+            Continue();
     }
+
+    private void Continue() => _wait.SetResult(_reason);
 
     /// <inheritdoc/>
     protected internal override void OnDue()
@@ -108,6 +120,7 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
             _waiting = false;
         }
 
+        _wait.RunContinuationsAsynchronously = true;
         _wait.SetException(new OperationCanceledException(token));
     }
 

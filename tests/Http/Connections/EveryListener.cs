@@ -4,12 +4,14 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Status;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Tests.Http.Connections;
@@ -17,13 +19,13 @@ namespace Praetor.Tests.Http.Connections;
 /// <summary>One server with a listener of each kind, shared by the tests of a class.</summary>
 public sealed class EveryListener : IAsyncLifetime
 {
-    /// <summary>The kinds.</summary>
-    public static readonly string[] Kinds = ["tcp", "unix", "tls"];
+    /// <summary>The kinds: on event loops, and on the sockets of the runtime.</summary>
+    public static readonly string[] Kinds = ["tcp", "unix", "tls", "runtime tcp", "runtime unix", "runtime tls"];
 
     private readonly TemporaryDirectory _files = new();
     private readonly Certificates _certificates = new();
     private TestServer _server = null!;
-    private HttpServer _http = null!;
+    private HttpServer[] _http = [];
 
     /// <inheritdoc/>
     public async ValueTask InitializeAsync()
@@ -34,18 +36,35 @@ public sealed class EveryListener : IAsyncLifetime
         StatusEndpoints.Map(routes);
         CatalogEndpoints.Map(routes);
         (string certificate, string key) = _certificates.Issue("server.dc1.consul", "s");
-        _http = new HttpServer(_server.Services, routes, NullLoggerFactory.Instance);
-        var local = new IPEndPoint(IPAddress.Loopback, 0);
-        await _http.StartAsync([local, new UnixDomainSocketEndPoint(Path.Combine(_files.Path, "http.sock"))], [local], TlsContext.Load(new TlsSettings { CertFile = certificate, KeyFile = key }));
+        TlsContext tls = TlsContext.Load(new TlsSettings { CertFile = certificate, KeyFile = key });
+        _http = [Start(useLoops: true), Start(useLoops: false)];
+
+        HttpServer Start(bool useLoops)
+        {
+            HttpOptions options = _server.Services.Options with { UseEventLoops = useLoops };
+            var http = new HttpServer(new ApiServices(_server.Runtime, options, TimeProvider.System, NullLoggerFactory.Instance), routes);
+            var local = new IPEndPoint(IPAddress.Loopback, 0);
+            http.Start([local, new UnixDomainSocketEndPoint(Path.Combine(_files.Path, $"{useLoops}.sock"))], [local], tls);
+            return http;
+        }
     }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _http.DisposeAsync();
+        foreach (HttpServer http in _http)
+            await http.DisposeAsync();
         await _server.DisposeAsync();
         _certificates.Dispose();
         _files.Dispose();
+    }
+
+    /// <summary>Connects in memory.</summary>
+    public MemorySocket ConnectInMemory()
+    {
+        var socket = new MemorySocket();
+        _http[0].Accept(socket);
+        return socket;
     }
 
     /// <summary>Connects to the listener of a kind.</summary>
@@ -53,10 +72,12 @@ public sealed class EveryListener : IAsyncLifetime
     /// <param name="protocol">ALPN under TLS.</param>
     public async Task<RawConnection> ConnectAsync(string kind, string protocol = "http/1.1")
     {
-        EndPoint endPoint = _http.EndPoints[Array.IndexOf(Kinds, kind)];
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        EndPoint endPoint = _http.SelectMany(static http => http.EndPoints).ElementAt(Array.IndexOf(Kinds, kind));
+        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, endPoint is IPEndPoint ? ProtocolType.Tcp : default);
         await socket.ConnectAsync(endPoint);
-        if (kind != "tls")
+        if (endPoint is IPEndPoint)
+            socket.NoDelay = true;
+        if (!kind.EndsWith("tls", StringComparison.Ordinal))
             return new RawConnection(socket);
         var secured = new SslStream(new NetworkStream(socket));
         await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Tests.Storage;
@@ -9,8 +10,10 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Http.Connections;
 
 /// <summary>Clients that close their sending side, or the whole connection, before they have read the answer (http-core 1.1).</summary>
-public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListener>
+public abstract class HalfClosedTests(EveryListener listeners, bool useLoops) : IClassFixture<EveryListener>
 {
+    private readonly TestServerOptions _options = new() { Http = new HttpOptions { UseEventLoops = useLoops } };
+
     private static string PutOf(string key) => $"PUT /v1/kv/{key} HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv";
 
     [Theory]
@@ -20,7 +23,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     [InlineData("DELETE /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n")]
     public async Task A_client_that_closes_its_sending_side_gets_its_answer(string request)
     {
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         for (int round = 0; round < 20; round++)
         {
             using RawConnection connection = await server.ConnectAsync();
@@ -34,7 +37,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     [Fact]
     public async Task Requests_sent_together_before_the_end_are_all_answered()
     {
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         using RawConnection connection = await server.ConnectAsync();
         await connection.SendAsync(PutOf("a") + PutOf("b") + PutOf("c"));
         await connection.EndSendingAsync();
@@ -46,7 +49,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     [Fact]
     public async Task What_a_client_wrote_is_stored_though_it_does_not_wait_for_the_answer()
     {
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         for (int i = 0; i < 100; i++)
         {
             using RawConnection connection = await server.ConnectAsync();
@@ -67,7 +70,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     {
         for (char key = 'a'; key <= 'z'; key++)
         {
-            using RawConnection connection = await listeners.ConnectAsync("tls", "h2");
+            using RawConnection connection = await listeners.ConnectAsync(useLoops ? "tls" : "runtime tls", "h2");
             // Method, scheme, path and host as literals of HPACK (RFC 7541 6.2.2), then the body with the end of the stream.
             string headers = $"\u0002\u0003PUT\u0087\u0004\u000c/v1/kv/two/{key}\u0001\u0001a";
             await connection.SendAsync($"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n{Frame(4, 0, 0, "")}{Frame(1, 4, 1, headers)}{Frame(0, 1, 1, "v")}");
@@ -85,18 +88,18 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     [Fact]
     public async Task A_body_that_ends_too_early_is_not_stored()
     {
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         using RawConnection connection = await server.ConnectAsync();
         await connection.SendAsync("PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nv");
         await connection.EndSendingAsync();
-        Assert.True(await connection.IsClosedAsync());
+        Assert.Equal("400 Bad Request: the body ends too early", (await connection.ReadReplyAsync()).Body);
         Assert.Equal(404, (await server.GetAsync("/v1/kv/a")).Status);
     }
 
     [Fact]
     public async Task A_half_closed_client_waits_for_a_change()
     {
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         long index = await PutAsync(server);
         using RawConnection connection = await WaitAsync(server, index);
         await connection.EndSendingAsync();
@@ -108,11 +111,9 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     public async Task The_wait_of_a_half_closed_client_ends_when_the_client_resets_the_connection()
     {
         var time = new ManualTime();
-        await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Time = time });
+        await using TestServer server = await TestServer.StartAsync(_options with { Time = time });
         RawConnection connection = await WaitAsync(server, await PutAsync(server));
-        int timers = time.ActiveTimers;
         await connection.EndSendingAsync();
-        await UntilAsync(() => time.ActiveTimers > timers);
         connection.Reset();
         await UntilAsync(() =>
         {
@@ -126,11 +127,11 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     {
         using var files = new TemporaryDirectory();
         var path = new UnixDomainSocketEndPoint(Path.Combine(files.Path, "http.sock"));
-        await using TestServer server = await TestServer.StartAsync();
+        await using TestServer server = await TestServer.StartAsync(_options);
         var routes = new RouteTable();
         KvEndpoints.Map(routes);
-        await using var http = new HttpServer(server.Services, routes, NullLoggerFactory.Instance);
-        await http.StartAsync([path]);
+        await using var http = new HttpServer(server.Services, routes);
+        http.Start([path]);
         long index = await PutAsync(server);
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(path);
@@ -150,7 +151,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
     {
         var begun = new TaskCompletionSource();
         var answered = new TaskCompletionSource<(bool IsCancelled, Exception? Failure)>();
-        await using TestServer server = await TestServer.StartAsync(new TestServerOptions
+        await using TestServer server = await TestServer.StartAsync(_options with
         {
             Map = (routes, _) => routes.Map("GET,PUT", "/v1/slow", async request =>
             {
@@ -196,3 +197,7 @@ public class HalfClosedTests(EveryListener listeners) : IClassFixture<EveryListe
         }
     }
 }
+
+public sealed class HalfClosedOnLoopsTests(EveryListener listeners) : HalfClosedTests(listeners, useLoops: true);
+
+public sealed class HalfClosedOnRuntimeSocketsTests(EveryListener listeners) : HalfClosedTests(listeners, useLoops: false);

@@ -3,10 +3,10 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Connections;
 
-/// <summary>Odd requests among others on one connection: heads are mended, bodies never touched.</summary>
+/// <summary>Odd requests among others on one connection: a body is never taken for a head.</summary>
 public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListener>
 {
-    /// <summary>Looks like the end of a head and a request that would be mended.</summary>
+    /// <summary>Looks like the end of a head and an odd request.</summary>
     private const string Value = "\r\n\r\nGET /\u00c3\u00a4 HTTP/1.2\r\nX: a\r\n b\r\n\r\n";
 
     private const string Odd = "GET /v1/kv/odd?raw&x=\u00c3\u00a4 HTTP/1.1\r\nHost: ::1\r\nX: a\r\n b\r\n\r\n";
@@ -19,6 +19,8 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
     {
         { $"Content-Length: {Length}\r\n\r\n{Value}", "tcp" },
         { $"Content-Length: {Length}\r\n\r\n{Value}", "tls" },
+        { $"Content-Length: {Length}\r\n\r\n{Value}", "runtime tls" },
+        { $"Transfer-Encoding: chunked\r\n\r\n{Chunks}\r\n", "runtime tcp" },
         { $"Transfer-Encoding: chunked\r\n\r\n{Chunks}\r\n", "tcp" },
         { $"Transfer-Encoding: chunked\r\n\r\n{Chunks}Trailer: x\r\n\r\n", "unix" },
         { $"X-Folded: a\r\n b\r\nContent-Length: {Length}\r\n\r\n{Value}", "tcp" },
@@ -72,10 +74,11 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
     }
 
     [Theory]
-    [InlineData("GET /v1/status/leader HTTP/1.1\r\nHost: a b\r\n\r\n", 400, "400 Bad Request: Invalid Host header: 'a b'")]
-    [InlineData("GET /v1/status/leader HTTP/1.1\r\n\r\n", 400, "400 Bad Request: Request is missing Host header.")]
-    [InlineData("GET /v1/kv/a%00?token=secret HTTP/1.1\r\nHost: a\r\n\r\n", 400, "400 Bad Request: Invalid request target")]
-    [InlineData("PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", 400, "400 Bad Request: Bad chunk size data.")]
+    [InlineData("GET /v1/status/leader HTTP/1.1\r\nHost: a b\r\n\r\n", 400, "400 Bad Request: malformed Host header")]
+    [InlineData("GET /v1/status/leader HTTP/1.1\r\n\r\n", 400, "400 Bad Request: missing required Host header")]
+    [InlineData("GET v1/kv/a?token=secret HTTP/1.1\r\nHost: a\r\n\r\n", 400, "400 Bad Request: malformed request target")]
+    [InlineData(
+        "PUT /v1/kv/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", 400, "400 Bad Request: malformed chunked encoding")]
     public async Task What_is_refused_is_told_why(string request, int status, string body)
     {
         using RawConnection connection = await listeners.ConnectAsync("tcp");
@@ -90,7 +93,9 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
     {
         using var log = new LogLines();
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions { Loggers = log });
-        Assert.Equal(400, (await server.RawAsync("GET /v1/kv/a%00?token=s3cret HTTP/1.1\r\nHost: a\r\n\r\n")).Status);
-        Assert.Matches("^\\[WARN\\]  http: Refused a malformed request: from=127\\.0\\.0\\.1:[0-9]+ status=400 error=\"Invalid request target\"$", Assert.Single(log.All, static line => line.Contains("Refused", StringComparison.Ordinal)));
+        Assert.Equal(400, (await server.RawAsync("GET v1/kv/a?token=s3cret HTTP/1.1\r\nHost: a\r\n\r\n")).Status);
+        Assert.Matches(
+            "^\\[WARN\\]  http: Refused a malformed request: from=127\\.0\\.0\\.1:[0-9]+ status=400 error=\"malformed request target\"$",
+            Assert.Single(log.All, static line => line.Contains("Refused", StringComparison.Ordinal)));
     }
 }

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
+using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Status;
 using Praetor.Tests.Support;
@@ -118,8 +120,8 @@ public class ConnectionTests
         var services = new ApiServices(server.Runtime, new HttpOptions { UnixSockets = new UnixSocketFile("", "", "600") }, TimeProvider.System, NullLoggerFactory.Instance);
         var routes = new RouteTable();
         StatusEndpoints.Map(routes);
-        await using var http = new HttpServer(services, routes, NullLoggerFactory.Instance);
-        await http.StartAsync([new UnixDomainSocketEndPoint(path), new IPEndPoint(IPAddress.Loopback, 0)]);
+        await using var http = new HttpServer(services, routes);
+        http.Start([new UnixDomainSocketEndPoint(path), new IPEndPoint(IPAddress.Loopback, 0)]);
 
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
@@ -132,10 +134,11 @@ public class ConnectionTests
     }
 
     [Fact]
-    public void An_idle_connection_is_kept_for_years()
+    public void An_idle_connection_of_HTTP_2_is_kept_for_years()
     {
         // Not Timeout.InfiniteTimeSpan: Kestrel adds it to its clock, where it overflows and closes idle connections at once.
-        var limits = HttpServer.KestrelOptions(new HttpOptions()).Limits;
+        var limits = new KestrelServerLimits();
+        Http2Connection.Limit(limits, new HttpOptions().MaxHeaderBytes);
         Assert.InRange(limits.KeepAliveTimeout, TimeSpan.FromDays(365), TimeSpan.FromDays(36_500));
         Assert.InRange(limits.RequestHeadersTimeout, TimeSpan.FromDays(365), TimeSpan.FromDays(36_500));
     }
@@ -144,8 +147,8 @@ public class ConnectionTests
     public async Task An_address_in_use_fails_the_start()
     {
         await using TestServer server = await TestServer.StartAsync();
-        await using var second = new HttpServer(server.Services, new RouteTable(), NullLoggerFactory.Instance);
-        await Assert.ThrowsAnyAsync<IOException>(() => second.StartAsync([server.EndPoint]));
+        await using var second = new HttpServer(server.Services, new RouteTable());
+        Assert.ThrowsAny<IOException>(() => second.Start([server.EndPoint]));
     }
 
     [Fact]

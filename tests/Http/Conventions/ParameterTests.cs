@@ -117,7 +117,7 @@ public class ParameterTests(ProbeServer probe) : IClassFixture<ProbeServer>
     public void A_repeated_name_keeps_all_its_values_in_order()
     {
         var query = new QueryParameters();
-        Assert.True(query.TryParse("/p?tag=a&x&tag=b%20c&tag=&tag=d+e", 3));
+        Assert.True(query.TryParse("/p?tag=a&x&tag=b%20c&tag=&tag=d+e".AsMemory(3)));
         Assert.Equal(["a", "b c", "", "d e"], query.All("tag"));
         Assert.Equal(("a", "", ""), (query.Get("tag"), query.Get("x"), query.Get("missing")));
         Assert.True(query.Has("x"));

@@ -11,6 +11,7 @@ using Praetor.Api.Http.Watch;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Http.Conventions;
 
@@ -182,8 +183,8 @@ public sealed class SlowReaderTests : IDisposable
     private ValueTask<ReadOnlyMemory<byte>> AskElsewhereAsync(
         ReadOnlyMemory<byte> request, bool isRead, TimeSpan wait, CancellationToken cancellation)
     {
-        _tokensElsewhere.Add(ForwardedCodec.ReadRequest(request).Headers[HeaderNames.Token].ToString());
-        return new(ForwardedCodec.EncodeAnswer(200, new Microsoft.AspNetCore.Http.HeaderDictionary(), new byte[Long]));
+        _tokensElsewhere.Add(ForwardedCodec.ReadRequest(request).Headers.First(HeaderNames.Token) ?? "");
+        return new(ForwardedCodec.EncodeAnswer(200, new HeaderList(), new byte[Long]));
     }
 
     private async ValueTask SendEventAsync(ApiRequest request)

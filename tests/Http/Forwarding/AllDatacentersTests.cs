@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Runtime.Datacenters;
@@ -45,19 +44,18 @@ public sealed class AllDatacentersTests
     [Fact]
     public void An_answer_of_another_datacenter_cannot_run_scripts_or_set_cookies()
     {
-        var headers = new HeaderDictionary
-        {
-            ["Set-Cookie"] = "a=b",
-            ["Access-Control-Allow-Origin"] = "*",
-            ["Content-Security-Policy"] = "script-src *",
-            ["Content-Type"] = "text/html",
-            ["X-Consul-Index"] = "7",
-        };
+        var headers = TestExchange.HeadersOf(
+            "Set-Cookie: a=b",
+            "Access-Control-Allow-Origin: *",
+            "Content-Security-Policy: script-src *",
+            "Content-Type: text/html",
+            "X-Consul-Index: 7");
 
         ForeignAnswer.Restrict(headers);
 
         Assert.Equal("Content-Security-Policy: sandbox, Content-Type: text/html, X-Consul-Index: 7, X-Content-Type-Options: nosniff",
-            string.Join(", ", headers.Select(static header => $"{header.Key}: {header.Value}").Order(StringComparer.Ordinal)));
+            string.Join(
+                ", ", headers.All.ToArray().Select(static header => $"{header.Name}: {header.Value}").Order(StringComparer.Ordinal)));
     }
 
     private static ValueTask<DatacenterAnswer> Answered(string body) => new(new DatacenterAnswer(200, 0, System.Text.Encoding.UTF8.GetBytes(body)));

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Http;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Forwarding;
@@ -13,6 +12,8 @@ using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Tests.Dns;
+using Praetor.Tests.Support;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Http.Forwarding;
 
@@ -22,26 +23,28 @@ public sealed class ForwardedCodecTests
     [Fact]
     public void A_request_keeps_all_but_what_belongs_to_the_connection()
     {
-        var headers = new HeaderDictionary { ["X-Consul-Token"] = "t", ["Accept-Encoding"] = "gzip", ["Connection"] = "close", ["Host"] = "h", ["Content-Length"] = "3" };
-        headers.Append("X-Many", "1");
-        headers.Append("X-Many", "2");
+        var headers = TestExchange.HeadersOf(
+            "X-Consul-Token: t", "Accept-Encoding: gzip", "Connection: close", "Host: h", "Content-Length: 3");
+        headers.Add("X-Many", "1");
+        headers.Add("X-Many", "2");
 
         ForwardedRequest read = ForwardedCodec.ReadRequest(Request("PUT", "/v1/kv/a%2Fb?flags=1", headers, "abc"u8));
 
         Assert.Equal(("c1", "10.0.0.9", "PUT", "/v1/kv/a%2Fb?flags=1", "abc"), (read.Agent, read.Client?.ToString(), read.Method, read.Target, Encoding.ASCII.GetString(read.Body.Span)));
-        Assert.Equal(["Accept-Encoding", "X-Consul-Token", "X-Many"], read.Headers.Keys.Order());
-        Assert.Equal("1,2", read.Headers["X-Many"].ToString());
+        Assert.Equal(["X-Consul-Token", "Accept-Encoding", "X-Many", "X-Many"], read.Headers.All.ToArray().Select(static h => h.Name));
+        Assert.Equal("1,2", read.Headers.Find("X-Many"));
     }
 
     [Fact]
     public void An_answer_keeps_status_headers_and_body()
     {
-        byte[] encoded = ForwardedCodec.EncodeAnswer(404, new HeaderDictionary { ["X-Consul-Index"] = "7", ["Transfer-Encoding"] = "chunked" }, "gone"u8);
+        byte[] encoded = ForwardedCodec.EncodeAnswer(
+            404, TestExchange.HeadersOf("X-Consul-Index: 7", "Transfer-Encoding: chunked"), "gone"u8);
 
-        (int status, HeaderDictionary headers, int offset) = ForwardedCodec.ReadAnswer(encoded);
+        (int status, HeaderList headers, int offset) = ForwardedCodec.ReadAnswer(encoded);
 
-        Assert.Equal((404, "7", "gone"), (status, headers["X-Consul-Index"].ToString(), Encoding.ASCII.GetString(encoded.AsSpan(offset))));
-        Assert.Single(headers);
+        Assert.Equal((404, "7", "gone"), (status, headers.First("X-Consul-Index"), Encoding.ASCII.GetString(encoded.AsSpan(offset))));
+        Assert.Equal(1, headers.All.Length);
     }
 
     [Fact]
@@ -50,8 +53,8 @@ public sealed class ForwardedCodecTests
         var random = new Random(11);
         byte[][] whole =
         [
-            Request("GET", "/v1/kv/a", new HeaderDictionary { ["Accept"] = "x" }, []),
-            ForwardedCodec.EncodeAnswer(200, new HeaderDictionary { ["X"] = "y" }, new byte[40]),
+            Request("GET", "/v1/kv/a", TestExchange.HeadersOf("Accept: x"), []),
+            ForwardedCodec.EncodeAnswer(200, TestExchange.HeadersOf("X: y"), new byte[40]),
             NodeReadingCodec.EncodeRequest("n1", 7, TimeSpan.FromSeconds(3)),
             NodeReadingCodec.Encode(Reading()),
             DnsQueryCodec.EncodeSettings("consul.", "", new DnsOptions { ServiceTtl = new Dictionary<string, TimeSpan> { ["web"] = TimeSpan.FromSeconds(1) } }),
@@ -89,8 +92,9 @@ public sealed class ForwardedCodecTests
     [Fact]
     public void A_forwarded_request_with_bytes_that_nothing_reads_is_refused()
     {
-        Assert.Throws<InvalidDataException>(() => ForwardedCodec.ReadRequest((byte[])[.. Request("GET", "/v1/kv/a", new HeaderDictionary(), []), 0]));
-        Assert.Throws<InvalidDataException>(() => ForwardedCodec.ReadRequest(Request("GET", "/v1/kv/a", new HeaderDictionary(), [1])));
+        Assert.Throws<InvalidDataException>(() =>
+            ForwardedCodec.ReadRequest((byte[])[.. Request("GET", "/v1/kv/a", new HeaderList(), []), 0]));
+        Assert.Throws<InvalidDataException>(() => ForwardedCodec.ReadRequest(Request("GET", "/v1/kv/a", new HeaderList(), [1])));
         byte[] ofInstance = NodeReadingCodec.EncodeRequest("n1", 7, TimeSpan.FromSeconds(3), "web");
         Assert.Throws<InvalidDataException>(() => NodeReadingCodec.DecodeRequest([.. ofInstance, 0]));
     }
@@ -166,7 +170,7 @@ public sealed class ForwardedCodecTests
         [new ServiceRecord { Node = "n1", Id = "web-1", Name = "web" }],
         [new CheckRecord { Node = "n1", CheckId = "c1", Name = "check", Status = "passing", ModifyIndex = 5 }]));
 
-    private static byte[] Request(string method, string target, HeaderDictionary headers, ReadOnlySpan<byte> body)
+    private static byte[] Request(string method, string target, HeaderList headers, ReadOnlySpan<byte> body)
     {
         var output = new ArrayBufferWriter<byte>();
         ForwardedCodec.Write(output, "c1", IPAddress.Parse("10.0.0.9"), method, target, headers, body);

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
@@ -10,6 +9,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Http.Forwarding;
 
@@ -151,9 +151,9 @@ public sealed class SharedWaitsTests
 
     private static ReadOnlyMemory<byte> Encode(string target, string header, string client)
     {
-        var headers = new HeaderDictionary();
+        var headers = new HeaderList();
         if (header.Split('=') is [var name, var value])
-            headers[name] = value;
+            headers.Add(name, value);
         var request = new ArrayBufferWriter<byte>();
         ForwardedCodec.Write(request, "n1", IPAddress.Parse(client), "GET", target, headers, []);
         return request.WrittenMemory;
@@ -181,6 +181,6 @@ public sealed class SharedWaitsTests
         public TaskCompletionSource<ReadOnlyMemory<byte>> Result { get; } = new();
 
         public void Answer(string body) =>
-            Result.SetResult(ForwardedCodec.EncodeAnswer(200, new HeaderDictionary(), Encoding.UTF8.GetBytes(body)));
+            Result.SetResult(ForwardedCodec.EncodeAnswer(200, new HeaderList(), Encoding.UTF8.GetBytes(body)));
     }
 }

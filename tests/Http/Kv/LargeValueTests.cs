@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Txn;
@@ -9,6 +8,7 @@ using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Uploads;
 using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Http.Kv;
 
@@ -28,7 +28,8 @@ public sealed class LargeValueTests
     public async Task Forwarded_writes_that_never_end_do_not_block_large_reads()
     {
         int streams = 0;
-        var forwarder = new RequestForwarder(static (_, _, _, _) => new(ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderDictionary(), [])), static _ => { })
+        var forwarder = new RequestForwarder(static (_, _, _, _) =>
+            new(ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderList(), [])), static _ => { })
         {
             Large = (_, _, _, aborted) =>
             {

@@ -1,6 +1,4 @@
 using System.Text;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
@@ -8,6 +6,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
 using Praetor.Tests.Support;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Http.Views;
 
@@ -19,7 +18,7 @@ public sealed class RelayedEventsTests
     private const string Comment = ": nothing new\n\n";
     private const string Change = "id: 9\nevent: change\ndata: []\n\n";
 
-    private readonly Lifetime _life = new();
+    private TestExchange? _client;
 
     [Theory]
     [InlineData(1)]
@@ -54,27 +53,21 @@ public sealed class RelayedEventsTests
     {
         (_, RelayedEvents relay) = await RelayAsync(1000, isResync: false, static (_, _) => throw new IOException("lost"));
 
-        Assert.Equal((true, false), (_life.IsAborted, relay.HasLeft));
+        Assert.Equal((true, false), (_client!.IsAborted, relay.HasLeft));
     }
 
     private async Task<(string Sent, RelayedEvents Relay)> RelayAsync(int pieceBytes, bool isResync, Func<long, bool, bool> canLeave)
     {
         using var output = new MemoryStream();
-        var response = new StreamedResponse(output);
-        var features = new FeatureCollection();
-        features.Set<IHttpRequestFeature>(new HttpRequestFeature { Method = "GET", RawTarget = "/v1/watch" });
-        features.Set<IHttpResponseFeature>(response);
-        features.Set<IHttpResponseBodyFeature>(response);
-        features.Set<IHttpRequestLifetimeFeature>(_life);
-        var request = new ApiRequest(new ApiServices(null, new HttpOptions(), new ManualTime(), NullLoggerFactory.Instance), null);
-        request.Begin(features);
+        var request = new ApiRequest(new ApiServices(null, new HttpOptions(), new ManualTime(), NullLoggerFactory.Instance));
+        request.Begin(_client = new TestExchange("GET", "/v1/watch", output));
         using var events = new WatchEvents(request);
         await events.StartAsync();
         var relay = new RelayedEvents(events, last: 3, (index, isIdle) => new(canLeave(index, isIdle))) { IsResync = isResync };
 
         await relay.RunAsync(new StreamForwarder(async (_, _, reply, cancellation) =>
         {
-            byte[] head = ForwardedCodec.EncodeAnswer(200, new HeaderDictionary(), []);
+            byte[] head = ForwardedCodec.EncodeAnswer(200, new HeaderList(), []);
             byte[] answer = [(byte)head.Length, 0, 0, 0, .. head, .. Encoding.ASCII.GetBytes(Retry + State + Comment + Change)];
             foreach (byte[] piece in answer.Chunk(pieceBytes))
                 await reply.WriteAsync(piece, cancellation);
@@ -82,14 +75,5 @@ public sealed class RelayedEventsTests
 
         string sent = Encoding.ASCII.GetString(output.ToArray());
         return (sent[sent.IndexOf(Retry, StringComparison.Ordinal)..], relay);
-    }
-
-    private sealed class Lifetime : IHttpRequestLifetimeFeature
-    {
-        public bool IsAborted { get; private set; }
-
-        public CancellationToken RequestAborted { get; set; }
-
-        public void Abort() => IsAborted = true;
     }
 }

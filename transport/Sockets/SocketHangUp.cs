@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace Praetor.Api.Http.Connections;
+namespace Praetor.Transport.Sockets;
 
 /// <summary>Distinguishes a client that has gone from one that has only stopped sending. No state.</summary>
 internal static unsafe partial class SocketHangUp

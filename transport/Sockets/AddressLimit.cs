@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 
-namespace Praetor.Transport.Rpc;
+namespace Praetor.Transport.Sockets;
 
 /// <summary>Limits the number of open connections per source address. Thread-safe.</summary>
 /// <param name="maxPerAddress">Initial limit; 0 means no limit.</param>

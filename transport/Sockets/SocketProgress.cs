@@ -1,13 +1,13 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace Praetor.Api.Http.Connections;
+namespace Praetor.Transport.Sockets;
 
 /// <summary>
 /// Tells whether a client reads. Completed writes show that too late: the kernel buffers megabytes, and accepts more only after a third of
 /// them has left. No state.
 /// </summary>
-internal static class SocketProgress
+public static class SocketProgress
 {
     // Values from Linux: TCP_INFO, and the place of tcpi_bytes_acked in struct tcp_info.
     private const int TcpLevel = 6;

@@ -3,7 +3,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 
-namespace Praetor.Transport.Rpc;
+namespace Praetor.Transport.Sockets;
 
 /// <summary>
 /// Keeps file handles free for the log, snapshots and outgoing calls. When few are left, new connections are closed at once. The kernel
@@ -29,7 +29,7 @@ public static partial class HandleReserve
             return false;
         long count = Interlocked.Increment(ref s_refused);
         if (BitOperations.IsPow2(count))
-            RpcLog.FewHandlesLeft(log, s_bound, count);
+            SocketLog.FewHandlesLeft(log, s_bound, count);
         return true;
     }
 

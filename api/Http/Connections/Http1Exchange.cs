@@ -1,0 +1,136 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.ObjectPool;
+using Praetor.Transport.Http1;
+
+namespace Praetor.Api.Http.Connections;
+
+/// <summary>One request of HTTP/1.1 and its answer. It comes from a pool, and belongs to a connection only for that time.</summary>
+internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, ObjectPool<Http1Exchange> pool) : IExchange, IDisposable
+{
+    private readonly HeadParser _parser = new(policy);
+    private readonly RequestHead _head = new();
+    private readonly Http1Output _output = new();
+    private Http1Input _input = null!;
+    private PipeReader? _body;
+    private bool _isBroken;
+
+    public ApiRequest Request { get; } = new(services);
+
+    /// <summary>The body, unless all of it has arrived with the head.</summary>
+    public Http1Body? Arriving { get; private set; }
+
+    /// <summary>True if the connection ends after the answer.</summary>
+    public bool Closes { get => _output.Closes; set => _output.Closes = value; }
+
+    public string Method => _head.Method;
+
+    public ReadOnlyMemory<char> Target => _head.TargetChars;
+
+    public string? Host => _head.Host;
+
+    public HeaderList Headers => _head.Headers;
+
+    public long? ContentLength => _head.ContentLength;
+
+    public PipeReader Body => _body ??= OpenBody();
+
+    public IPEndPoint? Client => _input.Socket.Client;
+
+    public Socket? OwnSocket => _input.Socket.Socket;
+
+    public CancellationToken ClientGone => _input.Socket.Gone;
+
+    public bool HasStarted => _output.HasStarted;
+
+    private int WholeBodyBytes => (int)(ContentLength ?? 0);
+
+    /// <summary>Takes the next head from the input. Returns false if it is not complete.</summary>
+    /// <exception cref="BadMessageException">It is refused.</exception>
+    public bool TryBegin(Http1Input input, ref int searched)
+    {
+        int length = _parser.Parse(input.Unread.Span, ref searched, _head);
+        if (length == 0)
+            return false;
+        if (Target.Span is not ['/', ..] && !(Target.Span is "*" ? Method == "OPTIONS" : IsAbsolute(Target.Span)))
+            throw new BadMessageException("malformed request target");
+        input.Consume(length);
+        _input = input;
+        _output.Begin(input.Socket, _head.Closes);
+        if (_head.IsChunked || ContentLength > input.Unread.Length)
+            Arriving = new Http1Body(input, BodyDecoder.For(_head, policy));
+        return true;
+    }
+
+    public PipeWriter Start(AnswerHead head)
+    {
+        // A client that waits for status 100 may or may not send its body now.
+        Closes |= Arriving is { HasFailed: true } || (Arriving is not null && _body is null && _head.ExpectsContinue);
+        _output.Start(head, _head, services.Time);
+        return _output;
+    }
+
+    public void Abort() => _input.Socket.Abort();
+
+    /// <summary>Follows the end of the handler, and sends the rest of the answer.</summary>
+    public ValueTask<bool> EndAsync(bool isBroken)
+    {
+        _isBroken = isBroken;
+        Arriving?.EndReading();
+        _body?.Complete();
+        if (Arriving is null)
+            _input.Consume(WholeBodyBytes);
+        return _output.EndAsync(isBroken);
+    }
+
+    /// <summary>Returns it to the pool. After a stream or a failure it is dropped, because a straggling task could still use it.</summary>
+    public void Dispose()
+    {
+        bool isClean = _input is null || (_output.IsWhole && Arriving is null && !_isBroken);
+        _output.Dispose();
+        if (!isClean)
+            return;
+        (_input, _body) = (null!, null);
+        pool.Return(this);
+    }
+
+    private static bool IsAbsolute(ReadOnlySpan<char> target) => target.StartsWith("http://") || target.StartsWith("https://");
+
+    private PipeReader OpenBody()
+    {
+        if (Arriving is null)
+            return new WholeBody(_input.Unread[..WholeBodyBytes]);
+        if (_head.ExpectsContinue && !HasStarted)
+            _output.SendContinue();
+        return PipeReader.Create(Arriving, new StreamPipeReaderOptions(bufferSize: Http1Body.PieceBytes, leaveOpen: true));
+    }
+}
+
+/// <summary>The pools of <see cref="Http1Exchange"/>: one for each processor, so that event loops share no memory. Thread-safe.</summary>
+internal sealed class ExchangePools
+{
+    /// <summary>More requests at a time allocate their objects.</summary>
+    private const int KeptPerPool = 128;
+
+    private readonly ObjectPool<Http1Exchange>[] _pools = new ObjectPool<Http1Exchange>[Environment.ProcessorCount];
+
+    public ExchangePools(ApiServices services)
+    {
+        var policy = Http1Policy.Lenient(services.Options.MaxHeaderBytes);
+        for (int i = 0; i < _pools.Length; i++)
+        {
+            int own = i;
+            _pools[i] = new DefaultObjectPool<Http1Exchange>(new Maker(() => new(services, policy, _pools[own])), KeptPerPool);
+        }
+    }
+
+    public Http1Exchange Rent() => _pools[(uint)Thread.GetCurrentProcessorId() % _pools.Length].Get();
+
+    private sealed class Maker(Func<Http1Exchange> make) : PooledObjectPolicy<Http1Exchange>
+    {
+        public override Http1Exchange Create() => make();
+
+        public override bool Return(Http1Exchange obj) => true;
+    }
+}

@@ -1,0 +1,104 @@
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Transport.Sockets;
+
+namespace Praetor.Api.Http.Connections;
+
+/// <summary>A connection of HTTP/2, which Kestrel speaks. Thread-safe.</summary>
+internal sealed class Http2Connection(AcceptedSocket socket, ApiApplication application, KestrelHost kestrel)
+    : IClientConnection, IHttp2Connection
+{
+    /// <summary>
+    /// Maximum number of concurrent requests. Clients use one connection per host, and each blocking query lasts minutes. At the limit, a
+    /// renewal of a session could wait until the session has expired. Go's server allows 250.
+    /// </summary>
+    private const int MaxStreams = 2000;
+
+    /// <summary>
+    /// Never reached. Kestrel's value for no time-out overflows, and idle connections would be closed within two seconds.
+    /// </summary>
+    private static readonly TimeSpan s_noTimeout = TimeSpan.FromDays(3650);
+
+    /// <summary>A request that has arrived begins within this time.</summary>
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    private readonly Pipe _input = new(new PipeOptions(useSynchronizationContext: false));
+    private volatile Action? _requestClose;
+    private int _running;
+
+    public PipeReader Input => _input.Reader;
+
+    public PipeWriter Output { get; } = PipeWriter.Create(new SocketStream(socket));
+
+    public CancellationToken Gone => socket.Gone;
+
+    /// <summary>Sets Kestrel's limits. There are no time-outs (http-core 1.1).</summary>
+    public static void Limit(KestrelServerLimits limits, int maxHeaderBytes)
+    {
+        limits.MaxRequestLineSize = maxHeaderBytes;
+        limits.MaxRequestHeadersTotalSize = maxHeaderBytes;
+        limits.MaxRequestHeaderCount = 4096;
+        limits.MaxRequestBufferSize = Math.Max(maxHeaderBytes, 1 << 20);
+        limits.KeepAliveTimeout = s_noTimeout;
+        limits.RequestHeadersTimeout = s_noTimeout;
+        limits.Http2.MaxStreamsPerConnection = MaxStreams;
+        limits.Http2.MaxRequestHeaderFieldSize = maxHeaderBytes;
+    }
+
+    public async Task RunAsync()
+    {
+        Task receiving = ReceiveAsync();
+        await kestrel.ServeAsync(this).ConfigureAwait(false);
+        await _input.Reader.CompleteAsync().ConfigureAwait(false);
+        socket.Shutdown(SocketShutdown.Both);
+        await receiving.ConfigureAwait(false);
+    }
+
+    public void Drain() => _requestClose?.Invoke();
+
+    public void OnDrain(Action requestClose) => _requestClose = requestClose;
+
+    public void Abort() => socket.Abort();
+
+    public async Task AnswerAsync(IFeatureCollection stream)
+    {
+        Interlocked.Increment(ref _running);
+        var request = new ApiRequest(application.Services);
+        request.Begin(new Http2Exchange(stream, socket.Client));
+        try
+        {
+            await application.ServeAsync(request).ConfigureAwait(false);
+            request.StartUnlessStarted();
+        }
+        finally
+        {
+            request.End();
+            Interlocked.Decrement(ref _running);
+        }
+    }
+
+    /// <summary>At the end of the input Kestrel abandons all requests, so it learns of the end only after they were carried out.</summary>
+    private async Task ReceiveAsync()
+    {
+        bool isRead = true;
+        for (int count = AcceptedSocket.Nothing; count != 0 && isRead;)
+        {
+            await socket.WaitAsync(onLoop: false).ConfigureAwait(false);
+            count = await socket.ReceiveAsync(_input.Writer.GetMemory()).ConfigureAwait(false);
+            _input.Writer.Advance(Math.Max(count, 0));
+            isRead = !(await _input.Writer.FlushAsync().ConfigureAwait(false)).IsCompleted;
+        }
+
+        if (isRead)
+        {
+            do
+                await Task.Delay(s_interval, application.Services.Time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            while (Volatile.Read(ref _running) > 0 && !Gone.IsCancellationRequested);
+        }
+
+        await _input.Writer.CompleteAsync().ConfigureAwait(false);
+    }
+}

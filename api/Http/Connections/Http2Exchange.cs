@@ -1,0 +1,61 @@
+using System.IO.Pipelines;
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+using Praetor.Transport.Http1;
+
+namespace Praetor.Api.Http.Connections;
+
+/// <summary>One stream of HTTP/2, on Kestrel's features.</summary>
+internal sealed class Http2Exchange : IExchange
+{
+    private readonly IFeatureCollection _stream;
+    private readonly IHttpRequestFeature _request;
+    private readonly IHttpRequestLifetimeFeature _life;
+
+    public Http2Exchange(IFeatureCollection stream, IPEndPoint? client)
+    {
+        (_stream, Client) = (stream, client);
+        _request = stream.GetRequiredFeature<IHttpRequestFeature>();
+        _life = stream.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+        foreach ((string name, StringValues values) in _request.Headers)
+        {
+            foreach (string? value in values)
+                Headers.Add(name, value ?? "");
+        }
+    }
+
+    public string Method => _request.Method;
+
+    public ReadOnlyMemory<char> Target => _request.RawTarget.AsMemory();
+
+    public string? Host => Headers.First("Host");
+
+    public HeaderList Headers { get; } = new();
+
+    public long? ContentLength => _request.Headers.ContentLength;
+
+    public PipeReader Body => _stream.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+
+    public IPEndPoint? Client { get; }
+
+    public CancellationToken ClientGone => _life.RequestAborted;
+
+    public bool HasStarted { get; private set; }
+
+    public PipeWriter Start(AnswerHead head)
+    {
+        HasStarted = true;
+        IHttpResponseFeature response = _stream.GetRequiredFeature<IHttpResponseFeature>();
+        response.StatusCode = head.Status;
+        response.Headers.ContentLength = head.ContentLength;
+        foreach ((string name, string value) in head.ToList().All)
+            response.Headers.Append(name, value);
+        IHttpResponseBodyFeature body = _stream.GetRequiredFeature<IHttpResponseBodyFeature>();
+        Task started = body.StartAsync();
+        return started.IsCompletedSuccessfully ? body.Writer : throw new IOException("the answer could not start", started.Exception);
+    }
+
+    public void Abort() => _life.Abort();
+}

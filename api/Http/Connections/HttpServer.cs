@@ -1,0 +1,125 @@
+using System.Net;
+using System.Net.Sockets;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Transport.Sockets;
+using Praetor.Transport.Tls;
+
+namespace Praetor.Api.Http.Connections;
+
+/// <summary>The listeners of the HTTP API. Complete the route table before the start, and start it once. Otherwise thread-safe.</summary>
+public sealed class HttpServer : IAsyncDisposable
+{
+    /// <summary>How long a stop waits for the handlers of connections that it has aborted.</summary>
+    private static readonly TimeSpan s_abortLimit = TimeSpan.FromSeconds(1);
+
+    private readonly ApiServices _services;
+    private readonly ApiApplication _application;
+    private readonly ExchangePools _exchanges;
+    private readonly KestrelHost _kestrel;
+    private readonly ConnectionLimit _limit;
+    private readonly OpenConnections _open = new();
+    private readonly List<SocketListener> _listeners = [];
+    private int _isDisposed;
+
+    /// <summary>Creates the server. It does not listen yet.</summary>
+    public HttpServer(ApiServices services, RouteTable routes)
+    {
+        _services = services;
+        _application = new ApiApplication(services, routes);
+        _exchanges = new ExchangePools(services);
+        _kestrel = new KestrelHost(limits => Http2Connection.Limit(limits, services.Options.MaxHeaderBytes));
+        Connections = new AddressLimit(services.Options.MaxConnectionsPerClient);
+        _limit = new ConnectionLimit(Connections, services.Time, services.Log);
+    }
+
+    /// <summary>Addresses of the listeners, in the order of the configuration, with the actual ports.</summary>
+    public IReadOnlyList<EndPoint> EndPoints => _listeners.ConvertAll(static listener => listener.EndPoint);
+
+    /// <summary>Limits the connections per client address.</summary>
+    public AddressLimit Connections { get; }
+
+    /// <summary>Binds all end points (<see cref="IPEndPoint"/> or <see cref="UnixDomainSocketEndPoint"/>) and serves them.</summary>
+    /// <param name="plain">End points without TLS.</param>
+    /// <param name="secured">End points with TLS.</param>
+    /// <param name="tls">Their certificates.</param>
+    /// <exception cref="IOException">An address is in use or cannot be bound; nothing stays bound.</exception>
+    public void Start(IReadOnlyList<EndPoint> plain, IReadOnlyList<EndPoint>? secured = null, TlsContext? tls = null)
+    {
+        HttpOptions options = _services.Options;
+        TlsListener? securing = secured is { Count: > 0 }
+            ? new(tls ?? throw new ArgumentNullException(nameof(tls)), options.HttpsHandshakeTimeout, _services.Time, _services.Log)
+            : null;
+        try
+        {
+            foreach (EndPoint endPoint in plain.Concat(secured ?? []))
+                _listeners.Add(SocketListener.Open(endPoint, options.UnixSockets.Apply));
+        }
+        catch
+        {
+            CloseListeners();
+            throw;
+        }
+
+        for (int i = 0; i < _listeners.Count; i++)
+        {
+            TlsListener? own = i < plain.Count ? null : securing;
+            _ = _listeners[i].AcceptAllAsync(socket => Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
+            HttpLog.Listening(_services.Log, _listeners[i].EndPoint.ToString() ?? "");
+        }
+    }
+
+    /// <summary>Stops listening and waits for running requests. Resets their connections when the token is cancelled.</summary>
+    public async Task StopAsync(CancellationToken cancellation = default)
+    {
+        CloseListeners();
+        Task drained = _open.DrainAsync();
+        await drained.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _open.Abort();
+        await drained.WaitAsync(s_abortLimit, TimeProvider.System, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Stops at once.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
+            return;
+        await StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
+        await _kestrel.StopAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Takes a connection, and closes it at its end.</summary>
+    internal void Accept(AcceptedSocket socket, TlsListener? tls = null) =>
+        _ = _limit.TryEnter(socket) ? ServeAsync(socket, tls) : _limit.RefuseAsync(socket);
+
+    private void CloseListeners() => _listeners.ForEach(static listener => listener.Dispose());
+
+    private async Task ServeAsync(AcceptedSocket plain, TlsListener? tls)
+    {
+        AcceptedSocket? socket = plain;
+        try
+        {
+            if (tls is not null)
+                socket = _open.TrySet(plain, null) ? await tls.SecureAsync(plain).ConfigureAwait(false) : null;
+            if (socket is null)
+                return;
+            IClientConnection connection = socket is TlsSocket { IsHttp2: true }
+                ? new Http2Connection(socket, _application, _kestrel)
+                : new Http1Connection(socket, _application, _exchanges);
+            if (_open.TrySet(plain, connection))
+                await connection.RunAsync().ConfigureAwait(false);
+        }
+#pragma warning disable CA1031 // A fault in one connection must not go unnoticed, and must not end the others.
+        catch (Exception fault)
+#pragma warning restore CA1031
+        {
+            HttpLog.ConnectionFailed(_services.Log, plain.Client?.ToString() ?? "", fault);
+        }
+        finally
+        {
+            _limit.Leave(plain);
+            (socket ?? plain).Dispose();
+            _open.Remove(plain);
+        }
+    }
+}

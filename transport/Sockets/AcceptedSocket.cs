@@ -1,0 +1,78 @@
+using System.Net;
+using System.Net.Sockets;
+using Praetor.Core.Ports;
+
+namespace Praetor.Transport.Sockets;
+
+/// <summary>
+/// The server's end of a connection. It holds no buffer, and never throws: a connection that has failed receives nothing and sends nothing.
+/// One receiver and one sender at a time; the other members are thread-safe.
+/// </summary>
+public abstract class AcceptedSocket : IDisposable
+{
+    /// <summary>Result of <see cref="ReceiveAsync"/> if no byte has arrived after all.</summary>
+    public const int Nothing = -1;
+
+    private static readonly TimeSpan s_lingerLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>The socket of the operating system; null in memory.</summary>
+    public abstract Socket? Socket { get; }
+
+    /// <summary>Address of the client; null on a Unix socket.</summary>
+    public IPEndPoint? Client { get; init; }
+
+    /// <summary>
+    /// Cancelled when the client can no longer read. A client that has only closed its sending side still reads (RFC 9293 3.6). The first
+    /// use allocates.
+    /// </summary>
+    public abstract CancellationToken Gone { get; }
+
+    /// <summary>Waits until bytes or the end may have arrived.</summary>
+    /// <param name="onLoop">
+    /// True to continue on the connection's <see cref="EventLoop"/>, if it has one, and not on the thread pool.
+    /// </param>
+    public abstract ValueTask WaitAsync(bool onLoop);
+
+    /// <summary>Follows <see cref="WaitAsync"/>. Returns the number of bytes, 0 at the end, or <see cref="Nothing"/>.</summary>
+    public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
+
+    /// <summary>Sends two runs of bytes from where they lie. False if the client has gone. After a wait it continues on the pool.</summary>
+    public abstract ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default);
+
+    /// <summary>Ends sending, or both directions, in order. Waits of an ended direction complete.</summary>
+    public abstract void Shutdown(SocketShutdown directions);
+
+    /// <summary>Resets the connection, and ends all waits.</summary>
+    public abstract void Abort();
+
+    /// <summary>Closes the connection. What was sent is still delivered, unless received bytes were left unread.</summary>
+    public void Dispose()
+    {
+        Close();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>
+    /// Ends sending, and drops what the client still sends. Without that, the close would be a reset, which can destroy the last answer.
+    /// </summary>
+    public async Task LingerAsync(TimeProvider time)
+    {
+        Shutdown(SocketShutdown.Send);
+        using ITimer timer = AbortAfter(s_lingerLimit, time);
+        byte[] dropped = new byte[4096];
+        do
+        {
+            // A client that keeps sending must not keep the thread.
+            await Task.Yield();
+            await WaitAsync(onLoop: false).ConfigureAwait(false);
+        }
+        while (await ReceiveAsync(dropped).ConfigureAwait(false) != 0);
+    }
+
+    /// <summary>Aborts the connection after a time, unless the result is disposed.</summary>
+    public ITimer AbortAfter(TimeSpan limit, TimeProvider time) =>
+        time.CreateTimer(static socket => ((AcceptedSocket)socket!).Abort(), this, limit, Timeout.InfiniteTimeSpan);
+
+    /// <summary>See <see cref="Dispose"/>. May be called twice.</summary>
+    protected abstract void Close();
+}

@@ -1,0 +1,165 @@
+using System.ComponentModel;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Praetor.Core.Ports;
+
+namespace Praetor.Transport.Sockets;
+
+/// <summary>
+/// An event loop of Linux. A process has up to one for each core; they start when connections need them, and never end. Thread-safe.
+/// </summary>
+public sealed class EpollLoop : EventLoop
+{
+    /// <summary>Events and posted work take turns, each with at most this many items.</summary>
+    private const int TurnItems = 64;
+
+    /// <summary>The id of the descriptor that wakes the loop.</summary>
+    private const long WakeId = -1;
+
+    private static readonly Lock s_starting = new();
+    private static volatile EpollLoop[] s_running = [];
+
+    private readonly int _epoll;
+    private readonly int _wake;
+    private readonly Lock _gate = new();
+    private readonly Queue<(Action<object?> Work, object? State)> _posted = new();
+    private readonly Stack<int> _freeSlots = new();
+    private volatile LoopSocket?[] _slots = [];
+    private volatile bool _isAsleep;
+    private int _count;
+    private int _arrivals;
+
+    private EpollLoop(int epoll, int wake) => (_epoll, _wake) = (epoll, wake);
+
+    /// <summary>True if this platform has such loops.</summary>
+    public static bool IsSupported => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
+
+    /// <summary>The loops that have started.</summary>
+    public static IReadOnlyList<EventLoop> Running => s_running;
+
+    /// <summary>Puts a connection on the loop that has the fewest. Null if the kernel has no room for that.</summary>
+    internal static LoopSocket? TryAdd(Socket socket, IPEndPoint? client)
+    {
+        lock (s_starting)
+        {
+            EpollLoop? chosen = null;
+            foreach (EpollLoop loop in s_running)
+                chosen = chosen is null || loop._count < chosen._count ? loop : chosen;
+            if (chosen is not { _count: 0 } && s_running.Length < Environment.ProcessorCount)
+                chosen = TryStart() ?? chosen;
+            return chosen?.Add(socket, client);
+        }
+    }
+
+    /// <summary>Forgets a connection. The kernel has done so when the socket was closed.</summary>
+    internal void Remove(LoopSocket socket)
+    {
+        lock (_gate)
+        {
+            int slot = (int)socket.Id;
+            if (_slots[slot] != socket)
+                return;
+            _slots[slot] = null;
+            _freeSlots.Push(slot);
+            _count--;
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override bool Enqueue(Action<object?> work, object? state)
+    {
+        lock (_gate)
+        {
+            _posted.Enqueue((work, state));
+            bool mustWake = _isAsleep;
+            _isAsleep = false;
+            return mustWake;
+        }
+    }
+
+    /// <summary>Each addition is an edge for epoll, so the counter is never read.</summary>
+    protected override void Wake() => _ = Linux.AddToEvent(_wake, 1);
+
+    private static EpollLoop? TryStart()
+    {
+        int epoll = Linux.EpollCreate(Linux.CloseOnExec), wake = Linux.EventDescriptor(0, Linux.CloseOnExec | Linux.NonBlocking);
+        if (!Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
+        {
+            _ = Linux.Close(epoll);
+            _ = Linux.Close(wake);
+            return null;
+        }
+
+        var loop = new EpollLoop(epoll, wake);
+        new Thread(loop.Run) { IsBackground = true, Name = "event loop" }.UnsafeStart();
+        s_running = [.. s_running, loop];
+        return loop;
+    }
+
+    /// <summary>
+    /// An id is a slot and the number of the arrival. An event of a closed connection may come late, and finds another id.
+    /// </summary>
+    private LoopSocket? Add(Socket socket, IPEndPoint? client)
+    {
+        var added = new LoopSocket(socket, this) { Client = client };
+        lock (_gate)
+        {
+            int slot = _freeSlots.TryPop(out int free) ? free : _count;
+            if (slot == _slots.Length)
+                _slots = [.. _slots, .. new LoopSocket?[Math.Max(16, slot)]];
+            added.Id = ((long)_arrivals++ << 32) | (uint)slot;
+            _slots[slot] = added;
+            _count++;
+        }
+
+        const uint Events = Linux.Readable | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;
+        if (Linux.TryWatch(_epoll, (int)socket.SafeHandle.DangerousGetHandle(), Events, added.Id))
+            return added;
+        Remove(added);
+        return null;
+    }
+
+    private unsafe void Run()
+    {
+        Current = this;
+        int size = Linux.EventBytes;
+        byte* events = stackalloc byte[TurnItems * size];
+        while (true)
+        {
+            int count = Linux.EpollWait(_epoll, events, TurnItems, RunPosted() ? 0 : Timeout.Infinite);
+            if (count < 0 && Marshal.GetLastPInvokeError() != Linux.Interrupted)
+                throw new Win32Exception(Marshal.GetLastPInvokeError(), "epoll_wait failed");
+            _isAsleep = false;
+            for (int i = 0; i < count; i++)
+                Dispatch(*(long*)(events + (i + 1) * size - sizeof(long)), *(uint*)(events + i * size));
+        }
+    }
+
+    private void Dispatch(long id, uint events)
+    {
+        if (id != WakeId && _slots[(int)id] is { } socket && socket.Id == id)
+            socket.OnEvents(events);
+    }
+
+    /// <summary>Runs one turn of posted work. True if more may be left; otherwise the loop counts as asleep.</summary>
+    private bool RunPosted()
+    {
+        for (int done = 0; done < TurnItems; done++)
+        {
+            (Action<object?> Work, object? State) next;
+            lock (_gate)
+            {
+                if (!_posted.TryDequeue(out next))
+                {
+                    _isAsleep = true;
+                    return false;
+                }
+            }
+
+            next.Work(next.State);
+        }
+
+        return true;
+    }
+}

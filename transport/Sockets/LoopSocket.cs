@@ -1,0 +1,144 @@
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+
+namespace Praetor.Transport.Sockets;
+
+/// <summary>
+/// A connection on an <see cref="EpollLoop"/>. The loop only reports events; the system calls are made by the thread that has the request.
+/// They hold the socket's handle, so that none of them can reach a later connection with the same number.
+/// </summary>
+internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(socket)
+{
+    private readonly Readiness _readable = new();
+    private Readiness? _writable;
+
+    /// <summary>The input has ended. No further event will say so.</summary>
+    private volatile bool _hasEnded;
+
+    /// <summary>Its name in the events of the loop.</summary>
+    public long Id { get; set; }
+
+    public override ValueTask WaitAsync(bool onLoop) => _readable.WaitAsync(onLoop);
+
+    public override ValueTask<int> ReceiveAsync(Memory<byte> buffer)
+    {
+        _readable.Clear();
+        int count = Receive(buffer.Span);
+        // A short read has taken all that was there, which saves the call that would only say so.
+        if (count == buffer.Length || count == 0 || _hasEnded)
+            _readable.Set();
+        return new(count);
+    }
+
+    public override ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default) =>
+        TrySend(ref first, ref second) is { } isSent ? new(isSent) : SendRestAsync(first, second);
+
+    /// <summary>Takes events from the loop.</summary>
+    public void OnEvents(uint events)
+    {
+        const uint Broken = Linux.Failed | Linux.HungUp;
+        if ((events & (Broken | Linux.PeerClosed)) != 0)
+        {
+            _hasEnded = true;
+            Interlocked.MemoryBarrier();
+            if ((events & Broken) != 0)
+                MarkGone();
+            else if (IsWatched)
+                ProbeOften();
+        }
+
+        if ((events & (Broken | Linux.Writable)) != 0)
+            Volatile.Read(ref _writable)?.Set();
+        if ((events & (Broken | Linux.Readable)) != 0)
+            _readable.Set(isLoop: true);
+    }
+
+    protected override void BeginWatching()
+    {
+        if (_hasEnded)
+            ProbeOften();
+    }
+
+    protected override void OnClosed()
+    {
+        loop.Remove(this);
+        _hasEnded = true;
+        _readable.Set();
+        Volatile.Read(ref _writable)?.Set();
+    }
+
+    private unsafe int Receive(Span<byte> buffer)
+    {
+        try
+        {
+            nint count;
+            fixed (byte* bytes = buffer)
+                count = Linux.Receive(Socket.SafeHandle, bytes, buffer.Length, Linux.DontWait);
+            if (count >= 0)
+                return (int)count;
+            if (Marshal.GetLastPInvokeError() == Linux.WouldBlock)
+                return Nothing;
+        }
+        catch (ObjectDisposedException)
+        {
+            // Another thread has aborted the connection.
+        }
+
+        MarkGone();
+        return 0;
+    }
+
+    private async ValueTask<bool> SendRestAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second)
+    {
+        Readiness writable = _writable ??= new Readiness();
+        while (true)
+        {
+            writable.Clear();
+            if (TrySend(ref first, ref second) is { } isSent)
+                return isSent;
+            await writable.WaitAsync(onLoop: false).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends as much as the kernel takes. Null if a rest must wait.</summary>
+    private bool? TrySend(ref ReadOnlyMemory<byte> first, ref ReadOnlyMemory<byte> second)
+    {
+        while (!(first.IsEmpty && second.IsEmpty))
+        {
+            int count = IsGone ? 0 : Send(first.Span, second.Span);
+            if (count == Nothing)
+                return null;
+            if (count == 0)
+            {
+                MarkGone();
+                return false;
+            }
+
+            (first, second) = count < first.Length ? (first[count..], second) : (second[(count - first.Length)..], default);
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the number of bytes, 0 after a failure, or <see cref="AcceptedSocket.Nothing"/>.</summary>
+    private unsafe int Send(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    {
+        const int Flags = Linux.DontWait | Linux.NoSignal;
+        try
+        {
+            fixed (byte* one = first, two = second)
+            {
+                nint* parts = stackalloc nint[] { (nint)one, first.Length, (nint)two, second.Length };
+                var message = new Linux.Message { Parts = parts, PartCount = 2 };
+                nint count = second.IsEmpty
+                    ? Linux.Send(Socket.SafeHandle, one, first.Length, Flags)
+                    : Linux.Send(Socket.SafeHandle, &message, Flags);
+                return count >= 0 ? (int)count : Marshal.GetLastPInvokeError() == Linux.WouldBlock ? Nothing : 0;
+            }
+        }
+        catch (ObjectDisposedException)
+        {
+            return 0;
+        }
+    }
+}
