@@ -157,12 +157,6 @@ public sealed class HeadParser(Http1Policy policy)
             line = Unfolded(line);
         Header header = HeaderOf(line, policy.IsLenient, known.Header);
         known = new Known(header, HttpSyntax.KindOf(header));
-        if (policy.IsLenient && known.Kind == HeaderKind.Host
-            && line["host:".Length..].Trim(" \t"u8).ContainsAnyExcept(HttpSyntax.LenientHostBytes))
-        {
-            throw new BadMessageException("malformed Host header");
-        }
-
         return end + 1;
     }
 

@@ -24,7 +24,7 @@ public static class HttpSyntax
     internal static readonly SearchValues<byte> LenientNameBytes = Bytes(Token + "\"(),/;<=>?@[\\]{}" + OddControls);
 
     /// <summary>What Go's server takes in a host.</summary>
-    internal static readonly SearchValues<byte> LenientHostBytes = Bytes(Alphanumeric + "!$%&'()*+,-.:;=[]_~");
+    internal static readonly SearchValues<char> LenientHostChars = SearchValues.Create(Alphanumeric + "!$%&'()*+,-.:;=[]_~");
 
     public static bool IsToken(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExcept(s_token);
 

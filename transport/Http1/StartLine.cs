@@ -35,7 +35,7 @@ internal static class StartLine
         if (first == last || !line.EndsWith(" HTTP/1.1"u8))
             throw Malformed(line.EndsWith(" HTTP/1.0"u8) ? 426 : 400);
         ReadOnlySpan<byte> target = line[(first + 1)..last];
-        if (target.StartsWith("http://"u8) || target.StartsWith("https://"u8))
+        if (IsAbsolute(target))
         {
             // The host of an absolute target overrides the header.
             target = target[(target.IndexOf((byte)':') + "://".Length)..];
@@ -74,6 +74,9 @@ internal static class StartLine
         request.Complete(isLenient: true, request.IsHttp10);
         if (request.Host is null && !request.IsHttp10)
             throw new BadMessageException("missing required Host header");
+        // The host of an absolute target overrides the header.
+        if (request.Host.AsSpan().ContainsAnyExcept(HttpSyntax.LenientHostChars) && !IsAbsolute(target))
+            throw new BadMessageException("malformed Host header");
     }
 
     /// <summary>Percent-encodes the bytes beyond ASCII. Control characters stay: the reader of the path refuses them there.</summary>
@@ -93,6 +96,8 @@ internal static class StartLine
             rest = rest[(each < 0x80 ? 1 : 3)..];
         }
     }
+
+    private static bool IsAbsolute(ReadOnlySpan<byte> target) => target.StartsWith("http://"u8) || target.StartsWith("https://"u8);
 
     private static string? CommonMethod(ReadOnlySpan<byte> name) => name.Length switch
     {
