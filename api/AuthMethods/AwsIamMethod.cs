@@ -7,6 +7,7 @@ using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -18,7 +19,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
 {
     private const long MostRetries = 10;
 
-    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(500), LoginHttp.Limit);
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(500), BoundedHttp.Limit);
 
     private readonly TimeProvider _time;
     private readonly string[] _arns;
@@ -80,7 +81,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
             details?.ThrowIfNotFor(_serverId);
         }
 
-        using var http = new LoginHttp(_time, authorities: null, cancellation);
+        using BoundedHttp http = LoginHttp.Start(_time, authorities: null, cancellation);
         if ((await SendAsync(http, request).ConfigureAwait(false)).All("GetCallerIdentityResult").ToArray() is not [var caller])
             throw new LoginRefusedException("STS gave an answer without an identity");
         AwsPrincipal principal = AwsPrincipal.Parse(caller.Text("Arn") ?? "");
@@ -131,7 +132,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
     }
 
     /// <summary>Sends a request. Retries while AWS is busy.</summary>
-    private async Task<XmlTree> SendAsync(LoginHttp http, AwsRequest request)
+    private async Task<XmlTree> SendAsync(BoundedHttp http, AwsRequest request)
     {
         for (int attempt = 0; ; attempt++)
         {

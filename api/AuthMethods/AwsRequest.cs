@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

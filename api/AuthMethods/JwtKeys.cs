@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -24,7 +25,9 @@ internal sealed class JwtKeys
         _given = settings.PublicKeys.Length > 0 ? VerificationKeys.FromPem(settings.PublicKeys) : null;
         string pem = settings.KeysAuthorities + settings.ProviderAuthorities;
         if (pem.Length > 0)
-            _authorities = LoginHttp.Authorities(pem) ?? throw new LoginRefusedException($"error checking {(HasProvider ? "OIDCDiscoveryCACert" : "JWKSCACert")}: could not parse CA PEM value successfully");
+            _authorities = BoundedHttp.Authorities(pem)
+                ?? throw new LoginRefusedException(
+                    $"error checking {(HasProvider ? "OIDCDiscoveryCACert" : "JWKSCACert")}: could not parse CA PEM value successfully");
     }
 
     private bool HasProvider => _settings.ProviderUrl.Length > 0;
@@ -56,13 +59,13 @@ internal sealed class JwtKeys
 
     private async Task<VerificationKeys> FetchAsync()
     {
-        using var http = new LoginHttp(_time, _authorities, CancellationToken.None);
+        using BoundedHttp http = LoginHttp.Start(_time, _authorities, CancellationToken.None);
         Uri url = HasProvider ? await FindUrlAsync(http).ConfigureAwait(false) : LoginHttp.Url("JWKSURL", _settings.KeysUrl);
         return VerificationKeys.FromKeySet(await http.GetJsonAsync(url).ConfigureAwait(false));
     }
 
     /// <summary>Asks the provider for the URL of its keys (OpenID Connect Discovery 4).</summary>
-    private async Task<Uri> FindUrlAsync(LoginHttp http)
+    private async Task<Uri> FindUrlAsync(BoundedHttp http)
     {
         Uri document = LoginHttp.Url("OIDCDiscoveryURL", $"{_settings.ProviderUrl.TrimEnd('/')}/.well-known/openid-configuration");
         JsonElement? provider = await http.GetJsonAsync(document).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 

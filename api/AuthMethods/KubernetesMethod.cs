@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Core.Json;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -30,7 +31,8 @@ internal sealed partial class KubernetesMethod : ILoginMethod
             throw new LoginRefusedException("Config.Host is required");
         if (authorities.Length == 0)
             throw new LoginRefusedException("Config.CACert is required");
-        _authorities = LoginHttp.Authorities(authorities) ?? throw new LoginRefusedException("error parsing kubernetes ca cert: no RSA or ECDSA certificate in PEM form");
+        _authorities = BoundedHttp.Authorities(authorities)
+            ?? throw new LoginRefusedException("error parsing kubernetes ca cert: no RSA or ECDSA certificate in PEM form");
         if (_ownToken.Length == 0)
             throw new LoginRefusedException("Config.ServiceAccountJWT is required");
         SignedToken.Parse(_ownToken, "Config.ServiceAccountJWT is not a valid JWT");
@@ -47,7 +49,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     public async Task<LoginFields> LoginAsync(string token, CancellationToken cancellation)
     {
         SignedToken.Parse(token, "failed to parse and validate JWT");
-        using var http = new LoginHttp(_time, _authorities, cancellation);
+        using BoundedHttp http = LoginHttp.Start(_time, _authorities, cancellation);
         JsonElement? status = (await LoginRefusedException.NamedAsync("lookup failed", () => ReviewAsync(http, token)).ConfigureAwait(false)).Member("status");
         if (status.Member("error").Text() is { Length: > 0 } error)
             throw new LoginRefusedException($"lookup failed: {Shown(error, token)}");
@@ -83,7 +85,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     private static LoginFields Fields(string @namespace, string name, string uid) =>
         new("kubernetes") { Values = new Dictionary<string, string> { ["namespace"] = @namespace, ["name"] = name, ["uid"] = uid } };
 
-    private Task<JsonElement?> ReviewAsync(LoginHttp http, string token)
+    private Task<JsonElement?> ReviewAsync(BoundedHttp http, string token)
     {
         byte[] review = CompactJson.BytesOf(json =>
         {
@@ -100,7 +102,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     }
 
     /// <summary>Calls the cluster's API. An error contains the message only if it has the form of this API. That message names a missing right.</summary>
-    private async Task<JsonElement?> AskAsync(LoginHttp http, HttpMethod method, string path, byte[]? body, string token)
+    private async Task<JsonElement?> AskAsync(BoundedHttp http, HttpMethod method, string path, byte[]? body, string token)
     {
         using var request = new HttpRequestMessage(method, _host + path);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _ownToken);
@@ -108,7 +110,7 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         HttpAnswer answer = await http.SendAsync(request).ConfigureAwait(false);
-        JsonElement? json = LoginHttp.Json(answer);
+        JsonElement? json = JsonText.ParseObject(answer.Body);
         if (answer.Status is 200 or 201 && json is not null)
             return json;
         string message = json.Member("kind").Text() == "Status" ? json.Member("message").Text() : "";

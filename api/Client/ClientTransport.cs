@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
+using Praetor.Runtime.Outbound;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Client;
@@ -10,26 +11,30 @@ namespace Praetor.Api.Client;
 /// <summary>Connections of the command line's client: TCP or unix socket, with the TLS material flags and environment name.</summary>
 internal static class ClientTransport
 {
-    /// <summary>Makes the handler.</summary>
+    /// <summary>Makes the client.</summary>
     /// <returns>Null, or the refusal text.</returns>
-    public static string? Create(ClientEndpoint endpoint, ClientSettings settings, out SocketsHttpHandler handler)
+    public static string? Create(ClientEndpoint endpoint, ClientSettings settings, out HttpClient http)
     {
-        handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
-        if (endpoint.SocketPath is { } path)
-            handler.ConnectCallback = (_, cancellation) => ConnectUnixAsync(path, cancellation);
-        if (endpoint.BaseUri.Scheme != Uri.UriSchemeHttps)
-            return null;
-        if (LoadTrust(settings, out var trust) is { } trustError)
-            return trustError;
-        handler.SslOptions = OfflineTrust.ClientOptions(trust);
-        if (settings.SkipVerify)
+        http = null!;
+        SslClientAuthenticationOptions? tls = null;
+        if (endpoint.BaseUri.Scheme == Uri.UriSchemeHttps)
         {
-#pragma warning disable CA5359 // The operator asked for exactly this (CONSUL_HTTP_SSL_VERIFY=false).
-            handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
+            if (LoadTrust(settings, out var trust) is { } trustError)
+                return trustError;
+            tls = OfflineTrust.ClientOptions(trust);
+            if (LoadClientCertificate(settings, tls) is { } certificateError)
+                return certificateError;
         }
 
-        return LoadClientCertificate(settings, handler.SslOptions);
+        // Blocking queries and graceful leave take as long as they take: the caller's cancellation is the only limit.
+        http = new HttpClientFactory(ProxyUse.Never)
+        {
+            Tls = tls,
+            SkipsVerification = settings.SkipVerify,
+            KeepsCookies = true,
+            Connect = endpoint.SocketPath is { } path ? (_, cancellation) => ConnectUnixAsync(path, cancellation) : null,
+        }.CreateClient(Timeout.InfiniteTimeSpan);
+        return null;
     }
 
     private static async ValueTask<Stream> ConnectUnixAsync(string path, CancellationToken cancellation)

@@ -35,10 +35,8 @@ public sealed class ConsulClient : IDisposable
         client = null!;
         if (ClientEndpoint.Parse(settings.Address, settings.UseTls, out var endpoint) is { } addressError)
             return addressError;
-        if (ClientTransport.Create(endpoint, settings, out var handler) is { } tlsError)
+        if (ClientTransport.Create(endpoint, settings, out var http) is { } tlsError)
             return tlsError;
-        // Blocking queries and graceful leave take as long as they take: the caller's cancellation is the only limit.
-        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         client = new ConsulClient(http, endpoint, settings);
         return null;
     }

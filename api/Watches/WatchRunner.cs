@@ -3,8 +3,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
-using Praetor.Core;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Watches;
@@ -100,15 +100,12 @@ public sealed class WatchRunner : IAsyncDisposable
 
     private async Task PostAsync(HttpHandlerSettings http, WatchResult result, CancellationToken cancellation)
     {
-        using var handler = new SocketsHttpHandler { SslOptions = OfflineTrust.ClientOptions() };
-        if (http.SkipsVerify)
+        using var client = new HttpClientFactory(ProxyUse.Environment)
         {
-#pragma warning disable CA5359 // The operator asked for exactly this (tls_skip_verify).
-            handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
-        }
-
-        using var client = new HttpClient(handler) { Timeout = http.Timeout };
+            SkipsVerification = http.SkipsVerify,
+            FollowsRedirects = true,
+            KeepsCookies = true,
+        }.CreateClient(http.Timeout);
         using var request = new HttpRequestMessage(new HttpMethod(http.Method), http.Path) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(result.Json + "\n")) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         request.Headers.Add("X-Consul-Index", ((ulong)result.Index).ToString(CultureInfo.InvariantCulture));

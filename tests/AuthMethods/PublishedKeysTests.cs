@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
+using Praetor.Runtime.Outbound;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;
 
@@ -66,7 +67,7 @@ public class PublishedKeysTests
         Assert.Equal("", await LoginAsync(config, Token()));
 
         Assert.False(waiting.IsCompleted);
-        _time.Advance(LoginHttp.Limit);
+        _time.Advance(BoundedHttp.Limit);
         Assert.Equal("error verifying token: failed to verify id token signature", await waiting);
     }
 
@@ -85,7 +86,7 @@ public class PublishedKeysTests
 
         Task<string?> refusal = _methods.RefusalAsync("jwt", Config(server.Url));
         await server.FirstRequest.Task;
-        _time.Advance(LoginHttp.Limit);
+        _time.Advance(BoundedHttp.Limit);
 
         Assert.Equal($"Invalid Auth Method: error checking JWKSURL: 127.0.0.1:{server.Port} did not answer in time", await refusal);
     }

@@ -73,8 +73,15 @@ public partial class TreeTests
             let text = File.ReadAllText(path)
             where text.Contains("new X509ChainPolicy", StringComparison.Ordinal) || (TlsClient().IsMatch(text) && !text.Contains("OfflineTrust.", StringComparison.Ordinal))
             select Path.GetFileNameWithoutExtension(path);
-        Assert.Equal(["ClientTls", "DockerProbe", "GrpcProbe", "Http2Pool", "HttpProbe", "OfflineTrust"], others.Order(StringComparer.Ordinal));
+        Assert.Equal(["ClientTls", "OfflineTrust"], others.Order(StringComparer.Ordinal));
     }
+
+    /// <summary>The defaults of .NET follow redirects, use any proxy and fetch the URLs in certificates.</summary>
+    [Fact]
+    public void Only_HttpClientFactory_sets_up_http_clients() => Assert.Equal(
+        ["HttpClientFactory"],
+        Sources("api", "engine", "transport").Where(static path => HttpClientSetUp().IsMatch(File.ReadAllText(path)))
+            .Select(static path => Path.GetFileNameWithoutExtension(path)));
 
     [Fact]
     public void Every_room_has_a_readme()
@@ -162,8 +169,12 @@ public partial class TreeTests
         Assert.Empty(wrong);
     }
 
-    [GeneratedRegex(@"new (SocketsHttpHandler|HttpClientHandler|SslClientAuthenticationOptions|X509Chain\b|HttpClient(\(\)|\s))")]
+    [GeneratedRegex(@"new (SslClientAuthenticationOptions|X509Chain\b)")]
     private static partial Regex TlsClient();
+
+    [GeneratedRegex(@"\b(SocketsHttpHandler|HttpClientHandler|AllowAutoRedirect|UseProxy|UseCookies)\b|new Http(Client|MessageInvoker)\b"
+        + @"|\bHttp(Client|MessageInvoker)\b[^;=\n]*=>?\s*new\(")]
+    private static partial Regex HttpClientSetUp();
 
     [GeneratedRegex("<ProjectReference Include=\"([^\"]+)\"")]
     private static partial Regex Reference();

@@ -3,8 +3,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Runtime.Outbound;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Ui;
@@ -36,16 +36,11 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
         "Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Proxy-Connection", "Te", "Trailer", "Transfer-Encoding", "Upgrade", "Host", "Content-Length", "Content-Type", "X-Consul-Token",
     };
 
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
+    private readonly HttpMessageInvoker _http = new HttpClientFactory(ProxyUse.Environment)
     {
-        UseProxy = true,
-        SslOptions = OfflineTrust.ClientOptions(),
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        AutomaticDecompression = System.Net.DecompressionMethods.None,
-        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-    });
+        Tune = static handler =>
+            handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+    }.CreateInvoker();
 
     /// <summary>Adds the route.</summary>
     public void Map(RouteTable routes) => routes.Map("GET", Prefix + "/", AnswerAsync, RouteRules.Public);

@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml;
-using Praetor.Core;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Integrations.CloudJoin;
@@ -187,11 +187,8 @@ internal sealed partial class CloudClient(
     {
         var host = request.RequestUri!.Host;
         BeforeRequest?.Invoke(request.RequestUri);
-        useProxy &= !request.RequestUri.IsLoopback;
         // A client for each request: joining is rare, and idle connections would only stay.
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, UseProxy = useProxy, ActivityHeadersPropagator = null };
-        handler.SslOptions = tls ?? OfflineTrust.ClientOptions();
-        using var client = new HttpMessageInvoker(handler);
+        using var client = new HttpClientFactory(useProxy ? ProxyUse.RemoteOnly : ProxyUse.Never) { Tls = tls }.CreateInvoker();
         using var late = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
@@ -215,20 +212,8 @@ internal sealed partial class CloudClient(
     }
 
     /// <summary>A whole text; null if it is longer than allowed.</summary>
-    private static async Task<string?> ReadAsync(Stream from, int maxBytes, CancellationToken cancellation)
-    {
-        using var into = new MemoryStream();
-        var buffer = new byte[16 * 1024];
-        int count;
-        while ((count = await from.ReadAsync(buffer, cancellation).ConfigureAwait(false)) > 0)
-        {
-            if (into.Length + count > maxBytes)
-                return null;
-            into.Write(buffer, 0, count);
-        }
-
-        return Encoding.UTF8.GetString(into.GetBuffer(), 0, (int)into.Length);
-    }
+    private static async Task<string?> ReadAsync(Stream from, int maxBytes, CancellationToken cancellation) =>
+        await BoundedHttp.ReadAsync(from, maxBytes, cancellation).ConfigureAwait(false) is { } body ? Encoding.UTF8.GetString(body) : null;
 
     /// <summary>The short code that each of these APIs gives an error, in XML or JSON.</summary>
     [GeneratedRegex("""(?:<Code>|"(?:error|code|reason|Code|__type)"\s*:\s*")(?<code>[A-Za-z_.]{1,64})[<"]""")]

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Runtime;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Integrations.Otlp;
@@ -37,14 +38,8 @@ internal sealed partial class OtlpExporter : IAsyncDisposable
     private readonly Channel<TraceSpan> _queue = Channel.CreateBounded<TraceSpan>(MaxQueued);
     private readonly CancellationTokenSource _stopping = new();
     private readonly LogPace _failures = new(1, pauseMs: 60_000);
-    private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        ActivityHeadersPropagator = null,
-        ConnectTimeout = s_timeout,
-        SslOptions = OfflineTrust.ClientOptions(),
-    });
+    private readonly HttpMessageInvoker _http =
+        new HttpClientFactory(ProxyUse.Environment) { Tune = static handler => handler.ConnectTimeout = s_timeout }.CreateInvoker();
 
     private readonly OtlpOptions _options;
     private readonly TimeProvider _time;

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Praetor.Api.AuthMethods;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.Vault;
 
@@ -12,7 +12,7 @@ internal sealed partial class VaultAnswer(int status, byte[] body)
 {
     private const int MaxErrorChars = 300;
 
-    private readonly JsonElement? _json = LoginHttp.Json(new HttpAnswer(200, body));
+    private readonly JsonElement? _json = JsonText.ParseObject(body);
 
     /// <summary>The HTTP status.</summary>
     public int Status => status;

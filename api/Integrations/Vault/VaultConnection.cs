@@ -6,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Outbound;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Integrations.Vault;
@@ -25,16 +26,10 @@ internal sealed class VaultConnection : IDisposable
     public VaultConnection(VaultAccess access, VaultPermissions files)
     {
         _access = access;
-        if (!Uri.TryCreate(access.Address, UriKind.Absolute, out Uri? url) || !IsHttp(url))
+        if (BoundedHttp.Url(access.Address) is null)
             throw new AuthorityRefusedException("Address is not a URL that begins with https:// or http://");
-        var handler = new SocketsHttpHandler
-        {
-            SslOptions = TlsOf(access, files),
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            ActivityHeadersPropagator = null,
-        };
-        _client = new HttpClient(handler) { MaxResponseContentBufferSize = MaxAnswerBytes, Timeout = s_limit };
+        _client = new HttpClientFactory(ProxyUse.Environment) { Tls = TlsOf(access, files), SkipsVerification = access.SkipsVerification }
+            .CreateClient(s_limit, MaxAnswerBytes);
     }
 
     /// <summary>Sends a request, and follows one redirect of a standby to the active node.</summary>
@@ -60,7 +55,8 @@ internal sealed class VaultConnection : IDisposable
     /// active node. That node must pass the same TLS verification, and gets the same request.
     /// </summary>
     public static string? RefusalOfRedirect(Uri from, Uri to, string path) =>
-        !IsHttp(to) || to.Query.Length > 0 || !Unescaped(to.AbsolutePath).EndsWith(Unescaped($"/v1/{path}"), StringComparison.Ordinal)
+        !BoundedHttp.IsHttp(to) || to.Query.Length > 0
+            || !Unescaped(to.AbsolutePath).EndsWith(Unescaped($"/v1/{path}"), StringComparison.Ordinal)
             ? "to another path"
         : from.Scheme == Uri.UriSchemeHttps && to.Scheme != Uri.UriSchemeHttps ? $"to {to.Authority} without TLS"
         : null;
@@ -69,9 +65,6 @@ internal sealed class VaultConnection : IDisposable
     public void Dispose() => _client.Dispose();
 
     private static string Unescaped(string path) => Uri.UnescapeDataString(path);
-
-    private static bool IsHttp(Uri url) =>
-        (url.Scheme == Uri.UriSchemeHttps || url.Scheme == Uri.UriSchemeHttp) && url.UserInfo.Length == 0;
 
     private async Task<(VaultAnswer, Uri? Redirect)> SendAsync(Uri url, VaultRequest request, string token, CancellationToken cancellation)
     {
@@ -158,10 +151,6 @@ internal sealed class VaultConnection : IDisposable
             throw new AuthorityRefusedException($"a certificate for Vault cannot be read: {wrong.Message}", wrong);
         }
 
-#pragma warning disable CA5359 // The operator asked for exactly this (TLSSkipVerify).
-        if (access.SkipsVerification)
-            options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
         return options;
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Proxy.Clusters;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Http2;
 
@@ -28,17 +29,14 @@ internal sealed class Http2Pool(Instance instance)
         }
     }
 
-    private HttpMessageInvoker NewClient() => new(new SocketsHttpHandler
+    private HttpMessageInvoker NewClient() => new HttpClientFactory(ProxyUse.Never)
     {
-        ConnectCallback = async (_, cancellation) => (await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).AsStream(),
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        // The trace context of the request passes unchanged.
-        ActivityHeadersPropagator = null,
-        EnableMultipleHttp2Connections = true,
-        PooledConnectionIdleTimeout = ProxyLimits.IdleConnection,
-        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-    });
+        Connect = async (_, cancellation) => (await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).AsStream(),
+        Tune = static handler =>
+        {
+            handler.EnableMultipleHttp2Connections = true;
+            handler.PooledConnectionIdleTimeout = ProxyLimits.IdleConnection;
+            handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
+        },
+    }.CreateInvoker();
 }

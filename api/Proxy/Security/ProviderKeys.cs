@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.AuthMethods;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Security;
 
@@ -41,7 +42,10 @@ internal static class ProviderKeys
             var given => given.InlineString + Encoding.UTF8.GetString(Convert.FromBase64String(given.InlineBytes)),
         };
         using var late = new CancellationTokenSource(remote.RequestTimeoutMs > 0 ? TimeSpan.FromMilliseconds(remote.RequestTimeoutMs) : ProxyLimits.Connect, time);
-        using var http = new LoginHttp(time, roots is null ? null : LoginHttp.Authorities(roots) ?? throw new LoginRefusedException("TrustedCA has no certificate"), late.Token);
-        return await http.GetJsonAsync(LoginHttp.Url("URI", remote.Uri)).ConfigureAwait(false);
+        var authorities = roots is null ? null
+            : BoundedHttp.Authorities(roots) ?? throw new FormatException("TrustedCA has no certificate");
+        Uri url = BoundedHttp.Url(remote.Uri) ?? throw new FormatException("URI is not a URL that begins with https:// or http://");
+        using var http = new BoundedHttp(time, authorities, static message => new FormatException(message), late.Token);
+        return await http.GetJsonAsync(url).ConfigureAwait(false);
     }
 }

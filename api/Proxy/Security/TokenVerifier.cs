@@ -5,6 +5,7 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Security;
 

@@ -6,6 +6,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
 using Praetor.Runtime.Agent.Checks.Dialing;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
@@ -32,16 +33,12 @@ internal sealed class DockerProbe : ICheckProbe
     {
         _spec = spec;
         _outputMaxSizeBytes = outputMaxSizeBytes;
-        _http = new HttpMessageInvoker(new SocketsHttpHandler
+        _http = new HttpClientFactory(ProxyUse.Never)
         {
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            ActivityHeadersPropagator = null,
-            PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = async (_, _) =>
+            Tune = static handler => handler.PooledConnectionLifetime = TimeSpan.Zero,
+            Connect = async (_, _) =>
                 new NetworkStream(await ConnectAsync(dockerHost, dialer, _deadline).ConfigureAwait(false), ownsSocket: true),
-        });
+        }.CreateInvoker();
     }
 
     public TimeSpan Timeout => System.Threading.Timeout.InfiniteTimeSpan;

@@ -6,6 +6,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using Praetor.Runtime.Agent.Checks.Dialing;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
 
@@ -40,15 +41,8 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
             var authority = target.Host.Length == 0 ? target with { Host = "localhost" } : target;
             if (!Uri.TryCreate($"{scheme}://{authority}/grpc.health.v1.Health/Check", UriKind.Absolute, out var url))
                 return Failed("Unavailable", $"name resolver error: invalid target \"{address}\"");
-            using var http = new HttpMessageInvoker(new SocketsHttpHandler
-            {
-                AllowAutoRedirect = false,
-                UseCookies = false,
-                UseProxy = false,
-                ActivityHeadersPropagator = null,
-                // Not the handler's own token: it lets a connection attempt go on when its request is given up.
-                ConnectCallback = (_, _) => ConnectAsync(target, deadline),
-            });
+            // Not the handler's own token: it lets a connection attempt go on when its request is given up.
+            using var http = new HttpClientFactory(ProxyUse.Never) { Connect = (_, _) => ConnectAsync(target, deadline) }.CreateInvoker();
             using var request = Request(url, service);
             using var response = await http.SendAsync(request, deadline).ConfigureAwait(false);
             return await JudgeAsync(response, deadline).ConfigureAwait(false);

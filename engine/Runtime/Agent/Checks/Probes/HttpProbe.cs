@@ -5,6 +5,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks.Dialing;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
@@ -44,20 +45,18 @@ internal sealed class HttpProbe : ICheckProbe
         _dialer = dialer;
         _tls = tls;
         Timeout = ProbeTimeout.Of(spec, ProbeTimeout.Network);
-        _http = new HttpMessageInvoker(new SocketsHttpHandler
+        _http = new HttpClientFactory(ProxyUse.RemoteOnly)
         {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            AutomaticDecompression = DecompressionMethods.GZip,
-            PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectTimeout = System.Threading.Timeout.InfiniteTimeSpan,
-            MaxResponseDrainSize = 0,
-            MaxResponseHeadersLength = MaxResponseHeadersKb,
-            ActivityHeadersPropagator = null,
-            Proxy = new RemoteOnlyProxy(),
-            ConnectCallback = ConnectAsync,
-            SslOptions = tls.ClientOptions(spec.TlsServerName, text => _certificateRefusal = text),
-        });
+            Connect = ConnectAsync,
+            Tls = tls.ClientOptions(spec.TlsServerName, text => _certificateRefusal = text),
+            Tune = static handler =>
+            {
+                handler.AutomaticDecompression = DecompressionMethods.GZip;
+                handler.PooledConnectionLifetime = TimeSpan.Zero;
+                handler.MaxResponseDrainSize = 0;
+                handler.MaxResponseHeadersLength = MaxResponseHeadersKb;
+            },
+        }.CreateInvoker();
     }
 
     public TimeSpan Timeout { get; }

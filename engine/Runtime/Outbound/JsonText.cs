@@ -1,10 +1,24 @@
 using System.Text.Json;
 
-namespace Praetor.Api.AuthMethods;
+namespace Praetor.Runtime.Outbound;
 
 /// <summary>Reads JSON from other systems, where any value may be missing or have another type.</summary>
-internal static class JsonText
+public static class JsonText
 {
+    /// <summary>Parses an answer; null if it is not a JSON object.</summary>
+    public static JsonElement? ParseObject(byte[] body)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(body);
+            return document.RootElement.ValueKind == JsonValueKind.Object ? document.RootElement.Clone() : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns a member of an object; null if it is missing or null.</summary>
     public static JsonElement? Member(this JsonElement? of, string name) => OrNull(() =>
         of is { ValueKind: JsonValueKind.Object } parent && parent.TryGetProperty(name, out JsonElement member) && member.ValueKind != JsonValueKind.Null ? member : (JsonElement?)null);

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Praetor.Runtime.Agent.Checks.Probes;
+namespace Praetor.Runtime.Outbound;
 
 /// <summary>The proxies of the environment (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), which this machine's own addresses never go through.</summary>
 internal sealed class RemoteOnlyProxy : IWebProxy

@@ -1,0 +1,70 @@
+using System.Net.Security;
+using Praetor.Core;
+
+namespace Praetor.Runtime.Outbound;
+
+/// <summary>Which requests go through the proxy that HTTP_PROXY, HTTPS_PROXY and NO_PROXY name.</summary>
+public enum ProxyUse
+{
+    /// <summary>No request.</summary>
+    Never,
+
+    /// <summary>All that the variables select.</summary>
+    Environment,
+
+    /// <summary>The same, except requests to this machine.</summary>
+    RemoteOnly,
+}
+
+/// <summary>
+/// Creates every HTTP client of the product. By default a client trusts the CAs of the system, fetches nothing to verify a certificate,
+/// follows no redirect, keeps no cookie and adds no trace header.
+/// </summary>
+/// <param name="proxyUse">Has no default: a proxy reads the secrets in requests without TLS.</param>
+public sealed class HttpClientFactory(ProxyUse proxyUse)
+{
+    /// <summary>Other CAs or a client certificate, based on <see cref="OfflineTrust"/>. Optional.</summary>
+    public SslClientAuthenticationOptions? Tls { get; init; }
+
+    /// <summary>Accepts every certificate. Only for an operator's explicit setting.</summary>
+    public bool SkipsVerification { get; init; }
+
+    /// <summary>Follows redirects, with all headers except Authorization.</summary>
+    public bool FollowsRedirects { get; init; }
+
+    /// <summary>Sends cookies back for as long as the client lives.</summary>
+    public bool KeepsCookies { get; init; }
+
+    /// <summary>Opens connections in place of TCP to the host of the URL. Optional.</summary>
+    public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    /// <summary>Sets the details of pooling and encoding that only one caller needs. Optional.</summary>
+    public Action<SocketsHttpHandler>? Tune { get; init; }
+
+    /// <summary>Creates a client that returns when the headers have arrived. The caller limits time and size.</summary>
+    public HttpMessageInvoker CreateInvoker() => new(CreateHandler());
+
+    /// <summary>Creates a client that reads whole answers, within these limits.</summary>
+    public HttpClient CreateClient(TimeSpan timeout, int maxAnswerBytes = int.MaxValue) =>
+        new(CreateHandler()) { Timeout = timeout, MaxResponseContentBufferSize = maxAnswerBytes };
+
+    private SocketsHttpHandler CreateHandler()
+    {
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = proxyUse != ProxyUse.Never,
+            Proxy = proxyUse == ProxyUse.RemoteOnly ? new RemoteOnlyProxy() : null,
+            SslOptions = Tls ?? OfflineTrust.ClientOptions(),
+            AllowAutoRedirect = FollowsRedirects,
+            UseCookies = KeepsCookies,
+            ActivityHeadersPropagator = null,
+            ConnectCallback = Connect,
+        };
+#pragma warning disable CA5359 // The operator asked for exactly this.
+        if (SkipsVerification)
+            handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
+#pragma warning restore CA5359
+        Tune?.Invoke(handler);
+        return handler;
+    }
+}
