@@ -1,4 +1,5 @@
 using Praetor.Api.Proxy.Clusters;
+using Praetor.Core;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Transport.Http1;
 
@@ -7,8 +8,7 @@ namespace Praetor.Api.Proxy.Routing;
 /// <summary>When a route tries a request again (dataplane 12.4). Immutable.</summary>
 internal sealed class RetryPolicy(RouteDestination? settings)
 {
-    private const int FirstPauseMs = 25;
-    private const int MaxPauseMs = 250;
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(250)) { Jitter = (0, 1) };
 
     private readonly string[] _conditions =
     [
@@ -20,7 +20,7 @@ internal sealed class RetryPolicy(RouteDestination? settings)
     /// <summary>A number of retries without a condition retries nothing.</summary>
     public bool IsOn => _conditions.Length > 0;
 
-    public static TimeSpan PauseAfter(int retries) => TimeSpan.FromMilliseconds(Random.Shared.Next(Math.Min(MaxPauseMs, FirstPauseMs << Math.Min(retries, 4))));
+    public static TimeSpan PauseAfter(int retries) => s_backoff.After(retries + 1, Random.Shared.NextDouble());
 
     /// <summary>Judges a try by its failure or, without one, by its response.</summary>
     public bool Wants(int retriesSoFar, UpstreamException? failure, ResponseHead? response)
