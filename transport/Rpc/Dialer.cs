@@ -6,7 +6,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
-using Praetor.Transport.Gateways;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
@@ -45,7 +44,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>Connects within <paramref name="timeout"/>.</summary>
     /// <exception cref="ServerCallException">The server cannot be reached; nothing has run.</exception>
     public Task<DialedConnection> DialAsync(ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation) => Gateways is { } routes && to.Datacenter.Length > 0
-        ? GatewayDialing.DialAsync(this, routes, to, lane, timeout, cancellation)
+        ? DialThroughGatewayAsync(routes, to, lane, timeout, cancellation)
         : DialAsync(to, serverName: null, lane, timeout, cancellation);
 
     /// <summary>Connects to exactly this address. A server name only changes the TLS hello, not what the certificate must prove.</summary>
@@ -91,6 +90,36 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             socket.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Connects to a server of another datacenter through the first mesh gateway that leads there (datacenters 5).</summary>
+    private async Task<DialedConnection> DialThroughGatewayAsync(
+        IGatewayRoutes routes, ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (!UsesTls)
+            throw Failed(to, "cannot dial via a mesh gateway when outgoing TLS is disabled", null);
+        IReadOnlyList<GatewayRoute> ways = routes.To(to);
+        // A silent gateway must leave time for the next one.
+        TimeSpan timeoutOfEach = ways.Count > 1 ? timeout / 2 : timeout;
+        ServerCallException? last = null;
+        foreach (GatewayRoute way in ways)
+        {
+            try
+            {
+                ServerAddress gateway = to with { Address = way.Gateway };
+                DialedConnection connection = await DialAsync(gateway, way.ServerName, lane, timeoutOfEach, cancellation)
+                    .ConfigureAwait(false);
+                routes.OnConnected(to, way);
+                return connection;
+            }
+            catch (ServerCallException failed)
+            {
+                last = failed;
+            }
+        }
+
+        throw last ?? new ServerCallException(
+            "Remote DC has no server currently reachable: no mesh gateway is known that leads there", mayHaveRun: false);
     }
 
     private static async ValueTask<IPEndPoint> ResolveAsync(string address, CancellationToken cancellation)
