@@ -1,0 +1,109 @@
+namespace Praetor.Tests.Tidy;
+
+/// <summary>
+/// The order of the product's rooms. A room may use the rooms of earlier lines, and none of its own line or of a later one.
+/// A room includes the folders in it, unless they are listed themselves. A dot stands for the files at the top of a project.
+/// </summary>
+public class RoomOrderTests
+{
+    private static readonly RoomOrder s_order = new(
+    [
+        // The HTTP/1.1 parser comes first, because it must depend on nothing.
+        ("transport", "Http1"),
+
+        ("engine/Core", "Codec Fairness Mvcc Ports"),
+        ("engine/Core", ". Filtering Hcl Json"),
+        ("engine/Core", "Acl Consensus Gossip"),
+        ("engine/Core", "State"),
+        ("engine/Core", "Mesh"),
+        ("engine/Core", "Mesh/Plans Views"),
+        ("engine/Core", "Import"),
+
+        ("engine/Storage", "."),
+        ("engine/Storage", "Log"),
+        ("engine/Storage", "Heap Snapshots"),
+
+        ("engine/Runtime", "."),
+        ("engine/Runtime", "Admission Events Gossip Outbound Processes Telemetry Tracing Watches"),
+        ("engine/Runtime", "Uploads"),
+        ("engine/Runtime", "Consensus"),
+        ("engine/Runtime", "Leases Sessions"),
+        ("engine/Runtime", "Server"),
+        ("engine/Runtime", "Acl Changes"),
+        ("engine/Runtime", "Views"),
+        ("engine/Runtime", "Routing"),
+        ("engine/Runtime", "Agent Datacenters"),
+        ("engine/Runtime", "Cluster Mesh"),
+        ("engine/Runtime", "Archives Enrollment Peering"),
+
+        ("transport", "Compression Framing Tls"),
+        ("transport", "Sockets"),
+        ("transport", "Rpc"),
+        ("transport", "Gossip Peering"),
+        ("transport", "Gateways"),
+
+        ("api", "."),
+        ("api", "Client Dns Shapes Integrations/Otlp Integrations/Statsd"),
+        ("api", "RemoteExec Integrations/CloudJoin"),
+        ("api", "AuthMethods"),
+        ("api", "Config"),
+        ("api", "Logging Watches"),
+        ("api", "Proxy"),
+        ("api", "ProxyFeed Integrations/Vault"),
+        ("api", "Http"),
+        ("api", "Migration Ui"),
+        ("api", "Hosting"),
+        ("api", "Cli"),
+    ]);
+
+    /// <summary>The arrows against the order that stay. Each closes a cycle.</summary>
+    private static readonly (string From, string To, string Reason)[] s_exceptions =
+    [
+        ("engine/Core/State", "engine/Core/Mesh",
+            "Config entries are a table of the state, and apply validates them by compiling chains and intentions from that state."),
+    ];
+
+    private static readonly Lazy<Arrow[]> s_compiled = new(() => [.. RoomOrder.CompiledArrows()]);
+
+    [Fact]
+    public void Rooms_depend_only_on_earlier_rooms()
+    {
+        string[] against = [.. s_order.Against(s_compiled.Value.Concat(RoomOrder.WrittenArrows()))
+            .Where(found => !s_exceptions.Any(allowed => (allowed.From, allowed.To) == (found.From, found.To)))
+            .Select(found => RoomOrder.Describe(found.Arrow)).Order(StringComparer.Ordinal)];
+        Assert.True(against.Length == 0, $"Against the order of rooms:\n{string.Join('\n', against)}");
+    }
+
+    [Fact]
+    public void Every_exception_is_still_needed()
+    {
+        HashSet<(string, string)> against = [.. s_order.Against(s_compiled.Value).Select(found => (found.From, found.To))];
+        Assert.DoesNotContain(s_exceptions, allowed => !against.Contains((allowed.From, allowed.To)));
+    }
+
+    [Fact]
+    public void Every_source_file_is_in_a_room_of_the_order() =>
+        Assert.DoesNotContain(RoomOrder.Sources(), path => s_order.RoomOf(Path.GetDirectoryName(path)!) is null);
+
+    [Fact]
+    public void Every_room_of_the_order_exists() =>
+        Assert.DoesNotContain(s_order.Rooms, room => !Directory.Exists(Path.Combine(TreeTests.Top(), room)));
+
+    /// <summary>That file has no using directive for the type, and calls it only inside a method.</summary>
+    [Fact]
+    public void An_arrow_against_an_order_is_reported_with_file_and_type()
+    {
+        var reversed = new RoomOrder([("api", "Cli"), ("api", ".")]);
+        Assert.Contains("api/Cli/Agent/PidFile.cs: PidFile > GoFile (api)",
+            reversed.Against(s_compiled.Value.Where(arrow => arrow.Source == "PidFile")).Select(found => RoomOrder.Describe(found.Arrow)));
+    }
+
+    [Fact]
+    public void Rooms_of_one_line_must_not_use_each_other()
+    {
+        var order = new RoomOrder([("api", "Dns"), ("api", "Cli Http")]);
+        Arrow down = new("api/Cli", "A", "api/Dns/Wire", "B"), inside = down with { To = "api/Cli/Flags" };
+        Arrow sideways = down with { To = "api/Http/Kv" };
+        Assert.Equal([("api/Cli", "api/Http", sideways)], order.Against([down, inside, sideways]));
+    }
+}
