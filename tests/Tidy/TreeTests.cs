@@ -173,7 +173,7 @@ public partial class TreeTests
     private static partial Regex TlsClient();
 
     [GeneratedRegex(@"\b(SocketsHttpHandler|HttpClientHandler|AllowAutoRedirect|UseProxy|UseCookies)\b|new Http(Client|MessageInvoker)\b"
-        + @"|\bHttp(Client|MessageInvoker)\b[^;=\n]*=>?\s*new\(")]
+        + @"|(?<!Lazy<)\bHttp(Client|MessageInvoker)\b[^;=\n]*=>?\s*new\(")]
     private static partial Regex HttpClientSetUp();
 
     [GeneratedRegex("<ProjectReference Include=\"([^\"]+)\"")]

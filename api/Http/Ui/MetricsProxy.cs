@@ -36,17 +36,21 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
         "Connection", "Keep-Alive", "Proxy-Authenticate", "Proxy-Authorization", "Proxy-Connection", "Te", "Trailer", "Transfer-Encoding", "Upgrade", "Host", "Content-Length", "Content-Type", "X-Consul-Token",
     };
 
-    private readonly HttpMessageInvoker _http = new HttpClientFactory(ProxyUse.Environment)
+    private readonly Lazy<HttpMessageInvoker> _http = new(static () => new HttpClientFactory(ProxyUse.Environment)
     {
         Tune = static handler =>
             handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-    }.CreateInvoker();
+    }.CreateInvoker());
 
     /// <summary>Adds the route.</summary>
     public void Map(RouteTable routes) => routes.Map("GET", Prefix + "/", AnswerAsync, RouteRules.Public);
 
     /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        if (_http.IsValueCreated)
+            _http.Value.Dispose();
+    }
 
     private async ValueTask AnswerAsync(ApiRequest request)
     {
@@ -100,7 +104,7 @@ public sealed class MetricsProxy(bool isUiEnabled, Func<MetricsProxyOptions> opt
         HttpResponseMessage answer;
         try
         {
-            answer = await _http.SendAsync(asked, request.Aborted).ConfigureAwait(false);
+            answer = await _http.Value.SendAsync(asked, request.Aborted).ConfigureAwait(false);
         }
         catch (HttpRequestException failure)
         {
