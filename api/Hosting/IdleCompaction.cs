@@ -70,6 +70,9 @@ internal sealed class IdleCompaction(
         {
             _isReleaseDue = false;
             releasePages();
+
+            // Reading the list of mappings leaves garbage, with many threads enough to ask for the next compaction.
+            _settledBytes = heapBytes();
         }
     }
 

@@ -10,6 +10,7 @@ public sealed class IdleCompactionTests
     private int _compactions;
     private int _sweeps;
     private int _releases;
+    private long _garbageOfRelease;
     private TimeSpan _worked;
     private TimeSpan _workPerLook;
     private long _heapBytes = 1 << 20;
@@ -74,6 +75,7 @@ public sealed class IdleCompactionTests
     public void The_first_check_after_the_start_compacts_and_releases_pages_once()
     {
         _collections = 3;
+        _garbageOfRelease = 2 * IdleCompaction.MinGrowthBytes;
         using ITimer timer = Start();
         LookAgain(1);
         Assert.Equal((1, 1), (_compactions, _releases));
@@ -111,8 +113,13 @@ public sealed class IdleCompactionTests
         Assert.Equal((2, 1), (_compactions, _releases));
     }
 
-    private ITimer Start() =>
-        new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, () => _releases++).Start(_time);
+    private ITimer Start() => new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, Release).Start(_time);
+
+    private void Release()
+    {
+        _releases++;
+        _heapBytes += _garbageOfRelease;
+    }
 
     private void Sweep()
     {
