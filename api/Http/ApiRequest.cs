@@ -257,8 +257,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Ends the request's connection in five minutes, unless the result is disposed. A large transfer holds a place that others need (http-core 5.4).</summary>
-    internal ITimer LimitTransfer() =>
-        Services.Time.CreateTimer(static exchange => ((IExchange)exchange!).Abort(), _exchange, s_transferLimit, Timeout.InfiniteTimeSpan);
+    internal ITimer LimitTransfer() => _exchange.AbortAfter(s_transferLimit, Services.Time);
 
     /// <summary>Call it before a large value is added to the answer.</summary>
     /// <exception cref="StreamNeededException">The agent that forwarded this read will repeat it as a stream.</exception>

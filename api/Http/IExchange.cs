@@ -49,6 +49,10 @@ internal interface IExchange
 
     /// <summary>Breaks the connection or the stream, so that the client does not take a part of the answer for the whole.</summary>
     void Abort();
+
+    /// <summary>Aborts after a time, unless the result is disposed. A timer can still fire while it is disposed.</summary>
+    ITimer AbortAfter(TimeSpan limit, TimeProvider time) =>
+        time.CreateTimer(static exchange => ((IExchange)exchange!).Abort(), this, limit, Timeout.InfiniteTimeSpan);
 }
 
 /// <summary>The agent that passed a request on.</summary>

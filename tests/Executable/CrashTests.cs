@@ -145,13 +145,17 @@ public sealed class CrashTests : IDisposable
         Assert.Contains("Exit code: code=1", agent.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Too_many_connections_stop_neither_writes_nor_snapshots()
+    [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task Too_many_connections_stop_neither_writes_nor_snapshots_nor_later_clients(string useLoops)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/usr/bin/prlimit"), "needs prlimit");
         string address = AgentProcess.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchThrough(["prlimit", "--nofile=256:256"], address,
-            ["-server", "-bootstrap-expect=1", $"-data-dir={_data.Path}", $"-bind={address}", $"-client={address}", "-hcl=raft_snapshot_threshold = 100", "-hcl=raft_snapshot_interval = \"1s\""]);
+            ["-server", "-bootstrap-expect=1", $"-data-dir={_data.Path}", $"-bind={address}", $"-client={address}",
+                "-hcl=raft_snapshot_threshold = 100", "-hcl=raft_snapshot_interval = \"1s\"",
+                $"-hcl=http_config {{ use_event_loops = {useLoops} }}"]);
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Contains(':', StringComparison.Ordinal), "a leader");
         var idle = new List<Socket>();
         try
@@ -174,5 +178,8 @@ public sealed class CrashTests : IDisposable
         {
             idle.ForEach(static socket => socket.Dispose());
         }
+
+        using var later = new HttpClient { BaseAddress = agent.Http.BaseAddress };
+        await agent.WaitAsync(async () => (await later.GetStringAsync("/v1/kv/k/?keys")).Split(',').Length == 300, "new connection");
     }
 }

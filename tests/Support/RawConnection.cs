@@ -66,6 +66,26 @@ public sealed class RawConnection(Socket socket, SslStream? secured = null) : ID
         }
     }
 
+    /// <summary>Waits until a text has arrived, and leaves it unread.</summary>
+    public async Task ReadUntilAsync(string mark)
+    {
+        while (Find(mark) < 0)
+            Assert.True(await ReceiveAsync(), $"the connection ended before '{mark}'");
+    }
+
+    /// <summary>Reads all that is left (Latin-1), and tells how the connection ended.</summary>
+    public async Task<(string Text, bool IsReset)> ReadRestAsync()
+    {
+        try
+        {
+            return (Encoding.Latin1.GetString(await ReadToEndAsync()), false);
+        }
+        catch (IOException)
+        {
+            return (Encoding.Latin1.GetString([.. _received]), true);
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => socket.Dispose();
 

@@ -27,6 +27,9 @@ public abstract class AcceptedSocket : IDisposable
     /// </summary>
     public abstract CancellationToken Gone { get; }
 
+    /// <summary>True if a close now could meet unread bytes, and so needs <see cref="LingerAsync"/>. Costs a system call.</summary>
+    public virtual bool MayHaveUnread => false;
+
     /// <summary>Waits until bytes or the end may have arrived.</summary>
     /// <param name="onLoop">
     /// True to continue on the connection's <see cref="EventLoop"/>, if it has one, and not on the thread pool.
@@ -58,15 +61,20 @@ public abstract class AcceptedSocket : IDisposable
     public async Task LingerAsync(TimeProvider time)
     {
         Shutdown(SocketShutdown.Send);
-        using ITimer timer = AbortAfter(s_lingerLimit, time);
+        using var limit = new CancellationTokenSource(s_lingerLimit, time);
+        // No abort: the last answer may still be on its way to a slow reader.
+        using CancellationTokenRegistration ending = limit.Token.Register(() => Shutdown(SocketShutdown.Both));
         byte[] dropped = new byte[4096];
-        do
+        for (int count = Nothing; count != 0;)
         {
             // A client that keeps sending must not keep the thread.
             await Task.Yield();
             await WaitAsync(onLoop: false).ConfigureAwait(false);
+            count = await ReceiveAsync(dropped).ConfigureAwait(false);
+            // After the shutdown a full window stays closed, and only a reset ends the sender's wait.
+            if (count == dropped.Length && limit.IsCancellationRequested)
+                Abort();
         }
-        while (await ReceiveAsync(dropped).ConfigureAwait(false) != 0);
     }
 
     /// <summary>Aborts the connection after a time, unless the result is disposed.</summary>

@@ -25,6 +25,21 @@ internal abstract class PlainSocket(Socket socket) : AcceptedSocket
         }
     }
 
+    public sealed override bool MayHaveUnread
+    {
+        get
+        {
+            try
+            {
+                return socket.Available > 0;
+            }
+            catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
+
     protected bool IsGone => Volatile.Read(ref _isGone);
 
     protected bool IsWatched => Volatile.Read(ref _gone) is not null;

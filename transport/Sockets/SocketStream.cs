@@ -7,6 +7,14 @@ namespace Praetor.Transport.Sockets;
 /// </summary>
 public class SocketStream(AcceptedSocket socket) : AsyncStream
 {
+    /// <summary>
+    /// After so many reads without a wait, the next one queues at the thread pool. TLS reads on until a record has data, so a flood of
+    /// records without data would keep an event loop.
+    /// </summary>
+    private const int TurnReads = 32;
+
+    private int _readsInRow;
+
     /// <summary>True if reads continue on the connection's event loop.</summary>
     internal bool ReadsOnLoop { get; set; }
 
@@ -26,7 +34,11 @@ public class SocketStream(AcceptedSocket socket) : AsyncStream
         int count;
         do
         {
-            await socket.WaitAsync(ReadsOnLoop).ConfigureAwait(false);
+            ValueTask arrival = socket.WaitAsync(ReadsOnLoop);
+            _readsInRow = arrival.IsCompleted ? (_readsInRow + 1) % TurnReads : 0;
+            await arrival.ConfigureAwait(false);
+            if (_readsInRow == TurnReads - 1)
+                await Task.Yield();
             count = buffer.IsEmpty ? 0 : await socket.ReceiveAsync(buffer).ConfigureAwait(false);
         }
         while (count == AcceptedSocket.Nothing);

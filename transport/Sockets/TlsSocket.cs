@@ -22,6 +22,9 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
     /// <inheritdoc/>
     public override CancellationToken Gone => plain.Gone;
 
+    /// <summary>A client that closes its sending side says so in a record, which can arrive at any time.</summary>
+    public override bool MayHaveUnread => true;
+
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public override async ValueTask WaitAsync(bool onLoop)

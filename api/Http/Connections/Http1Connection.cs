@@ -47,6 +47,7 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
                 else
                 {
                     _isIdle = _input.IsEmpty;
+                    Interlocked.MemoryBarrier();
                     if (_isIdle && _isDraining)
                         break;
                     ValueTask arrival = socket.WaitAsync(onLoop: _input.Unread.Length < Http1Input.SmallBytes);
@@ -128,7 +129,7 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
                 isDropped = await rest.DropAsync().ConfigureAwait(false);
         }
 
-        if (!isDropped || (closes && !_input.IsEmpty))
+        if (!isDropped || (closes && (!_input.IsEmpty || socket.MayHaveUnread)))
             await socket.LingerAsync(application.Services.Time).ConfigureAwait(false);
         return isDropped && !closes;
     }

@@ -73,6 +73,9 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
 
     public void Abort() => _input.Socket.Abort();
 
+    /// <summary>The timer holds the socket, because this object may serve another client when it fires.</summary>
+    public ITimer AbortAfter(TimeSpan limit, TimeProvider time) => _input.Socket.AbortAfter(limit, time);
+
     /// <summary>Follows the end of the handler, and sends the rest of the answer.</summary>
     public ValueTask<bool> EndAsync(bool isBroken)
     {

@@ -71,6 +71,9 @@ internal sealed class Http1Output : PipeWriter, IDisposable
         CloseChunk();
         if (_framing == Framing.Chunks && !isBroken)
             _buffer.Append("0\r\n\r\n"u8);
+        // An orderly close would be the end of this answer.
+        if (_framing == Framing.UntilClose && isBroken)
+            _socket.Abort();
         Closes |= isBroken || (_framing == Framing.Length && _left > 0);
         return SendAsync(default);
     }

@@ -78,7 +78,9 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
         }
         catch (OperationCanceledException) when (request.HasResponseStarted || request.ClientGone.IsCancellationRequested)
         {
-            // The client has disconnected, so there is no answer.
+            // A client that has disconnected gets no answer. Any other must not take a part of one for the whole.
+            if (!request.ClientGone.IsCancellationRequested)
+                request.Abort();
         }
         catch (Exception fault) when (!request.HasResponseStarted && fault is not (StreamNeededException or BadMessageException))
         {

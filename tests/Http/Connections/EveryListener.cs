@@ -27,11 +27,39 @@ public sealed class EveryListener : IAsyncLifetime
     private TestServer _server = null!;
     private HttpServer[] _http = [];
 
+    /// <summary>The kinds, for a theory.</summary>
+    public static TheoryData<string> Each => [.. Kinds];
+
+    /// <summary>The server behind the listeners.</summary>
+    public TestServer Server => _server;
+
+    private HttpOptions Options { get; init; } = new() { MaxConnectionsPerClient = 0 };
+
+    private TimeProvider Time { get; init; } = TimeProvider.System;
+
+    private ApiHandler Probe { get; init; } = static request => request.RespondEmptyAsync();
+
+    /// <summary>Starts listeners for one test. Heads have at most 8 KB, and no time limit passes unless the test moves the clock.</summary>
+    /// <param name="probe">Answers <c>/v1/probe/</c>, on a loop where there is one.</param>
+    /// <param name="time">The clock of the listeners.</param>
+    public static async Task<EveryListener> StartAsync(ApiHandler? probe = null, TimeProvider? time = null)
+    {
+        var listeners = new EveryListener
+        {
+            Options = new HttpOptions { MaxConnectionsPerClient = 0, MaxHeaderBytes = 8192 },
+            Time = time ?? new ManualTime(),
+            Probe = probe ?? (static request => request.RespondEmptyAsync()),
+        };
+        await listeners.InitializeAsync();
+        return listeners;
+    }
+
     /// <inheritdoc/>
     public async ValueTask InitializeAsync()
     {
-        _server = await TestServer.StartAsync(new TestServerOptions { Http = new HttpOptions { MaxConnectionsPerClient = 0 } });
+        _server = await TestServer.StartAsync(new TestServerOptions { Http = Options });
         var routes = new RouteTable();
+        routes.Map("GET,PUT", "/v1/probe/", Probe, RouteRules.None with { IsQuick = static _ => true });
         KvEndpoints.Map(routes);
         StatusEndpoints.Map(routes);
         CatalogEndpoints.Map(routes);
@@ -42,7 +70,7 @@ public sealed class EveryListener : IAsyncLifetime
         HttpServer Start(bool useLoops)
         {
             HttpOptions options = _server.Services.Options with { UseEventLoops = useLoops };
-            var http = new HttpServer(new ApiServices(_server.Runtime, options, TimeProvider.System, NullLoggerFactory.Instance), routes);
+            var http = new HttpServer(new ApiServices(_server.Runtime, options, Time, NullLoggerFactory.Instance), routes);
             var local = new IPEndPoint(IPAddress.Loopback, 0);
             http.Start([local, new UnixDomainSocketEndPoint(Path.Combine(_files.Path, $"{useLoops}.sock"))], [local], tls);
             return http;
@@ -59,6 +87,9 @@ public sealed class EveryListener : IAsyncLifetime
         _files.Dispose();
     }
 
+    /// <summary>Stops all listeners.</summary>
+    public Task StopAsync(CancellationToken cancellation) => Task.WhenAll(_http.Select(http => http.StopAsync(cancellation)));
+
     /// <summary>Connects in memory.</summary>
     public MemorySocket ConnectInMemory()
     {
@@ -70,10 +101,13 @@ public sealed class EveryListener : IAsyncLifetime
     /// <summary>Connects to the listener of a kind.</summary>
     /// <param name="kind">One of <see cref="Kinds"/>.</param>
     /// <param name="protocol">ALPN under TLS.</param>
-    public async Task<RawConnection> ConnectAsync(string kind, string protocol = "http/1.1")
+    /// <param name="receiveBytes">Size of the client's buffer in the kernel. Optional.</param>
+    public async Task<RawConnection> ConnectAsync(string kind, string protocol = "http/1.1", int? receiveBytes = null)
     {
         EndPoint endPoint = _http.SelectMany(static http => http.EndPoints).ElementAt(Array.IndexOf(Kinds, kind));
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, endPoint is IPEndPoint ? ProtocolType.Tcp : default);
+        if (receiveBytes is { } bytes)
+            socket.ReceiveBufferSize = bytes;
         await socket.ConnectAsync(endPoint);
         if (endPoint is IPEndPoint)
             socket.NoDelay = true;
