@@ -166,7 +166,7 @@ public sealed class CrashTests : IDisposable
                 idle.Add(socket);
                 // The bound of one client is lower.
                 socket.Bind(new IPEndPoint(new IPAddress([127, 0, 0, (byte)(1 + (i % 3))]), 0));
-                await socket.ConnectAsync(IPAddress.Parse(address), 8500);
+                await SucceedsAsync(socket.ConnectAsync(IPAddress.Parse(address), 8500));
             }
 
             await agent.WaitAsync(() => Task.FromResult(agent.Output.Contains("too many open files", StringComparison.Ordinal)), "refused connection");
@@ -180,6 +180,21 @@ public sealed class CrashTests : IDisposable
         }
 
         using var later = new HttpClient { BaseAddress = agent.Http.BaseAddress };
-        await agent.WaitAsync(async () => (await later.GetStringAsync("/v1/kv/k/?keys")).Split(',').Length == 300, "new connection");
+        await agent.WaitAsync(() => SucceedsAsync(later.GetStringAsync("/v1/status/leader")), "new connection");
+        Assert.Equal(300, (await later.GetStringAsync("/v1/kv/k/?keys")).Split(',').Length);
+
+        // The reset of a refused connection can arrive before the client has learnt that it was connected.
+        static async Task<bool> SucceedsAsync(Task attempt)
+        {
+            try
+            {
+                await attempt;
+                return true;
+            }
+            catch (SocketException)
+            {
+                return false;
+            }
+        }
     }
 }
