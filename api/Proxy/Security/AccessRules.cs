@@ -1,11 +1,11 @@
 using System.Text.Json;
-using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime.Outbound;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;
 

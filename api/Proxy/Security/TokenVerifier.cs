@@ -6,6 +6,7 @@ using Praetor.Api.AuthMethods;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime.Outbound;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Security;
 
