@@ -11,7 +11,7 @@ internal sealed class Link(Socket socket) : IDisposable
 {
     private const int ReadsPerTurn = 16;
 
-    private Stream _stream = new NetworkStream(socket, ownsSocket: true);
+    private Stream _stream = new DirectStream(socket);
     private byte[]? _buffer;
     private int _start;
     private int _end;
