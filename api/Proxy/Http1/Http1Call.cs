@@ -65,23 +65,26 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
         _isReusable = !Response.Closes && request.Upgrade is null;
     }
 
-    public async ValueTask EndAsync()
+    public ValueTask EndAsync()
     {
-        if (_isReusable && _sending is { IsCompletedSuccessfully: true, Result: true } && _reader.IsBodyComplete && link.Unread.IsEmpty)
-        {
-            pool.Return(this);
-            return;
-        }
-
-        await _abandoned.CancelAsync().ConfigureAwait(false);
-        await (_sending ?? Task.CompletedTask).ConfigureAwait(false);
-        Dispose();
+        bool isSent = _sending is { IsCompletedSuccessfully: true, Result: true };
+        if (!_isReusable || !isSent || !_reader.IsBodyComplete || !link.Unread.IsEmpty)
+            return AbandonAsync();
+        pool.Return(this);
+        return default;
     }
 
     public void Dispose()
     {
         link.Dispose();
         _abandoned.Dispose();
+    }
+
+    private async ValueTask AbandonAsync()
+    {
+        await _abandoned.CancelAsync().ConfigureAwait(false);
+        await (_sending ?? Task.CompletedTask).ConfigureAwait(false);
+        Dispose();
     }
 
     /// <summary>A failure needs no report. The request's body reports its own, and the reader of the response meets that of the connection.</summary>

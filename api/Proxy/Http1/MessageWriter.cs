@@ -65,12 +65,27 @@ internal sealed class MessageWriter(Link link)
         await FlushAsync(cancellation).ConfigureAwait(false);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask FlushAsync(CancellationToken cancellation)
+    /// <summary>Nearly every write completes at once, and then needs no state machine.</summary>
+    private ValueTask FlushAsync(CancellationToken cancellation)
     {
         if (_length == 0)
-            return;
-        await link.WriteAsync(_buffer.AsMemory(0, _length), cancellation).ConfigureAwait(false);
+            return default;
+        ValueTask write = link.WriteAsync(_buffer.AsMemory(0, _length), cancellation);
+        if (!write.IsCompletedSuccessfully)
+            return ReleaseAfterAsync(write);
+        Release();
+        return write;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask ReleaseAfterAsync(ValueTask write)
+    {
+        await write.ConfigureAwait(false);
+        Release();
+    }
+
+    private void Release()
+    {
         ArrayPool<byte>.Shared.Return(_buffer);
         (_buffer, _length) = ([], 0);
     }
@@ -79,7 +94,15 @@ internal sealed class MessageWriter(Link link)
     private void Add(HeaderList? headers)
     {
         foreach (Header header in headers is null ? default : headers.All)
-            Add(header.Name).Add(": "u8).Add(header.Value).Add("\r\n"u8);
+        {
+            int value = header.Name.Length + 2, end = value + header.Value.Length;
+            Span<byte> line = Room(end + 2);
+            Narrow(header.Name, line);
+            Narrow(header.Value, line[value..]);
+            (line[value - 2], line[value - 1], line[end], line[end + 1]) = ((byte)':', (byte)' ', (byte)'\r', (byte)'\n');
+            _length += end + 2;
+        }
+
         Add("\r\n"u8);
     }
 
@@ -92,7 +115,8 @@ internal sealed class MessageWriter(Link link)
 
     private MessageWriter Add(string text)
     {
-        _length += Encoding.Latin1.GetBytes(text, Room(text.Length));
+        Narrow(text, Room(text.Length));
+        _length += text.Length;
         return this;
     }
 
@@ -103,5 +127,13 @@ internal sealed class MessageWriter(Link link)
         return this;
     }
 
-    private Span<byte> Room(int count) => PooledBytes.Room(ref _buffer, _length, count);
+    private Span<byte> Room(int count) =>
+        _buffer.Length - _length >= count ? _buffer.AsSpan(_length) : PooledBytes.Room(ref _buffer, _length, count);
+
+    /// <summary>Writes one byte for each character. The way for ASCII is the faster one.</summary>
+    private static void Narrow(string text, Span<byte> bytes)
+    {
+        if (Ascii.FromUtf16(text, bytes, out _) != OperationStatus.Done)
+            Encoding.Latin1.GetBytes(text, bytes);
+    }
 }
