@@ -208,8 +208,11 @@ public sealed class HeldBytesTests
         for (int i = 0; i < calls; i++)
             errors += (await Wire.ReadFrameAsync(raw))!.Value.Header.Type == FrameType.Error ? 1 : 0;
         Assert.InRange(errors, 1, calls - 1);
-        await raw.WriteAsync(Wire.Frame(FrameType.Call, (byte)ServerMethod.Http, 1, []));
-        Assert.Equal(FrameType.Answer, (await Wire.ReadFrameAsync(raw))!.Value.Header.Type);
+        // The server counts bytes as unsent until its write has returned, which can be after they were read here.
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        do
+            await raw.WriteAsync(Wire.Frame(FrameType.Call, (byte)ServerMethod.Http, 1, []), limit.Token);
+        while ((await Wire.ReadFrameAsync(raw))!.Value.Header.Type != FrameType.Answer);
     }
 
     private static byte[] Random(int length)
