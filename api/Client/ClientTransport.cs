@@ -26,7 +26,7 @@ internal static class ClientTransport
                 return certificateError;
         }
 
-        // Blocking queries and graceful leave take as long as they take: the caller's cancellation is the only limit.
+        // Blocking queries and graceful leave have no time-out: the caller's cancellation is the only limit.
         http = new HttpClientFactory(ProxyUse.Never)
         {
             Tls = tls,

@@ -4,9 +4,9 @@ namespace Praetor.Api.Hosting;
 /// Releases memory after a burst. The garbage collector only releases unused memory in its next run, which an idle agent may not need for
 /// days. After ten seconds without a collection, this class compacts the heap once. The pause grows with the live heap (about 1 ms per 3
 /// MB), so a large heap is left alone. To measure the live heap, it first collects garbage in the background, without a pause.
-/// A process at rest gets two things more. Its timers and gossip would fill the collector's whole budget with garbage (tens of megabytes,
-/// by the size of the processor's cache), so its heap is also compacted when it has grown by half. And after a compaction it unmaps the
-/// pages of the program. Rest is judged by processor time, because requests may allocate nothing.
+/// In a process at rest, timers and gossip would fill the collector's whole budget with garbage (tens of megabytes, by the size of the
+/// processor's cache). Its heap is therefore also compacted when it has grown by half, and the pages of the program are unmapped
+/// afterwards. Rest is judged by processor time, because requests may allocate nothing.
 /// </summary>
 /// <param name="collections">Returns the number of collections so far.</param>
 /// <param name="heapBytes">Returns the size of the heap.</param>

@@ -6,7 +6,7 @@ namespace Praetor.Api.Hosting;
 /// <summary>
 /// Unmaps the pages that are unchanged copies of the executable and of OpenSSL. Most were needed once: the packed type data, the code of
 /// the start, the unwind tables for a collection. They stay in the kernel's page cache, from which the next use maps them again without
-/// reading the disk. This lowers the resident size, not the memory that the process owns. Does nothing but on Linux.
+/// reading the disk. This lowers the resident size, not the memory that the process owns. Only Linux supports it.
 /// </summary>
 internal static partial class ProgramPages
 {

@@ -6,7 +6,6 @@ using Praetor.Core;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
-using Praetor.Transport.Rpc;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting;

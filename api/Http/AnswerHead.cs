@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Praetor.Transport.Http1;
@@ -29,6 +28,9 @@ internal sealed class AnswerHead
         _others?.Clear();
         (Status, ContentLength, _prepared, _read, _listsRead) = (200, null, PreparedHeaders.None, null, false);
     }
+
+    /// <summary>Lets go of a list that is empty.</summary>
+    public void Trim() => _others = _others is { All.IsEmpty: false } ? _others : null;
 
     /// <summary>Sets the standard headers, in place of earlier ones. Call it before others are set.</summary>
     public void Set(PreparedHeaders prepared) => _prepared = prepared;
@@ -115,10 +117,16 @@ internal sealed class PreparedHeaders
 
     public string? First(string name) => _headers.First(name);
 
-    public static void WriteLines(ReadOnlySpan<Header> headers, IBufferWriter<byte> output)
+    public static void WriteLines(ReadOnlySpan<Header> headers, PooledBuffer output)
     {
         foreach ((string name, string value) in headers)
         {
+            if ((name, value) is (HeaderNames.ContentType, ContentTypes.Json))
+            {
+                output.Append("Content-Type: application/json\r\n"u8);
+                continue;
+            }
+
             int length = name.Length + value.Length + 4;
             Span<byte> line = output.GetSpan(length)[..length];
             Encoding.Latin1.GetBytes(name, line);
@@ -146,6 +154,8 @@ internal readonly record struct ReadHeaders(long Index, bool KnowsLeader, long C
     /// <summary>True for the name of one of them.</summary>
     public static bool Has(string name)
     {
+        if (name is not ['X' or 'x', ..])
+            return false;
         foreach (Header header in s_names)
         {
             if (header.Is(name))

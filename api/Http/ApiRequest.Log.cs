@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Integrations.CloudJoin;
@@ -6,12 +7,15 @@ using Praetor.Runtime.Tracing;
 
 namespace Praetor.Api.Http;
 
-/// <summary>The request in the log: URL and client, without the token.</summary>
+/// <summary>The request in the metrics and in the log: URL and client, without the token.</summary>
 public sealed partial class ApiRequest
 {
     private const string Hidden = "<hidden>";
 
     private const string JoinPath = "/v1/agent/join/";
+
+    private Route? _measured;
+    private long _measuredSince;
 
     /// <summary>The span of the request; null if it is not traced.</summary>
     internal TraceSpan? Trace { get; set; }
@@ -81,6 +85,20 @@ public sealed partial class ApiRequest
     {
         if (!IsOfAgent)
             HttpLog.RequestDenied(Services.Log, Method, LoggedUrl, LoggedClient, error, reason);
+    }
+
+    /// <summary>Lets the request count in the metrics of a route, from now to its end.</summary>
+    internal void BeginMeasuring(Route route)
+    {
+        if (_measured is null && Services.Meters is { WantsRequests: true })
+            (_measured, _measuredSince) = (route, Stopwatch.GetTimestamp());
+    }
+
+    private void EndMeasuring()
+    {
+        if (_measured is { } route)
+            Services.Meters!.Ended(route, Method, AnsweredStatus, _measuredSince);
+        _measured = null;
     }
 
     /// <summary>Logs that the request has ended.</summary>

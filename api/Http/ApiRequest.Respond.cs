@@ -40,8 +40,8 @@ public sealed partial class ApiRequest
     /// <summary>True after the status line was sent. The status can no longer change.</summary>
     internal bool HasResponseStarted => _exchange.HasStarted;
 
-    /// <summary>Output of the response body. Set headers and Content-Length first and call <see cref="StartResponse"/>.</summary>
-    internal PipeWriter BodyWriter => _output ?? throw new InvalidOperationException("the answer has not started");
+    /// <summary>Output of the response body. Its first use starts the answer, so set status and headers before.</summary>
+    internal PipeWriter BodyWriter => _output ??= _exchange.Start(Answer);
 
     /// <summary>Status of the answer.</summary>
     internal int AnsweredStatus => Answer.Status;
@@ -194,7 +194,6 @@ public sealed partial class ApiRequest
     internal Span<byte> BeginInPlace(string contentType, int lengthBytes)
     {
         SetHead(200, contentType, lengthBytes);
-        StartResponse();
         return BodyWriter.GetSpan(lengthBytes);
     }
 
@@ -278,7 +277,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Writes status line and headers to the output. They are sent together with the first part of the body.</summary>
-    internal void StartResponse() => _output ??= _exchange.Start(Answer);
+    internal void StartResponse() => _ = BodyWriter;
 
     /// <summary>Follows the handler. One that has written no body has not started its answer.</summary>
     internal void StartUnlessStarted()
@@ -334,7 +333,7 @@ public sealed partial class ApiRequest
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Copies bytes to the output. Without a size, Kestrel returns no memory if the client has disconnected.</summary>
+    /// <summary>Copies bytes to the output. Without a size, HTTP/2 returns no memory if the client has disconnected.</summary>
     private void Write(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)

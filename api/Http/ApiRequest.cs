@@ -291,6 +291,7 @@ public sealed partial class ApiRequest
     /// <summary>Releases the buffers and the rights of this request, because the object may be unused for hours.</summary>
     internal void End()
     {
+        EndMeasuring();
         if (Services.Fairness is { } gate)
             Bill.Close(this, gate.Clients);
         (_exchange, _output, _readBody, _state, _target) = (null!, null, null, null, default);
@@ -299,6 +300,20 @@ public sealed partial class ApiRequest
         ReleaseBuffers();
         if (_tail.Length > KeptTailBytes)
             _tail = [];
+    }
+
+    /// <summary>
+    /// Releases the buffers and the parsed query for a long wait. Call it before anything is rendered. <see cref="Query"/> is empty
+    /// until the result is disposed.
+    /// </summary>
+    internal Parked Park()
+    {
+        ReleaseBuffers();
+        (_json, _rendering, _compressed) = (null, null, null);
+        Answer.Trim();
+        Query.Release();
+        _exchange.Trim();
+        return new Parked(this);
     }
 
     /// <summary>Parses the query string; false if it does not parse.</summary>
@@ -323,7 +338,7 @@ public sealed partial class ApiRequest
     {
         ReadOnlySpan<char> encoded = EncodedPath[start..];
         if (_tail.Length < encoded.Length)
-            _tail = new byte[(encoded.Length + 31) & ~31];
+            _tail = new byte[(encoded.Length + 15) & ~15];
         return PercentCoding.TryDecode(encoded, _tail, plusIsSpace: false, out _tailLength);
     }
 
@@ -357,5 +372,11 @@ public sealed partial class ApiRequest
         byte[] bytes = new byte[encoded.Length];
         PercentCoding.TryDecode(encoded, bytes, plusIsSpace: false, out int length);
         return Encoding.UTF8.GetString(bytes, 0, length);
+    }
+
+    /// <summary>Parses the query again at the end of a wait (<see cref="Park"/>).</summary>
+    internal readonly struct Parked(ApiRequest? request) : IDisposable
+    {
+        public void Dispose() => request?.TryParseQuery();
     }
 }

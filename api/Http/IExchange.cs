@@ -47,6 +47,11 @@ internal interface IExchange
     /// <summary>Starts the answer, and returns the output for its body. The head leaves with the first flush, or at the end.</summary>
     PipeWriter Start(AnswerHead head);
 
+    /// <summary>Lets go of what only the answer needs, if that has not started.</summary>
+    void Trim()
+    {
+    }
+
     /// <summary>Breaks the connection or the stream, so that the client does not take a part of the answer for the whole.</summary>
     void Abort();
 

@@ -86,6 +86,9 @@ public sealed class QueryParameters
         (_query, Count) = (default, 0);
     }
 
+    /// <summary>Forgets the query, and lets go of all memory.</summary>
+    internal void Release() => (_query, _pairs, Count) = (default, [], 0);
+
     /// <summary>Parses a query, which must stay unchanged. Returns false for a broken escape or a ';'.</summary>
     internal bool TryParse(ReadOnlyMemory<char> query)
     {

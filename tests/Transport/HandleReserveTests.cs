@@ -1,4 +1,3 @@
-using Praetor.Transport.Rpc;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Tests.Transport;

@@ -24,10 +24,12 @@ public sealed class EpollLoop : EventLoop
     private readonly int _wake;
     private readonly Lock _gate = new();
     private readonly Queue<(Action<object?> Work, object? State)> _posted = new();
+    private readonly Queue<(Action<object?> Work, object? State)> _atEndOfTurn = new();
     private readonly Stack<int> _freeSlots = new();
     private volatile LoopSocket?[] _slots = [];
     private volatile bool _isAsleep;
-    private int _count;
+    private int _usedSlots;
+    private int _connections;
     private int _arrivals;
 
     private EpollLoop(int epoll, int wake) => (_epoll, _wake) = (epoll, wake);
@@ -38,17 +40,17 @@ public sealed class EpollLoop : EventLoop
     /// <summary>The loops that have started.</summary>
     public static IReadOnlyList<EventLoop> Running => s_running;
 
-    /// <summary>Puts a connection on the loop that has the fewest. Null if the kernel has no room for that.</summary>
-    internal static LoopSocket? TryAdd(Socket socket, IPEndPoint? client)
+    /// <summary>Puts a socket on the loop that has the fewest connections. Null if the kernel has no room for that.</summary>
+    internal static LoopSocket? TryAdd(Socket socket, IPEndPoint? client, bool isListener = false)
     {
         lock (s_starting)
         {
             EpollLoop? chosen = null;
             foreach (EpollLoop loop in s_running)
-                chosen = chosen is null || loop._count < chosen._count ? loop : chosen;
-            if (chosen is not { _count: 0 } && s_running.Length < Environment.ProcessorCount)
+                chosen = chosen is null || loop._connections < chosen._connections ? loop : chosen;
+            if (chosen is not { _connections: 0 } && s_running.Length < Environment.ProcessorCount)
                 chosen = TryStart() ?? chosen;
-            return chosen?.Add(socket, client);
+            return chosen?.Add(new LoopSocket(socket, chosen) { Client = client, IsListener = isListener });
         }
     }
 
@@ -62,9 +64,13 @@ public sealed class EpollLoop : EventLoop
                 return;
             _slots[slot] = null;
             _freeSlots.Push(slot);
-            _count--;
+            _usedSlots--;
+            _connections -= socket.IsListener ? 0 : 1;
         }
     }
+
+    /// <inheritdoc/>
+    public override void AtEndOfTurn(Action<object?> work, object? state) => _atEndOfTurn.Enqueue((work, state));
 
     /// <inheritdoc/>
     protected override bool Enqueue(Action<object?> work, object? state)
@@ -100,21 +106,21 @@ public sealed class EpollLoop : EventLoop
     /// <summary>
     /// An id is a slot and the number of the arrival. An event of a closed connection may come late, and finds another id.
     /// </summary>
-    private LoopSocket? Add(Socket socket, IPEndPoint? client)
+    private LoopSocket? Add(LoopSocket added)
     {
-        var added = new LoopSocket(socket, this) { Client = client };
         lock (_gate)
         {
-            int slot = _freeSlots.TryPop(out int free) ? free : _count;
+            int slot = _freeSlots.TryPop(out int free) ? free : _usedSlots;
             if (slot == _slots.Length)
                 _slots = [.. _slots, .. new LoopSocket?[Math.Max(16, slot)]];
             added.Id = ((long)_arrivals++ << 32) | (uint)slot;
             _slots[slot] = added;
-            _count++;
+            _usedSlots++;
+            _connections += added.IsListener ? 0 : 1;
         }
 
         const uint Events = Linux.Readable | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;
-        if (Linux.TryWatch(_epoll, (int)socket.SafeHandle.DangerousGetHandle(), Events, added.Id))
+        if (Linux.TryWatch(_epoll, (int)added.Socket.SafeHandle.DangerousGetHandle(), Events, added.Id))
             return added;
         Remove(added);
         return null;
@@ -127,13 +133,22 @@ public sealed class EpollLoop : EventLoop
         byte* events = stackalloc byte[TurnItems * size];
         while (true)
         {
-            int count = Linux.EpollWait(_epoll, events, TurnItems, RunPosted() ? 0 : Timeout.Infinite);
+            bool hasMore = RunPosted();
+            EndTurn();
+            int count = Linux.EpollWait(_epoll, events, TurnItems, hasMore ? 0 : Timeout.Infinite);
             if (count < 0 && Marshal.GetLastPInvokeError() != Linux.Interrupted)
                 throw new Win32Exception(Marshal.GetLastPInvokeError(), "epoll_wait failed");
             _isAsleep = false;
             for (int i = 0; i < count; i++)
                 Dispatch(*(long*)(events + (i + 1) * size - sizeof(long)), *(uint*)(events + i * size));
+            EndTurn();
         }
+    }
+
+    private void EndTurn()
+    {
+        while (_atEndOfTurn.TryDequeue(out (Action<object?> Work, object? State) next))
+            next.Work(next.State);
     }
 
     private void Dispatch(long id, uint events)

@@ -29,19 +29,17 @@ public interface IHttp2Connection : IDuplexPipe
 }
 
 /// <summary>
-/// Lets Kestrel speak HTTP/2 on connections that others have accepted. To Kestrel it is both transport and application. It starts with its
-/// first connection. Kestrel logs nothing, because its messages hold whole targets and headers, and with them tokens. Thread-safe.
+/// Lets Kestrel speak HTTP/2 on connections that others have accepted. It starts with its first connection.
+/// Kestrel logs nothing, because its messages hold whole targets and headers, and with them tokens. Thread-safe.
 /// </summary>
-public sealed class KestrelHost : IConnectionListenerFactory, IConnectionListener, IHttpApplication<IFeatureCollection>
+public sealed class KestrelHost
 {
     private readonly Channel<ConnectionContext> _arrivals = Channel.CreateUnbounded<ConnectionContext>();
+    private readonly EndPoint _endPoint = new IPEndPoint(IPAddress.None, 0);
     private readonly Lazy<Task<KestrelServer>> _kestrel;
 
     /// <summary>Creates it. Unless <paramref name="limit"/> says otherwise, bodies have any length and any pace.</summary>
     public KestrelHost(Action<KestrelServerLimits> limit) => _kestrel = new(() => StartAsync(limit));
-
-    /// <summary>Kestrel wants one. Nothing is bound.</summary>
-    public EndPoint EndPoint { get; } = new IPEndPoint(IPAddress.None, 0);
 
     /// <summary>Serves a connection to its end.</summary>
     public async Task ServeAsync(IHttp2Connection connection)
@@ -61,31 +59,6 @@ public sealed class KestrelHost : IConnectionListenerFactory, IConnectionListene
         await kestrel.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
     }
 
-    ValueTask<IConnectionListener> IConnectionListenerFactory.BindAsync(EndPoint endpoint, CancellationToken cancellationToken) =>
-        new(this);
-
-    async ValueTask<ConnectionContext?> IConnectionListener.AcceptAsync(CancellationToken cancellationToken) =>
-        await _arrivals.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false) && _arrivals.Reader.TryRead(out var next)
-            ? next
-            : null;
-
-    ValueTask IConnectionListener.UnbindAsync(CancellationToken cancellationToken)
-    {
-        _arrivals.Writer.TryComplete();
-        return default;
-    }
-
-    ValueTask IAsyncDisposable.DisposeAsync() => default;
-
-    IFeatureCollection IHttpApplication<IFeatureCollection>.CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
-
-    Task IHttpApplication<IFeatureCollection>.ProcessRequestAsync(IFeatureCollection context) =>
-        context.GetRequiredFeature<IHttp2Connection>().AnswerAsync(context);
-
-    void IHttpApplication<IFeatureCollection>.DisposeContext(IFeatureCollection context, Exception? exception)
-    {
-    }
-
     private async Task<KestrelServer> StartAsync(Action<KestrelServerLimits> limit)
     {
         var options = new KestrelServerOptions
@@ -98,7 +71,7 @@ public sealed class KestrelHost : IConnectionListenerFactory, IConnectionListene
             Limits = { MaxRequestBodySize = null, MinRequestBodyDataRate = null, MinResponseDataRate = null },
         };
         limit(options.Limits);
-        options.Listen(EndPoint, static listener =>
+        options.Listen(_endPoint, static listener =>
         {
             listener.Protocols = HttpProtocols.Http2;
             listener.Use(static next => context =>
@@ -108,9 +81,40 @@ public sealed class KestrelHost : IConnectionListenerFactory, IConnectionListene
                 return next(context);
             });
         });
-        var kestrel = new KestrelServer(Options.Create(options), this, NullLoggerFactory.Instance);
-        await kestrel.StartAsync(this, CancellationToken.None).ConfigureAwait(false);
+        var ends = new BothEnds(_arrivals, _endPoint);
+        var kestrel = new KestrelServer(Options.Create(options), ends, NullLoggerFactory.Instance);
+        await kestrel.StartAsync(ends, CancellationToken.None).ConfigureAwait(false);
         return kestrel;
+    }
+
+    /// <summary>Kestrel's transport and its application. Nothing is bound to the end point.</summary>
+    private sealed class BothEnds(Channel<ConnectionContext> arrivals, EndPoint endPoint)
+        : IConnectionListenerFactory, IConnectionListener, IHttpApplication<IFeatureCollection>
+    {
+        public EndPoint EndPoint => endPoint;
+
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken) => new(this);
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken) =>
+            await arrivals.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false) && arrivals.Reader.TryRead(out var next)
+                ? next
+                : null;
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken)
+        {
+            arrivals.Writer.TryComplete();
+            return default;
+        }
+
+        public ValueTask DisposeAsync() => default;
+
+        public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
+
+        public Task ProcessRequestAsync(IFeatureCollection context) => context.GetRequiredFeature<IHttp2Connection>().AnswerAsync(context);
+
+        public void DisposeContext(IFeatureCollection context, Exception? exception)
+        {
+        }
     }
 
     private sealed class Arrival : DefaultConnectionContext

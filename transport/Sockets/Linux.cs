@@ -15,6 +15,11 @@ internal static unsafe partial class Linux
     /// <summary>Size of struct epoll_event, which is packed on x86 only. Its last eight bytes are the caller's.</summary>
     public static int EventBytes => RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
 
+    /// <summary>
+    /// Follows a failed receive or send at once. Those calls do not save the error, because that costs each success, too.
+    /// </summary>
+    public static bool WouldHaveBlocked() => Marshal.GetLastSystemError() == WouldBlock;
+
     /// <summary>Adds a descriptor to an epoll set; false if the kernel refuses.</summary>
     public static bool TryWatch(int epoll, int descriptor, uint events, long data)
     {
@@ -39,13 +44,13 @@ internal static unsafe partial class Linux
     [LibraryImport("libc", EntryPoint = "close")]
     public static partial int Close(int descriptor);
 
-    [LibraryImport("libc", EntryPoint = "recv", SetLastError = true)]
+    [LibraryImport("libc", EntryPoint = "recv")]
     public static partial nint Receive(SafeHandle socket, byte* buffer, nint length, int flags);
 
-    [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
+    [LibraryImport("libc", EntryPoint = "send")]
     public static partial nint Send(SafeHandle socket, byte* buffer, nint length, int flags);
 
-    [LibraryImport("libc", EntryPoint = "sendmsg", SetLastError = true)]
+    [LibraryImport("libc", EntryPoint = "sendmsg")]
     public static partial nint Send(SafeHandle socket, Message* message, int flags);
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]

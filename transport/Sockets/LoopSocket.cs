@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Sockets;
 
@@ -18,6 +18,8 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     /// <summary>Its name in the events of the loop.</summary>
     public long Id { get; set; }
 
+    public bool IsListener { get; init; }
+
     public override ValueTask WaitAsync(bool onLoop) => _readable.WaitAsync(onLoop);
 
     public override ValueTask<int> ReceiveAsync(Memory<byte> buffer)
@@ -32,6 +34,19 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
 
     public override ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default) =>
         TrySend(ref first, ref second) is { } isSent ? new(isSent) : SendRestAsync(first, second);
+
+    /// <summary>For a listener, which must not block: returns the next connection, on the loop if it had to wait.</summary>
+    public async ValueTask<Socket> AcceptAsync()
+    {
+        await EventLoop.AfterOthers();
+        while (true)
+        {
+            _readable.Clear();
+            if (Socket.Poll(0, SelectMode.SelectRead))
+                return Socket.Accept();
+            await _readable.WaitAsync(onLoop: true).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Takes events from the loop.</summary>
     public void OnEvents(uint events)
@@ -76,7 +91,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
                 count = Linux.Receive(Socket.SafeHandle, bytes, buffer.Length, Linux.DontWait);
             if (count >= 0)
                 return (int)count;
-            if (Marshal.GetLastPInvokeError() == Linux.WouldBlock)
+            if (Linux.WouldHaveBlocked())
                 return Nothing;
         }
         catch (ObjectDisposedException)
@@ -133,7 +148,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
                 nint count = second.IsEmpty
                     ? Linux.Send(Socket.SafeHandle, one, first.Length, Flags)
                     : Linux.Send(Socket.SafeHandle, &message, Flags);
-                return count >= 0 ? (int)count : Marshal.GetLastPInvokeError() == Linux.WouldBlock ? Nothing : 0;
+                return count >= 0 ? (int)count : Linux.WouldHaveBlocked() ? Nothing : 0;
             }
         }
         catch (ObjectDisposedException)

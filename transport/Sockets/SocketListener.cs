@@ -14,6 +14,7 @@ public sealed class SocketListener : IDisposable
 
     private readonly Socket _socket;
     private readonly CancellationTokenSource _closed = new();
+    private LoopSocket? _onLoop;
 
     private SocketListener(Socket socket) => (_socket, EndPoint) = (socket, socket.LocalEndPoint!);
 
@@ -50,24 +51,28 @@ public sealed class SocketListener : IDisposable
     }
 
     /// <summary>Accepts connections until it is disposed. Keeps a reserve of file handles (<see cref="HandleReserve"/>).</summary>
-    /// <param name="serve">Takes a connection, and disposes it. It must return at once.</param>
+    /// <param name="serve">Takes a connection, and disposes it. It may be called on a loop, and must return at once.</param>
     /// <param name="useLoops">False for the sockets of the runtime also where there are event loops.</param>
     /// <param name="time">Clock.</param>
     /// <param name="log">Log.</param>
     public async Task AcceptAllAsync(Action<AcceptedSocket> serve, bool useLoops, TimeProvider time, ILogger log)
     {
         var failures = new LogPace(1);
+        // On the thread pool, a new client would wait behind all the work there.
+        if (useLoops && EpollLoop.IsSupported && (_onLoop = EpollLoop.TryAdd(_socket, null, isListener: true)) is not null)
+            _socket.Blocking = false;
         while (!_closed.IsCancellationRequested)
         {
             try
             {
-                Socket socket = await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false);
+                Socket socket = await (_onLoop?.AcceptAsync() ?? _socket.AcceptAsync(CancellationToken.None)).ConfigureAwait(false);
                 if (HandleReserve.Refuses(socket, log))
                     socket.Close(0);
                 else if (Adopt(socket, useLoops, time) is { } accepted)
                     serve(accepted);
             }
-            catch (SocketException left) when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            catch (SocketException left)
+                when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset or SocketError.WouldBlock)
             {
                 // The client has left the queue.
             }
@@ -84,6 +89,7 @@ public sealed class SocketListener : IDisposable
     public void Dispose()
     {
         _closed.Cancel();
+        _onLoop?.Dispose();
         _socket.Dispose();
     }
 

@@ -30,7 +30,15 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
     public override async ValueTask WaitAsync(bool onLoop)
     {
         below.ReadsOnLoop = onLoop;
-        await ReceiveAsync(Memory<byte>.Empty).ConfigureAwait(false);
+        try
+        {
+            if (!_hasFailed)
+                _ = await secured.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
+        }
+        catch (Exception broken) when (IsOfConnection(broken))
+        {
+            Fail();
+        }
     }
 
     /// <inheritdoc/>
@@ -43,8 +51,7 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
         }
         catch (Exception broken) when (IsOfConnection(broken))
         {
-            _hasFailed = true;
-            plain.Abort();
+            Fail();
             return 0;
         }
     }
@@ -77,6 +84,12 @@ public sealed class TlsSocket(AcceptedSocket plain, SocketStream below, SslStrea
     {
         plain.Dispose();
         secured.Dispose();
+    }
+
+    private void Fail()
+    {
+        _hasFailed = true;
+        plain.Abort();
     }
 
     private static bool IsOfConnection(Exception failure) => failure is IOException or AuthenticationException or ObjectDisposedException;

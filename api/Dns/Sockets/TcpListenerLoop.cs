@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Core;
-using Praetor.Transport.Rpc;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;

@@ -14,10 +14,14 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
     /// <summary>Size of the buffers.</summary>
     public const int PieceBytes = 32 * 1024;
 
+    /// <summary>After so many reads, a long body queues at the thread pool.</summary>
+    private const int TurnFills = 8;
+
     private readonly Lock _gate = new();
     private BodyDecoder _decoder = decoder;
     private Task<bool>? _filling;
     private BadMessageException? _fault;
+    private int _fills;
     private bool _isDropped;
 
     public bool IsComplete => _decoder.IsComplete;
@@ -56,12 +60,7 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
         try
         {
             while (TryTake([], isDropped: true) is null)
-            {
                 await _filling!.ConfigureAwait(false);
-                // A client that keeps sending must not keep the thread.
-                await Task.Yield();
-            }
-
             return true;
         }
         catch (BadMessageException)
@@ -111,6 +110,9 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
 
     private async Task<bool> FillAsync()
     {
+        // A client that keeps sending must not keep the thread.
+        if (++_fills % TurnFills == 0)
+            await Task.Yield();
         await input.Socket.WaitAsync(onLoop: false).ConfigureAwait(false);
         return input.Add(await input.Socket.ReceiveAsync(input.Room(PieceBytes)).ConfigureAwait(false));
     }

@@ -22,11 +22,10 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
     private readonly Http1Input _input = new(socket);
     private int _searched;
     private volatile bool _isIdle;
-    private volatile bool _isDraining;
 
     public void Drain()
     {
-        _isDraining = true;
+        _input.IsDraining = true;
         Interlocked.MemoryBarrier();
         if (_isIdle)
             socket.Shutdown(SocketShutdown.Both);
@@ -36,19 +35,25 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
     {
         try
         {
-            // The caller accepts other connections, so its turn is over at once.
-            for (int steps = TurnSteps; ; steps++)
+            // The caller accepts other connections. Only a loop keeps long work away from it.
+            for (int steps = EventLoop.Current is null ? TurnSteps : 0; ; steps++)
             {
                 if (!_input.IsEmpty && TryBegin() is { } exchange)
                 {
-                    if (!await ServeAsync(exchange).ConfigureAwait(false))
+                    if (exchange.Arriving is not null && EventLoop.Current is not null)
+                        await Task.Yield();
+                    Task handler = application.ServeAsync(exchange.Request);
+                    await handler.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    bool isWhole = EndHandler(exchange, handler);
+                    await exchange.EndAsync(isBroken: !isWhole).ConfigureAwait(false);
+                    if (!await ReleaseAsync(exchange).ConfigureAwait(false))
                         break;
                 }
                 else
                 {
                     _isIdle = _input.IsEmpty;
                     Interlocked.MemoryBarrier();
-                    if (_isIdle && _isDraining)
+                    if (_isIdle && _input.IsDraining)
                         break;
                     ValueTask arrival = socket.WaitAsync(onLoop: _input.Unread.Length < Http1Input.SmallBytes);
                     steps = arrival.IsCompleted ? steps : 0;
@@ -75,46 +80,50 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
     private Http1Exchange? TryBegin()
     {
         Http1Exchange exchange = exchanges.Rent();
-        if (exchange.TryBegin(_input, ref _searched))
-            return exchange;
-        exchange.Dispose();
-        return null;
+        if (!exchange.TryBegin(_input, ref _searched))
+        {
+            exchange.Dispose();
+            return null;
+        }
+
+        exchange.Request.Begin(exchange);
+        return exchange;
     }
 
-    /// <summary>Returns false if the connection ends.</summary>
+    /// <summary>Returns false if the answer is cut off.</summary>
     /// <exception cref="BadMessageException">The body is malformed, and the answer has not begun.</exception>
-    private async ValueTask<bool> ServeAsync(Http1Exchange exchange)
+    private static bool EndHandler(Http1Exchange exchange, Task handler)
     {
-        if (exchange.Arriving is not null && EventLoop.Current is not null)
-            await Task.Yield();
-        bool isBroken = false;
-        exchange.Closes |= _isDraining;
-        exchange.Request.Begin(exchange);
         try
         {
-            await application.ServeAsync(exchange.Request).ConfigureAwait(false);
+            handler.GetAwaiter().GetResult();
             exchange.Request.StartUnlessStarted();
+            return true;
         }
-        catch (BadMessageException) when (!exchange.HasStarted)
+        catch (BadMessageException refused) when (!exchange.HasStarted)
         {
+            exchange.Request.Answer.Status = refused.Status;
             exchange.Arriving?.EndReading();
             throw;
         }
-#pragma warning disable CA1031 // The application has logged it. The client must see that the answer is cut off.
+#pragma warning disable CA1031 // The application has logged it.
         catch (Exception) when (exchange.HasStarted)
 #pragma warning restore CA1031
         {
-            isBroken = true;
+            return false;
         }
         finally
         {
             exchange.Request.End();
         }
+    }
 
-        await exchange.EndAsync(isBroken).ConfigureAwait(false);
+    /// <summary>Follows the answer. Returns false if the connection ends.</summary>
+    private ValueTask<bool> ReleaseAsync(Http1Exchange exchange)
+    {
         (bool closes, Http1Body? rest) = (exchange.Closes, exchange.Arriving);
         exchange.Dispose();
-        return closes || rest is { IsComplete: false } ? await FinishAsync(closes, rest).ConfigureAwait(false) : true;
+        return closes || rest is { IsComplete: false } ? new(FinishAsync(closes, rest)) : new(true);
     }
 
     /// <summary>Unread bytes would turn the close into a reset, which can destroy the answer.</summary>

@@ -9,9 +9,12 @@ namespace Praetor.Api.Http.Connections;
 /// <summary>One request of HTTP/1.1 and its answer. It comes from a pool, and belongs to a connection only for that time.</summary>
 internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, ObjectPool<Http1Exchange> pool) : IExchange, IDisposable
 {
-    private readonly HeadParser _parser = new(policy);
+    /// <summary>A parser remembers the last headers. With one for each thread, waiting requests share those strings.</summary>
+    [ThreadStatic]
+    private static (Http1Policy Policy, HeadParser Parser) s_parser;
+
     private readonly RequestHead _head = new();
-    private readonly Http1Output _output = new();
+    private Http1Output? _output;
     private Http1Input _input = null!;
     private PipeReader? _body;
     private bool _isBroken;
@@ -22,7 +25,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     public Http1Body? Arriving { get; private set; }
 
     /// <summary>True if the connection ends after the answer.</summary>
-    public bool Closes { get => _output.Closes; set => _output.Closes = value; }
+    public bool Closes { get => _head.Closes; set => _head.Closes = value; }
 
     public string Method => _head.Method;
 
@@ -42,7 +45,9 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
 
     public CancellationToken ClientGone => _input.Socket.Gone;
 
-    public bool HasStarted => _output.HasStarted;
+    public bool HasStarted { get; private set; }
+
+    private Http1Output Output => _output ??= new(_head);
 
     private int WholeBodyBytes => (int)(ContentLength ?? 0);
 
@@ -50,14 +55,15 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     /// <exception cref="BadMessageException">It is refused.</exception>
     public bool TryBegin(Http1Input input, ref int searched)
     {
-        int length = _parser.Parse(input.Unread.Span, ref searched, _head);
+        if (s_parser.Policy != policy)
+            s_parser = (policy, new HeadParser(policy));
+        int length = s_parser.Parser.Parse(input.Unread.Span, ref searched, _head);
         if (length == 0)
             return false;
         if (Target.Span is not ['/', ..] && !(Target.Span is "*" ? Method == "OPTIONS" : IsAbsolute(Target.Span)))
             throw new BadMessageException("malformed request target");
         input.Consume(length);
         _input = input;
-        _output.Begin(input.Socket, _head.Closes);
         if (_head.IsChunked || ContentLength > input.Unread.Length)
             Arriving = new Http1Body(input, BodyDecoder.For(_head, policy));
         return true;
@@ -67,9 +73,13 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     {
         // A client that waits for status 100 may or may not send its body now.
         Closes |= Arriving is { HasFailed: true } || (Arriving is not null && _body is null && _head.ExpectsContinue);
-        _output.Start(head, _head, services.Time);
-        return _output;
+        Closes |= _input.IsDraining;
+        HasStarted = true;
+        Output.Start(_input.Socket, head, services.Time);
+        return Output;
     }
+
+    public void Trim() => _output = HasStarted || Arriving is not null ? _output : null;
 
     public void Abort() => _input.Socket.Abort();
 
@@ -84,17 +94,17 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         _body?.Complete();
         if (Arriving is null)
             _input.Consume(WholeBodyBytes);
-        return _output.EndAsync(isBroken);
+        return Output.EndAsync(isBroken);
     }
 
     /// <summary>Returns it to the pool. After a stream or a failure it is dropped, because a straggling task could still use it.</summary>
     public void Dispose()
     {
-        bool isClean = _input is null || (_output.IsWhole && Arriving is null && !_isBroken);
-        _output.Dispose();
+        bool isClean = _input is null || (Output.IsWhole && Arriving is null && !_isBroken);
+        _output?.Dispose();
         if (!isClean)
             return;
-        (_input, _body) = (null!, null);
+        (_input, _body, HasStarted) = (null!, null, false);
         pool.Return(this);
     }
 
@@ -105,7 +115,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         if (Arriving is null)
             return new WholeBody(_input.Unread[..WholeBodyBytes]);
         if (_head.ExpectsContinue && !HasStarted)
-            _output.SendContinue();
+            Output.SendContinue(_input.Socket);
         return PipeReader.Create(Arriving, new StreamPipeReaderOptions(bufferSize: Http1Body.PieceBytes, leaveOpen: true));
     }
 }

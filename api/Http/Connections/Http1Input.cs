@@ -12,8 +12,12 @@ internal sealed class Http1Input(AcceptedSocket socket)
     private byte[] _buffer = [];
     private int _start;
     private int _end;
+    private volatile bool _isDraining;
 
     public AcceptedSocket Socket => socket;
+
+    /// <summary>The server stops, and takes no further request. Any thread may set it.</summary>
+    public bool IsDraining { get => _isDraining; set => _isDraining = value; }
 
     public bool IsEmpty => _start == _end;
 

@@ -9,8 +9,14 @@ namespace Praetor.Api.Http.Connections;
 /// Writes one answer of HTTP/1.1 after the other. Head and a short body leave in one send; a long body is sent from where it lies. It has
 /// a buffer only until a flush. Not thread-safe.
 /// </summary>
-internal sealed class Http1Output : PipeWriter, IDisposable
+/// <param name="request">The head of each request. An answer that ends the connection says so there.</param>
+internal sealed class Http1Output(RequestHead request) : PipeWriter, IDisposable
 {
+    /// <summary>
+    /// After so many bytes, a long answer queues at the thread pool. A fast client would otherwise keep a thread to its end.
+    /// </summary>
+    private const int TurnBytes = 256 * 1024;
+
     private static readonly byte[] s_continue = "HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray();
 
     private readonly PooledBuffer _buffer = new();
@@ -18,6 +24,7 @@ internal sealed class Http1Output : PipeWriter, IDisposable
     private Task? _interim;
     private Framing _framing;
     private long _left;
+    private long _bytesInTurn;
 
     /// <summary>Where the bytes of the body begin in the buffer.</summary>
     private int _bodyStart;
@@ -30,23 +37,16 @@ internal sealed class Http1Output : PipeWriter, IDisposable
         UntilClose,
     }
 
-    public bool HasStarted { get; private set; }
-
-    /// <summary>True if the connection ends after this answer.</summary>
-    public bool Closes { get; set; }
-
     /// <summary>True unless the answer is a stream, or is shorter than it has announced.</summary>
     public bool IsWhole => _framing == Framing.NoBody || (_framing == Framing.Length && _left == 0);
 
-    public void Begin(AcceptedSocket socket, bool closes) => (_socket, Closes, HasStarted, _interim) = (socket, closes, false, null);
-
     /// <summary>Asks the client for its body.</summary>
-    public void SendContinue() => _interim = _socket.SendAsync(s_continue).AsTask();
+    public void SendContinue(AcceptedSocket socket) => _interim = socket.SendAsync(s_continue).AsTask();
 
     /// <summary>Writes the head.</summary>
-    public void Start(AnswerHead head, RequestHead request, TimeProvider time)
+    public void Start(AcceptedSocket socket, AnswerHead head, TimeProvider time)
     {
-        HasStarted = true;
+        (_socket, _bytesInTurn) = (socket, 0);
         bool mayHaveBody = head.Status is >= 200 and not (204 or 304);
         _left = head.ContentLength ?? long.MaxValue;
         _framing = !mayHaveBody || request.Method == "HEAD" ? Framing.NoBody
@@ -61,7 +61,7 @@ internal sealed class Http1Output : PipeWriter, IDisposable
             _buffer.Append("Content-Length: "u8).Append(length).Append("\r\n"u8);
         else if (_framing == Framing.Chunks)
             _buffer.Append("Transfer-Encoding: chunked\r\n"u8);
-        WriteConnection(head.First("Connection"), request.IsHttp10);
+        WriteConnection(head.First("Connection"));
         _bodyStart = _buffer.Append("\r\n"u8).Length;
     }
 
@@ -74,7 +74,7 @@ internal sealed class Http1Output : PipeWriter, IDisposable
         // An orderly close would be the end of this answer.
         if (_framing == Framing.UntilClose && isBroken)
             _socket.Abort();
-        Closes |= isBroken || (_framing == Framing.Length && _left > 0);
+        request.Closes |= isBroken || (_framing == Framing.Length && _left > 0);
         return SendAsync(default);
     }
 
@@ -104,11 +104,11 @@ internal sealed class Http1Output : PipeWriter, IDisposable
     {
     }
 
-    /// <summary>Lets go of buffer and connection. <see cref="Begin"/> may follow.</summary>
+    /// <summary>Lets go of buffer and connection. Another answer may follow.</summary>
     public void Dispose()
     {
         _buffer.Release();
-        _socket = null!;
+        (_socket, _interim) = (null!, null);
     }
 
     /// <summary>Returns how many bytes of a part of the body are to be sent.</summary>
@@ -117,11 +117,11 @@ internal sealed class Http1Output : PipeWriter, IDisposable
         : throw new InvalidOperationException("the answer is longer than its Content-Length");
 
     /// <summary>An operator can configure the header.</summary>
-    private void WriteConnection(string? configured, bool isHttp10)
+    private void WriteConnection(string? configured)
     {
-        Closes |= _framing == Framing.UntilClose || configured?.Contains("close", StringComparison.OrdinalIgnoreCase) == true;
-        if (configured is null && (Closes || isHttp10))
-            _buffer.Append(Closes ? "Connection: close\r\n"u8 : "Connection: keep-alive\r\n"u8);
+        request.Closes |= _framing == Framing.UntilClose || configured?.Contains("close", StringComparison.OrdinalIgnoreCase) == true;
+        if (configured is null && (request.Closes || request.IsHttp10))
+            _buffer.Append(request.Closes ? "Connection: close\r\n"u8 : "Connection: keep-alive\r\n"u8);
     }
 
     /// <summary>Makes a chunk of what was written since the last flush.</summary>
@@ -139,7 +139,14 @@ internal sealed class Http1Output : PipeWriter, IDisposable
     private async ValueTask<FlushResult> FlushAsync(ReadOnlyMemory<byte> rest, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        if (_bytesInTurn >= TurnBytes)
+        {
+            _bytesInTurn = 0;
+            await Task.Yield();
+        }
+
         CloseChunk();
+        _bytesInTurn += _buffer.Length + rest.Length;
         ValueTask<bool> sending = SendAsync(rest);
         CancellationToken waiting = sending.IsCompleted ? CancellationToken.None : cancellation;
         bool isSent;

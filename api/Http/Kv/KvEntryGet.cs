@@ -27,7 +27,7 @@ internal static class KvEntryGet
         VisibleKeys.RequireOne(request);
         QueryOptions options = request.ReadOptions;
         if (options.Index > 0)
-            return AnswerWhenChangedAsync(request, options);
+            return AnswerWhenChangedAsync(request);
         ValueTask<StateRoot> reading = request.State.ReadAsync(options.Consistency, default);
         return reading.IsCompletedSuccessfully ? AnswerAsync(request, options, reading.Result) : AnswerLaterAsync(request, options, reading);
     }
@@ -35,11 +35,11 @@ internal static class KvEntryGet
     private static async ValueTask AnswerLaterAsync(ApiRequest request, QueryOptions options, ValueTask<StateRoot> reading) =>
         await AnswerAsync(request, options, await reading.ConfigureAwait(false)).ConfigureAwait(false);
 
-    private static async ValueTask AnswerWhenChangedAsync(ApiRequest request, QueryOptions options)
+    private static async ValueTask AnswerWhenChangedAsync(ApiRequest request)
     {
         var read = new KvEntryRead(request.TailBytes.ToArray());
-        StateRoot root = await BlockingQueryRunner.ReadAsync(request, read, options).ConfigureAwait(false);
-        await AnswerAsync(request, options, root).ConfigureAwait(false);
+        StateRoot root = await BlockingQueryRunner.ReadAsync(request, read, request.ReadOptions).ConfigureAwait(false);
+        await AnswerAsync(request, request.ReadOptions, root).ConfigureAwait(false);
     }
 
     private static ValueTask AnswerAsync(ApiRequest request, QueryOptions options, StateRoot root)

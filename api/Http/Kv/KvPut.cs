@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -70,7 +69,6 @@ internal static class KvPut
     private static (bool Acquires, string? Session) LockOf(QueryParameters query) =>
         query.TryGet("acquire", out string? session) ? (true, session) : query.TryGet("release", out session) ? (false, session) : (false, null);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private static async ValueTask WriteAsync(ApiRequest request, CommandBuffer command, bool isConditional)
     {
         bool isLarge, fits;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
@@ -58,15 +57,23 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
         try
         {
             ValueTask answered = DispatchAsync(context);
-            return answered.IsCompletedSuccessfully ? Task.CompletedTask : FinishAsync(context, answered);
+            return answered.IsCompletedSuccessfully ? Task.CompletedTask : FinishAsync(context, answered.AsTask());
         }
         catch (Exception fault)
         {
-            return FinishAsync(context, ValueTask.FromException(fault));
+            return FinishAsync(context, Task.FromException(fault));
         }
     }
 
-    private async Task FinishAsync(ApiRequest request, ValueTask answered)
+    /// <summary>Separate from <see cref="AnswerFailedAsync"/>, so that a waiting request holds a small state machine.</summary>
+    private async Task FinishAsync(ApiRequest request, Task answered)
+    {
+        await answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!answered.IsCompletedSuccessfully)
+            await AnswerFailedAsync(request, answered).ConfigureAwait(false);
+    }
+
+    private async Task AnswerFailedAsync(ApiRequest request, Task answered)
     {
         try
         {
@@ -74,7 +81,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
         }
         catch (NoRoomException full)
         {
-            await FinishAsync(request, request.RepeatAsync(full.Bytes, DispatchAsync)).ConfigureAwait(false);
+            await FinishAsync(request, request.RepeatAsync(full.Bytes, DispatchAsync).AsTask()).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (request.HasResponseStarted || request.ClientGone.IsCancellationRequested)
         {
@@ -166,40 +173,16 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
             return request.RespondErrorAsync(403, "Cross-site request refused");
         if (method == "GET" && request.ContentLength > 0)
             HttpLog.BodyIgnored(services.Log, request.LoggedPath);
+        request.BeginMeasuring(route);
         return EventLoop.Current is null || route.Rules.IsQuick?.Invoke(request) == true
-            ? RunAsync(request, route)
+            ? route.AnswerAsync(request)
             : RunOnPoolAsync(request, route);
     }
 
-    private async ValueTask RunOnPoolAsync(ApiRequest request, Route route)
+    private static async ValueTask RunOnPoolAsync(ApiRequest request, Route route)
     {
         await Task.Yield();
-        await RunAsync(request, route).ConfigureAwait(false);
-    }
-
-    private ValueTask RunAsync(ApiRequest request, Route route) =>
-        services.Meters is { WantsRequests: true } meters ? MeasureAsync(request, route, meters) : route.AnswerAsync(request);
-
-    private static ValueTask MeasureAsync(ApiRequest request, Route route, HttpMeters meters)
-    {
-        long begun = Stopwatch.GetTimestamp();
-        ValueTask answered = route.AnswerAsync(request);
-        if (!answered.IsCompletedSuccessfully)
-            return AwaitAsync(answered, route, request, begun, meters);
-        meters.Ended(route, request.Method, request.AnsweredStatus, begun);
-        return answered;
-
-        static async ValueTask AwaitAsync(ValueTask answered, Route route, ApiRequest request, long begun, HttpMeters meters)
-        {
-            try
-            {
-                await answered.ConfigureAwait(false);
-            }
-            finally
-            {
-                meters.Ended(route, request.Method, request.AnsweredStatus, begun);
-            }
-        }
+        await route.AnswerAsync(request).ConfigureAwait(false);
     }
 
     private static IEnumerable<Header> ConfiguredOf(HttpOptions options)

@@ -67,7 +67,8 @@ public sealed class HttpMeters
     /// <summary>A request has ended.</summary>
     internal void Ended(Route route, string method, int status, long begun)
     {
-        if (_catalog.TryGetValue(route.Path, out CatalogCounters? counters))
+        if (route.Path.StartsWith("/v1/catalog/", StringComparison.Ordinal)
+            && _catalog.TryGetValue(route.Path, out CatalogCounters? counters))
             counters.Count(status);
         if (_calls is not null && !route.Path.StartsWith("/v1/agent/", StringComparison.Ordinal))
             _calls.Count(isQuery: method is "GET" or "HEAD");

@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Text;
+
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>Percent-encoding of request targets. No state.</summary>
@@ -9,6 +12,8 @@ internal static class PercentCoding
     /// </summary>
     public static bool TryDecode(ReadOnlySpan<char> encoded, Span<byte> destination, bool plusIsSpace, out int written)
     {
+        if (!encoded.ContainsAny('%', '+'))
+            return Ascii.FromUtf16(encoded, destination, out written) == OperationStatus.Done;
         written = 0;
         for (int i = 0; i < encoded.Length; i++)
         {

@@ -95,8 +95,13 @@ internal sealed class PathRoutes
     {
         foreach (Route route in _routes)
         {
-            if (route.Methods.Length == 0 || Array.IndexOf(route.Methods, method) >= 0)
+            if (route.Methods.Length == 0)
                 return route;
+            foreach (string own in route.Methods)
+            {
+                if (own == method)
+                    return route;
+            }
         }
 
         return null;
@@ -115,7 +120,7 @@ internal readonly record struct RouteMatch(PathRoutes? Routes, int TailStart, bo
 /// </summary>
 public sealed class RouteTable
 {
-    private readonly Node _root = new();
+    private readonly Node _root = new("");
 
     /// <summary>
     /// Maps methods ("GET" or "GET,PUT,DELETE"; "" if the handler checks them itself) of a path. A path that ends in '/' is a prefix.
@@ -158,7 +163,7 @@ public sealed class RouteTable
             yield return exact;
         if (node.Prefix is { } prefix)
             yield return prefix;
-        foreach (PathRoutes routes in node.Children.SelectMany(static child => Below(child.Value)))
+        foreach (PathRoutes routes in node.Children.SelectMany(static child => Below(child)))
             yield return routes;
     }
 
@@ -189,40 +194,37 @@ public sealed class RouteTable
         }
     }
 
-    private sealed class Node
+    /// <summary>A node has few children, and most differ in length. Comparing them is faster than a hash.</summary>
+    private sealed class Node(string name)
     {
-        private readonly Dictionary<string, Node> _children;
-        private readonly Dictionary<string, Node>.AlternateLookup<ReadOnlySpan<char>> _bySpan;
-
         public PathRoutes? Exact;
         public PathRoutes? Prefix;
 
-        public Node()
-        {
-            _children = new Dictionary<string, Node>(StringComparer.Ordinal);
-            _bySpan = _children.GetAlternateLookup<ReadOnlySpan<char>>();
-        }
+        private readonly string _name = name;
 
-        public IEnumerable<KeyValuePair<string, Node>> Children => _children;
+        public Node[] Children { get; private set; } = [];
 
-        public Node GetOrAdd(string segment)
-        {
-            if (!_children.TryGetValue(segment, out Node? child))
-                _children[segment] = child = new Node();
-            return child;
-        }
+        public Node GetOrAdd(string segment) => Child(segment) ?? (Children = [.. Children, new Node(segment)])[^1];
 
         public Node? Find(ReadOnlySpan<char> segment)
         {
-            if (_children.Count == 0)
-                return null;
-            if (!segment.Contains('%'))
-                return _bySpan.TryGetValue(segment, out Node? child) ? child : null;
+            if (Children.Length == 0 || !segment.Contains('%'))
+                return Child(segment);
             byte[] decoded = new byte[segment.Length];
             return PercentCoding.TryDecode(segment, decoded, plusIsSpace: false, out int length)
-                && _children.TryGetValue(Encoding.UTF8.GetString(decoded, 0, length), out Node? encoded)
-                ? encoded
+                ? Child(Encoding.UTF8.GetString(decoded, 0, length))
                 : null;
+        }
+
+        private Node? Child(ReadOnlySpan<char> segment)
+        {
+            foreach (Node child in Children)
+            {
+                if (child._name.Length == segment.Length && segment.SequenceEqual(child._name))
+                    return child;
+            }
+
+            return null;
         }
     }
 }

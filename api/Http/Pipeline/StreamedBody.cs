@@ -11,7 +11,7 @@ internal sealed class StreamedBody(ApiRequest request) : PipeReader
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        // A cancelled token would make Kestrel reset the stream, which can destroy the answer.
+        // On HTTP/2, a cancelled token would make Kestrel reset the stream, which can destroy the answer.
         ReadResult read;
         using (cancellationToken.Register(_body.CancelPendingRead))
             read = await _body.ReadAsync(CancellationToken.None).ConfigureAwait(false);

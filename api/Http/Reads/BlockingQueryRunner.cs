@@ -44,13 +44,30 @@ internal static class BlockingQueryRunner
     }
 
     /// <summary>Returns the first root with a result above the requested index, or the root at the end of the wait.</summary>
-    public static async ValueTask<StateRoot> ReadAsync(ApiRequest request, WatchableQuery query, QueryOptions options)
+    public static ValueTask<StateRoot> ReadAsync(ApiRequest request, WatchableQuery query, QueryOptions options)
     {
-        StateRoot root = await request.State.ReadAsync(options.Consistency, default).ConfigureAwait(false);
-        return options.Index == 0 || query.IndexOf(root) > options.Index
-            ? root
-            : await WaitAsync(request, query, options, query.IsMissing(root), query.ContentOf(root)).ConfigureAwait(false);
+        ValueTask<StateRoot> reading = request.State.ReadAsync(options.Consistency, default);
+        return reading.IsCompletedSuccessfully ? ReadFrom(reading.Result, request, query, options)
+            : ReadLaterAsync(reading, request, query, options);
     }
+
+    private static async ValueTask<StateRoot> ReadLaterAsync(
+        ValueTask<StateRoot> reading, ApiRequest request, WatchableQuery query, QueryOptions options)
+    {
+        reading = ReadFrom(await reading.ConfigureAwait(false), request, query, options);
+        return await reading.ConfigureAwait(false);
+    }
+
+    private static ValueTask<StateRoot> ReadFrom(StateRoot root, ApiRequest request, WatchableQuery query, QueryOptions options)
+    {
+        if (options.Index == 0 || query.IndexOf(root) > options.Index)
+            return new(root);
+        TimeSpan limit = LimitOf(request, options);
+        return WaitAsync(
+            request, query, options.Index, options.Consistency, limit, query.IsMissing(root), query.ContentOf(root), parks: true);
+    }
+
+    private static TimeSpan LimitOf(ApiRequest request, QueryOptions options) => options.Wait + request.Services.NextJitter(options.Wait);
 
     /// <summary>
     /// Waits until the index of the result is above the requested one, the time is up, or <see cref="WatchHub"/> releases all waits.
@@ -61,13 +78,18 @@ internal static class BlockingQueryRunner
     /// <param name="options">Index and wait.</param>
     /// <param name="wasMissing">True if the item did not exist before the wait.</param>
     /// <param name="content">Result of <see cref="WatchableQuery.ContentOf"/> before the wait.</param>
-    public static async ValueTask<StateRoot> WaitAsync(
-        ApiRequest request, WatchableQuery query, QueryOptions options, bool wasMissing, object? content = null)
+    public static ValueTask<StateRoot> WaitAsync(
+        ApiRequest request, WatchableQuery query, QueryOptions options, bool wasMissing, object? content = null) =>
+        WaitAsync(request, query, options.Index, options.Consistency, LimitOf(request, options), wasMissing, content, parks: false);
+
+    /// <summary>Every waiting query holds these arguments and variables, so keep them few and small.</summary>
+    private static async ValueTask<StateRoot> WaitAsync(
+        ApiRequest request, WatchableQuery query, long index, ReadConsistency consistency, TimeSpan limit, bool wasMissing, object? content,
+        bool parks)
     {
         using TraceSpan? span = TraceSpan.Current?.Child("wait for change");
-        (ApiServices services, IReadState state, CancellationToken aborted) = (request.Services, request.State, request.Aborted);
-        TimeSpan limit = options.Wait + services.NextJitter(options.Wait);
-        long started = services.Time.GetTimestamp();
+        (TimeProvider time, IReadState state) = (request.Services.Time, request.State);
+        long started = time.GetTimestamp();
         // Register first and then read the root again, so that no change is missed.
         using WatchedTopics watched = WatchedTopics.Register(state.Watches, query, state.Root);
         while (true)
@@ -75,20 +97,24 @@ internal static class BlockingQueryRunner
             // Not used after an await, or each wait would keep a whole old state in memory.
             StateRoot root = state.Root;
             bool missing = query.IsMissing(root);
-            if (query.IndexOf(root) > options.Index && !(missing && wasMissing) && content?.Equals(query.ContentOf(root)) != true)
+            if (query.IndexOf(root) > index && !(missing && wasMissing) && content?.Equals(query.ContentOf(root)) != true)
                 return root;
             wasMissing = missing;
-            if (services.Time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
+            if (time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
                 continue;
             // A view may have lost its stream before this wait was registered.
-            if (options.Consistency == ReadConsistency.Default && state.NeedsConfirmation(options.Consistency))
-                await state.ReadAsync(options.Consistency, aborted).ConfigureAwait(false);
-            TimeSpan remaining = limit - services.Time.GetElapsedTime(started);
-            WakeReason reason = remaining > TimeSpan.Zero
-                ? await watched.WaitAsync(remaining, aborted).ConfigureAwait(false)
-                : WakeReason.TimedOut;
-            if (state.NeedsConfirmation(options.Consistency))
-                await state.ReadAsync(options.Consistency, aborted).ConfigureAwait(false);
+            if (consistency == ReadConsistency.Default && state.NeedsConfirmation(consistency))
+                await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
+            TimeSpan remaining = limit - time.GetElapsedTime(started);
+            WakeReason reason = WakeReason.TimedOut;
+            if (remaining > TimeSpan.Zero)
+            {
+                using (parks ? request.Park() : default)
+                    reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
+            }
+
+            if (state.NeedsConfirmation(consistency))
+                await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
             if (reason != WakeReason.Changed)
                 return state.Root;
         }

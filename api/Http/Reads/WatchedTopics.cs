@@ -7,21 +7,19 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>The topics that a blocking query waits for, nearly always one. Dispose it to end the registration. Not thread-safe.</summary>
 internal sealed class WatchedTopics : IDisposable
 {
-    private readonly List<WatchTicket> _tickets = new(1);
+    private readonly WatchTicket _first;
+    private List<WatchTicket>? _further;
     private object? _version;
 
-    private WatchedTopics()
-    {
-    }
+    private WatchedTopics(WatchTicket first) => _first = first;
 
     /// <summary>Registers the topics of a read.</summary>
     /// <exception cref="TooManyWaitersException">The limit is reached. Nothing is registered.</exception>
     public static WatchedTopics Register(WatchHub hub, WatchableQuery read, StateRoot root)
     {
-        var watched = new WatchedTopics();
+        var watched = new WatchedTopics(hub.Register(read.Topic));
         try
         {
-            watched._tickets.Add(hub.Register(read.Topic));
             watched.RegisterFurther(hub, read, root);
             return watched;
         }
@@ -38,27 +36,31 @@ internal sealed class WatchedTopics : IDisposable
     {
         if (ReferenceEquals(_version, read.TopicsVersion(root)))
             return false;
-        for (int i = 1; i < _tickets.Count; i++)
-            _tickets[i].Dispose();
-        _tickets.RemoveRange(1, _tickets.Count - 1);
+        DisposeFurther();
         RegisterFurther(hub, read, root);
         return true;
     }
 
     /// <summary>Waits until a topic changes or the time is up, or throws <see cref="OperationCanceledException"/>. Only one wait at a time.</summary>
-    public ValueTask<WakeReason> WaitAsync(TimeSpan timeout, CancellationToken aborted) => _tickets[0].WaitAsync(timeout, aborted);
+    public ValueTask<WakeReason> WaitAsync(TimeSpan timeout, CancellationToken aborted) => _first.WaitAsync(timeout, aborted);
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (WatchTicket ticket in _tickets)
-            ticket.Dispose();
+        _first.Dispose();
+        DisposeFurther();
+    }
+
+    private void DisposeFurther()
+    {
+        _further?.ForEach(static ticket => ticket.Dispose());
+        _further = null;
     }
 
     private void RegisterFurther(WatchHub hub, WatchableQuery read, StateRoot root)
     {
         _version = read.TopicsVersion(root);
         foreach (WatchTopic topic in read.FurtherTopics(root))
-            _tickets.Add(hub.Register(topic, _tickets[0]));
+            (_further ??= []).Add(hub.Register(topic, _first));
     }
 }

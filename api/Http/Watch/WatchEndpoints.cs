@@ -1,5 +1,4 @@
 using System.Globalization;
-using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.State;

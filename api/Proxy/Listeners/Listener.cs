@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Praetor.Api.Proxy.Links;
-using Praetor.Transport.Rpc;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;

@@ -91,7 +91,7 @@ internal sealed partial class RaftLoop : LoopThread
         if (EventLoop.Current is not { } loop)
             TakeTurn();
         else if (isFirst)
-            loop.Post(static self => ((RaftLoop)self!).TakeTurn(), this);
+            loop.AtEndOfTurn(static self => ((RaftLoop)self!).TakeTurn(), this);
         return true;
     }
 

@@ -77,7 +77,10 @@ internal sealed class ServerReads
             _consensus.ThrowIfStopped();
             try
             {
-                if (_gate.IndexAsync(consistency, _raftLoop.NowMs) is { } index
+                Task<long>? index = _gate.IndexAsync(consistency, _raftLoop.NowMs);
+                if (index is not null && !cancellation.CanBeCanceled)
+                    await EventLoop.After(index);
+                if (index is not null
                     && await _consensus.WaitUntilAppliedAsync(await index.WaitAsync(cancellation).ConfigureAwait(false), hold, cancellation).ConfigureAwait(false))
                 {
                     _wasConfirmed = true;

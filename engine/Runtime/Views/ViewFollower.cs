@@ -159,7 +159,7 @@ public sealed class ViewFollower : IDisposable
                 return null;
             if (content is { IsCurrent: true } current && current.Progress.Barrier >= number)
                 return content;
-            await next.ConfigureAwait(false);
+            await EventLoop.After(next);
         }
     }
 

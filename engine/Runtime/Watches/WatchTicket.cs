@@ -6,11 +6,10 @@ namespace Praetor.Runtime.Watches;
 
 /// <summary>
 /// One registered wait. Await only one <see cref="WaitAsync"/> at a time; <see cref="Dispose"/> unregisters. A change between two waits is
-/// remembered and ends the next one at once.
+/// remembered and ends the next one at once. It is its own lock, because there may be a million.
 /// </summary>
 public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<WakeReason>
 {
-    private readonly Lock _gate = new();
     private readonly WatchHub _hub;
     private readonly WatchTicket? _wakes;
     private ManualResetValueTaskSourceCore<WakeReason> _wait;
@@ -43,7 +42,7 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
     /// </summary>
     public ValueTask<WakeReason> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        lock (_gate)
+        lock (this)
         {
             if (_waiting)
                 throw new InvalidOperationException("one wait at a time");
@@ -82,7 +81,7 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
             return;
         }
 
-        lock (_gate)
+        lock (this)
         {
             if (!_waiting)
             {
@@ -113,7 +112,7 @@ public sealed class WatchTicket : WheelEntry, IDisposable, IValueTaskSource<Wake
 
     private void Cancel(CancellationToken token)
     {
-        lock (_gate)
+        lock (this)
         {
             if (!_waiting)
                 return;

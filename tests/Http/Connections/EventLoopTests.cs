@@ -41,6 +41,21 @@ public class EventLoopTests
         await request.RespondBoolAsync(IsOnLoop);
     });
 
+    [Fact]
+    public Task A_wait_for_a_shared_task_ends_on_the_loop() => UntilOnLoopAsync(static async request =>
+    {
+        var shared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<bool>[] waits = [WaitAsync(), WaitAsync()];
+        _ = Task.Run(() => shared.SetCanceled(CancellationToken.None));
+        await request.RespondBoolAsync(await Task.WhenAll(waits) is [true, true]);
+
+        async Task<bool> WaitAsync()
+        {
+            await EventLoop.After(shared.Task);
+            return IsOnLoop && shared.Task.IsCanceled;
+        }
+    });
+
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -126,7 +141,7 @@ public class EventLoopTests
             Map = (routes, _) => routes.Map("GET", "/v1/where", handler, rules),
         });
 
-    /// <summary>A request that arrives before its connection has begun to wait runs on the pool.</summary>
+    /// <summary>A connection that was accepted before its listener began to wait starts on the pool.</summary>
     private static async Task UntilOnLoopAsync(ApiHandler handler)
     {
         await using TestServer server = await StartAsync(handler, s_quick);
@@ -147,6 +162,8 @@ public class EventLoopTests
         public int Wakes { get; private set; }
 
         protected override bool Enqueue(Action<object?> work, object? state) => _posted++ == 0;
+
+        public override void AtEndOfTurn(Action<object?> work, object? state) => throw new NotSupportedException();
 
         protected override void Wake() => Wakes++;
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;

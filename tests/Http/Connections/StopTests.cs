@@ -53,7 +53,10 @@ public class StopTests
         Assert.False(stopped.IsCompleted);
         _released.SetResult();
 
-        Assert.Contains("released", (await connection.ReadRestAsync()).Text, StringComparison.Ordinal);
+        string text = (await connection.ReadRestAsync()).Text;
+        Assert.Contains("released", text, StringComparison.Ordinal);
+        Assert.Equal(protocol != "h2", text.Contains("Connection: close", StringComparison.Ordinal));
+        connection.Dispose();
         await stopped.WaitAsync(s_patience);
     }
 
