@@ -35,7 +35,10 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     public override ValueTask<bool> SendAsync(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> second = default) =>
         TrySend(ref first, ref second) is { } isSent ? new(isSent) : SendRestAsync(first, second);
 
-    /// <summary>For a listener, which must not block: returns the next connection, on the loop if it had to wait.</summary>
+    /// <summary>
+    /// For a listener: returns the next connection, on the loop if it had to wait. Linux keeps a connection in the queue even after a
+    /// reset, so the only acceptor never blocks after a poll. A non-blocking listener would cost each connection 300 bytes in the runtime.
+    /// </summary>
     public async ValueTask<Socket> AcceptAsync()
     {
         await EventLoop.AfterOthers();

@@ -59,8 +59,8 @@ public sealed class SocketListener : IDisposable
     {
         var failures = new LogPace(1);
         // On the thread pool, a new client would wait behind all the work there.
-        if (useLoops && EpollLoop.IsSupported && (_onLoop = EpollLoop.TryAdd(_socket, null, isListener: true)) is not null)
-            _socket.Blocking = false;
+        if (useLoops && EpollLoop.IsSupported)
+            _onLoop = EpollLoop.TryAdd(_socket, null, isListener: true);
         while (!_closed.IsCancellationRequested)
         {
             try
@@ -71,8 +71,7 @@ public sealed class SocketListener : IDisposable
                 else if (Adopt(socket, useLoops, time) is { } accepted)
                     serve(accepted);
             }
-            catch (SocketException left)
-                when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset or SocketError.WouldBlock)
+            catch (SocketException left) when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
                 // The client has left the queue.
             }
