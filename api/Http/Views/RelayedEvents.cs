@@ -65,6 +65,10 @@ internal sealed class RelayedEvents(WatchEvents events, long? last, Func<long, b
         {
             // Stop has ended the server's stream.
         }
+        catch (Exception left) when (left is OperationCanceledException or ObjectDisposedException && request.HasResponseStarted)
+        {
+            // The client has gone, or this agent has left the cluster. Either is a regular end.
+        }
         catch (IOException lost) when (request.HasResponseStarted)
         {
             // The client must not take this for a regular end. It is no fault of this agent.

@@ -91,6 +91,20 @@ public sealed class ViewWatchTests
     }
 
     [Fact]
+    public async Task A_stream_has_a_regular_end_when_its_agent_leaves()
+    {
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await cluster.PutAsync("/v1/kv/a/1", "first");
+        await cluster.FollowAsync("/v1/kv/a/1");
+        await using WatchStream events = await WatchStream.OpenAsync(cluster.Client, "/v1/watch?type=key&key=a/1");
+        await events.NextAsync();
+
+        Assert.Equal(200, (await cluster.Client.SendAsync("PUT", "/v1/agent/leave")).Status);
+
+        await Assert.ThrowsAsync<EndOfStreamException>(events.NextAsync);
+    }
+
+    [Fact]
     public async Task No_write_is_left_out_or_repeated_when_the_view_becomes_too_large()
     {
         await using ViewCluster cluster = await ViewCluster.StartAsync("""{"views": {"max_bytes": "64KB"}}""");
