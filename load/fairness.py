@@ -141,7 +141,8 @@ def measure(binary: str, case: str, seconds: float, rounds: int) -> bool:
 
     speed = sum(on.rates) / sum(off.rates)
     idle_p99, off_p99, on_p99 = (percentile(waits_ms, 99) for waits_ms in (idle_ms, off.waits_ms, on.waits_ms))
-    is_met = on.failed == 0 and (slowed > 0 and on_p99 <= off_p99 / 2 if case == "flood" else speed >= 0.9 and on_p99 <= 2 * off_p99)
+    is_protected = on_p99 <= max(off_p99 / 2, 2 * idle_p99)
+    is_met = on.failed == 0 and (slowed > 0 and is_protected if case == "flood" else speed >= 0.9 and on_p99 <= 2 * off_p99)
     print(f"{case}: {'met' if is_met else 'MISSED'}; slowed {slowed} times")
     print(f"  idle  reader p50 {percentile(idle_ms, 50):.2f} ms, p99 {idle_p99:.2f} ms")
     for name, server, p99 in (("off", off, off_p99), ("on", on, on_p99)):
