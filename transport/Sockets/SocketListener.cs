@@ -65,7 +65,9 @@ public sealed class SocketListener : IDisposable
         {
             try
             {
-                Socket socket = await (_onLoop?.AcceptAsync() ?? _socket.AcceptAsync(CancellationToken.None)).ConfigureAwait(false);
+                Socket socket = _onLoop is null
+                    ? await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false)
+                    : await _onLoop.AcceptAsync().ConfigureAwait(false);
                 if (HandleReserve.Refuses(socket, log))
                     socket.Close(0);
                 else if (Adopt(socket, useLoops, time) is { } accepted)
