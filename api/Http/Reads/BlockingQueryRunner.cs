@@ -54,8 +54,10 @@ internal static class BlockingQueryRunner
     private static async ValueTask<StateRoot> ReadLaterAsync(
         ValueTask<StateRoot> reading, ApiRequest request, WatchableQuery query, QueryOptions options)
     {
-        reading = ReadFrom(await reading.ConfigureAwait(false), request, query, options);
-        return await reading.ConfigureAwait(false);
+        StateRoot root = await reading.ConfigureAwait(false);
+        // The wait must not keep this state in memory.
+        reading = default;
+        return await ReadFrom(root, request, query, options).ConfigureAwait(false);
     }
 
     private static ValueTask<StateRoot> ReadFrom(StateRoot root, ApiRequest request, WatchableQuery query, QueryOptions options)
