@@ -1,7 +1,8 @@
 """Runs three servers and a client agent with ACLs and HTTPS under a light load, and judges what must not grow.
 
-The load is many kinds of clients, half of them at the client agent. The first third of the run is warm-up.
-The exit code is 0 if no request failed and the last third shows no growth over the second.
+The load is many kinds of clients, half of them at the client agent. It has six stretches. After each, the agents rest until
+they have compacted their heaps, so garbage does not count. The first two stretches are warm-up.
+The exit code is 0 if no request failed and nothing has grown from the second rest to the last.
 A run of under ten minutes may still be warming up at its end.
 NETWORK sets the first three bytes of all addresses, such as 127.40.1; it is random by default.
 """
@@ -10,6 +11,7 @@ import argparse
 import contextlib
 import http.client
 import itertools
+import math
 import random
 import socket
 import ssl
@@ -21,16 +23,19 @@ import uuid
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
-from statistics import median
 
 import data
 from lab import HTTP_PORT, HTTPS_PORT, PATIENCE_SECONDS, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
 
 RULES = 'key_prefix "" { policy = "write" } service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
-SAMPLE_SECONDS = 2
-# What is sampled, and by how much its median may rise.
+STRETCHES, WARM_UP = 6, 2
+# An agent compacts its heap 10 to 15 s after its last garbage collection, and idle threads of its pool end after 20 s.
+REST_SECONDS = 25
+# What grows with each write up to a bound, reaches that bound during the warm-up.
+SMALL_STORES = {"history": {"max_bytes": "256KB"}, "raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
+# What is sampled, and by how much it may rise.
 GAUGES: dict[str, tuple[Callable[[Server], float], float]] = {
-    "own memory, MB": (lambda agent: agent.status("RssAnon") / 1024, 8),
+    "own memory, MB": (lambda agent: agent.status("RssAnon") / 1024, 2),
     "threads": (lambda agent: agent.status("Threads"), 3),
     "file handles": (Server.handles, 8),
 }
@@ -137,6 +142,10 @@ class Clients:
             connection.sendall(self._request("GET", data.LIST_PATH))
             connection.recv(100)
 
+    def close(self) -> None:
+        while self._kept:
+            self._kept.popitem()[1].close()
+
     def _request(self, method: str, path: str, body: str = "", headers: str = "") -> bytes:
         length = f"Content-Length: {len(body)}\r\n" if body else ""
         return f"{method} {path} HTTP/1.1\r\nHost: load\r\nX-Consul-Token: {self._token}\r\n{headers}{length}\r\n{body}".encode()
@@ -186,7 +195,7 @@ def ask(connection: socket.socket, request: bytes, status: int = 200) -> http.cl
 
 def start_agents(lab: Lab, binary: Path) -> list[Server]:
     """Returns three servers and a client agent, which is the last."""
-    config = acl_config(str(uuid.uuid4())) | lab.tls_config()
+    config = acl_config(str(uuid.uuid4())) | lab.tls_config() | SMALL_STORES
     servers = lab.cluster(binary, config)
     client = lab.agent(binary, f"-retry-join={servers[0].address}", config=config)
     client.token = servers[0].token
@@ -212,61 +221,58 @@ def repeat(kind: Callable[[Server], None], rate: float, agents: list[Server], st
             return
 
 
-def watch(agents: list[Server], minutes: float, outcomes: list[Counter[str]]) -> dict[str, list[list[float]]]:
-    """Returns the samples of each gauge, each with a value for each agent. Prints a line a minute."""
-    samples: dict[str, list[list[float]]] = {name: [] for name in GAUGES}
+def load(agents: list[Server], token: str, seconds: float, rate: float) -> Counter[str]:
+    """Runs one stretch, and closes its connections."""
+    stop = threading.Event()
+    outcomes: list[Counter[str]] = []
+    with contextlib.closing(Clients(token)) as clients, contextlib.ExitStack() as threads:
+        for kind, percent in clients.kinds().items():
+            outcomes.append(Counter())
+            thread = threading.Thread(target=repeat, args=(kind, rate * percent / 100, agents, stop, outcomes[-1]))
+            thread.start()
+            threads.callback(thread.join)
+            threads.callback(stop.set)
+        time.sleep(seconds)
+    return sum(outcomes, Counter[str]())
 
-    def processor_seconds() -> float:
-        return time.process_time() + sum(agent.processor_seconds() for agent in agents)
 
-    print(f"| minute | visits | failed | % of a core | Raft term | {' | '.join(GAUGES)} |\n{'|---' * (5 + len(GAUGES))}|")
-    used = processor_seconds()
-    for number in range(1, round(minutes * 60 / SAMPLE_SECONDS) + 1):
-        time.sleep(SAMPLE_SECONDS)
+def rest(agents: list[Server]) -> dict[str, list[float]]:
+    """Returns the least value of each gauge for each agent."""
+    least = {name: [math.inf] * len(agents) for name in GAUGES}
+    for _ in range(REST_SECONDS):
+        time.sleep(1)
         for name, (read, _) in GAUGES.items():
-            samples[name].append([read(agent) for agent in agents])
-        if number * SAMPLE_SECONDS % 60 == 0:
-            before, used = used, processor_seconds()
-            counts = [sum(each[outcome] for each in outcomes) for outcome in ("ok", "failed")]
-            gauges = [" ".join(f"{value:.0f}" for value in samples[name][-1]) for name in GAUGES]
-            cells = [number * SAMPLE_SECONDS // 60, *counts, f"{(used - before) / 60 * 100:.0f}", agents[0].raft_term(), *gauges]
-            print(f"| {' | '.join(map(str, cells))} |", flush=True)
-    return samples
+            least[name] = list(map(min, least[name], map(read, agents)))
+    return least
 
 
-def judge(samples: dict[str, list[list[float]]]) -> bool:
-    """Compares medians, because memory rises and falls with the garbage collector, and threads with the pool."""
-    print("\n| what | agent | second third | last third | may rise by | verdict |\n|---|---|---|---|---|---|")
+def judge(earlier: dict[str, list[float]], later: dict[str, list[float]]) -> bool:
+    print("\n| what | agent | after the warm-up | at the end | may rise by | verdict |\n|---|---|---|---|---|---|")
     is_flat = True
     for name, (_, allowed) in GAUGES.items():
-        for agent, values in zip(("server 1", "server 2", "server 3", "client agent"), zip(*samples[name], strict=True), strict=True):
-            third = len(values) // 3
-            earlier, later = median(values[third:-third]), median(values[-third:])
-            has_grown = later - earlier > allowed
+        for agent, first, last in zip(("server 1", "server 2", "server 3", "client agent"), earlier[name], later[name], strict=True):
+            has_grown = last - first > allowed
             is_flat &= not has_grown
-            print(f"| {name} | {agent} | {earlier:.1f} | {later:.1f} | {allowed:g} | {'GROWS' if has_grown else 'flat'} |")
+            print(f"| {name} | {agent} | {first:.1f} | {last:.1f} | {allowed:g} | {'GROWS' if has_grown else 'flat'} |")
     return is_flat
 
 
 def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
     agents = start_agents(lab, binary)
-    kinds = Clients(create_token(agents[0], RULES)).kinds()
+    token = create_token(agents[0], RULES)
     for agent in agents:
         # A default read waits until the agent's server has the new token.
         agent.ask("GET", "/v1/kv/quiet")
-    stop = threading.Event()
-    outcomes = [Counter[str]() for _ in kinds]
-    with contextlib.ExitStack() as threads:
-        for (kind, percent), counter in zip(kinds.items(), outcomes, strict=True):
-            thread = threading.Thread(target=repeat, args=(kind, rate * percent / 100, agents, stop, counter))
-            thread.start()
-            threads.callback(thread.join)
-        threads.callback(stop.set)
-        samples = watch(agents, minutes, outcomes)
-    is_flat = judge(samples)
-    total = sum(outcomes, Counter[str]())
-    print(f"\n{total['ok']:,} visits succeeded, {total['failed']:,} failed.")
-    return is_flat and total["failed"] == 0 and all(each["ok"] for each in outcomes)
+    total = Counter[str]()
+    rests = []
+    print(f"| minutes of load | visits | failed | Raft term | {' | '.join(GAUGES)} |\n{'|---' * (4 + len(GAUGES))}|")
+    for number in range(1, STRETCHES + 1):
+        total += load(agents, token, minutes * 60 / STRETCHES, rate)
+        rests.append(rest(agents))
+        gauges = [" ".join(f"{value:.4g}" for value in values) for values in rests[-1].values()]
+        cells = [f"{number * minutes / STRETCHES:.3g}", total["ok"], total["failed"], agents[0].raft_term(), *gauges]
+        print(f"| {' | '.join(map(str, cells))} |", flush=True)
+    return judge(rests[WARM_UP - 1], rests[-1]) and total["failed"] == 0
 
 
 def main() -> int:

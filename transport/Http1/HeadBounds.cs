@@ -34,7 +34,7 @@ internal static class HeadBounds
         }
 
         int start = bytes.IndexOfAnyExcept((byte)'\r', (byte)'\n') is >= 0 and int found ? found : bytes.Length;
-        return start > Lookback || (start < bytes.Length && !HttpSyntax.TokenBytes.Contains(bytes[start])) ? throw NotHttp() : start;
+        return start > Lookback || (start < bytes.Length && !HttpSyntax.IsLenientInMethod(bytes[start])) ? throw NotHttp() : start;
     }
 
     private static int StrictEnd(ReadOnlySpan<byte> bytes, int at)

@@ -55,6 +55,8 @@ public static class HttpSyntax
     /// <summary>True if a setting may give a message a header of this name.</summary>
     public static bool IsSettable(string name) => IsToken(name) && KindOf(new Header(name, "")) == HeaderKind.EndToEnd;
 
+    internal static bool IsLenientInMethod(byte each) => each >= 0x80 || TokenBytes.Contains(each);
+
     internal static HeaderKind KindOf(Header header) => header.Name.Length switch
     {
         2 when header.Is("te") && header.Value != "trailers" => HeaderKind.OfConnection,

@@ -63,8 +63,7 @@ internal static class StartLine
         if (line[^3] != '1')
             throw new BadMessageException("unsupported protocol version", line.SequenceEqual("PRI * HTTP/2.0"u8) ? 400 : 505);
         ReadOnlySpan<byte> method = line[..first];
-        request.Method = CommonMethod(method)
-            ?? (method.ContainsAnyExcept(HttpSyntax.TokenBytes) ? throw Malformed() : HeadParser.Text(method, request.Method));
+        request.Method = CommonMethod(method) ?? OddMethod(method, request.Method);
         ReadOnlySpan<byte> target = line[(first + 1)..last];
         if (target.IsEmpty || target.ContainsAnyExceptInRange((byte)'!', (byte)'~'))
             ReadOddTarget(target.TrimEnd((byte)' '), request);
@@ -95,6 +94,18 @@ internal static class StartLine
                 each.TryFormat(rest[1..], out _, "X2", CultureInfo.InvariantCulture);
             rest = rest[(each < 0x80 ? 1 : 3)..];
         }
+    }
+
+    /// <summary>Percent-encodes the bytes beyond ASCII.</summary>
+    private static string OddMethod(ReadOnlySpan<byte> name, string? known)
+    {
+        foreach (byte each in name)
+        {
+            if (!HttpSyntax.IsLenientInMethod(each))
+                throw Malformed();
+        }
+
+        return HttpSyntax.AsAscii(HeadParser.Text(name, known));
     }
 
     private static bool IsAbsolute(ReadOnlySpan<byte> target) => target.StartsWith("http://"u8) || target.StartsWith("https://"u8);

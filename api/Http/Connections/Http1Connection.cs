@@ -96,6 +96,7 @@ internal sealed class Http1Connection(AcceptedSocket socket, ApiApplication appl
     {
         try
         {
+            // The task has ended, so this only throws its exception.
             handler.GetAwaiter().GetResult();
             exchange.Request.StartUnlessStarted();
             return true;

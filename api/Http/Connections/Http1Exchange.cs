@@ -57,6 +57,9 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
     {
         if (s_parser.Policy != policy)
             s_parser = (policy, new HeadParser(policy));
+        // The parser passes over some empty lines. Dropped here, any number of them takes no memory.
+        if (input.Unread.Span is [(byte)'\r' or (byte)'\n', ..] bytes)
+            input.Consume(bytes.Length - bytes.TrimStart("\r\n"u8).Length);
         int length = s_parser.Parser.Parse(input.Unread.Span, ref searched, _head);
         if (length == 0)
             return false;

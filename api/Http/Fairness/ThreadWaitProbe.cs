@@ -48,6 +48,7 @@ internal sealed class ThreadWaitProbe : IThreadWaitProbe
             _pool.Ask(null);
             foreach (EventLoop loop in EpollLoop.Running)
                 _loops.Ask(loop);
+            // This thread is the probe's own. A timer would wait in the pool that it measures.
             Thread.Sleep(PauseMs);
         }
     }

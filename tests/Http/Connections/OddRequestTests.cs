@@ -54,6 +54,34 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
         Assert.Equal("x", (await connection.ReadReplyAsync()).Body);
     }
 
+    [Theory]
+    [InlineData("\u00c3\u00a4", "%C3%A4")]
+    [InlineData("G\u00c3\u00a4T", "G%C3%A4T")]
+    public async Task A_method_with_letters_beyond_ASCII_is_an_unknown_method(string method, string shown)
+    {
+        using RawConnection connection = await listeners.ConnectAsync("tcp");
+        await connection.SendAsync($"{method} /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n");
+        Reply reply = await connection.ReadReplyAsync();
+        Assert.Equal((405, $"method {shown} not allowed"), (reply.Status, reply.Body));
+    }
+
+    [Fact]
+    public async Task A_length_with_NUL_behind_it_is_read_and_ends_its_connection()
+    {
+        using RawConnection connection = await listeners.ConnectAsync("tcp");
+        await connection.SendAsync("PUT /v1/kv/padded HTTP/1.1\r\nHost: a\r\nContent-Length: 1\0\r\n\r\nx");
+        Assert.Equal("true", (await connection.ReadReplyAsync()).Body);
+        Assert.True(await connection.IsClosedAsync());
+    }
+
+    [Fact]
+    public async Task Any_number_of_empty_lines_may_precede_a_request()
+    {
+        using RawConnection connection = await listeners.ConnectAsync("tcp");
+        await connection.SendAsync(string.Concat(Enumerable.Repeat("\r\n", 1 << 20)) + "GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n");
+        Assert.Equal(200, (await connection.ReadReplyAsync()).Status);
+    }
+
     [Fact]
     public async Task A_folded_header_longer_than_a_buffer_is_taken()
     {
