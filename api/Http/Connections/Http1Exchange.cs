@@ -63,7 +63,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         int length = s_parser.Parser.Parse(input.Unread.Span, ref searched, _head);
         if (length == 0)
             return false;
-        if (Target.Span is not ['/', ..] && !(Target.Span is "*" ? Method == "OPTIONS" : IsAbsolute(Target.Span)))
+        if (Target.Span is not ['/', ..] && !(Target.Span is "*" ? Method == "OPTIONS" : Method == "CONNECT" || IsAbsolute(Target.Span)))
             throw new BadMessageException("malformed request target");
         input.Consume(length);
         _input = input;

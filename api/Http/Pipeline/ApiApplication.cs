@@ -124,6 +124,9 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
         PathRules.Verdict verdict = PathRules.Judge(path);
         if (verdict == PathRules.Verdict.Malformed || (verdict == PathRules.Verdict.Unprintable && !_options.AllowUnprintablePath))
             return request.RespondStatusAsync(400);
+        // CONNECT names a host and a port, which is no route.
+        if (path is not ['/', ..] && request.Method == "CONNECT")
+            return IndexAsync(request);
         if (PathRules.NeedsCleaning(path))
             return path is "*" ? request.RespondEmptyAsync() : RedirectAsync(request, PathRules.Clean(path));
         RouteMatch match = routes.Find(path);

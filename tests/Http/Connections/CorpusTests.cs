@@ -20,9 +20,6 @@ public partial class CorpusTests(EveryListener listeners) : IClassFixture<EveryL
         "headers: DEL in value", "headers: Expect: other", "bodies: gzip, chunked",
     ];
 
-    /// <summary>Answered with 404 by Consul and refused here: an agent is no proxy.</summary>
-    private const string RefusedHere = "request line: CONNECT";
-
     private const string Plain = "GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n";
 
     private static readonly Dictionary<string, JsonElement> s_corpus = JsonDocument.Parse(File.ReadAllText(PathOf("http-corpus.json"))).RootElement.EnumerateArray()
@@ -99,8 +96,7 @@ public partial class CorpusTests(EveryListener listeners) : IClassFixture<EveryL
             Reply reply = await connection.ReadReplyAsync(headRequest: name.EndsWith(": HEAD", StringComparison.Ordinal));
             if (reply.Status == 100)
                 reply = await connection.ReadReplyAsync();
-            bool isRefused = name == RefusedHere || (isClosed && expected[i] >= 400);
-            if (isRefused)
+            if (isClosed && expected[i] >= 400)
                 Assert.Equal(s_answeredHere.Contains(name), reply.Status < 400);
             else
                 Assert.Equal(expected[i], reply.Status);

@@ -78,7 +78,8 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
     public async Task Any_number_of_empty_lines_may_precede_a_request()
     {
         using RawConnection connection = await listeners.ConnectAsync("tcp");
-        await connection.SendAsync(string.Concat(Enumerable.Repeat("\r\n", 1 << 20)) + "GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n");
+        await connection.SendAsync(string.Concat(Enumerable.Repeat("\r\n", 1 << 20)));
+        await connection.SendAsync("GET /v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n");
         Assert.Equal(200, (await connection.ReadReplyAsync()).Status);
     }
 
