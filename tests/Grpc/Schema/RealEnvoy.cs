@@ -1,0 +1,48 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Praetor.Api.Grpc.Schema;
+
+namespace Praetor.Tests.Grpc.Schema;
+
+/// <summary>Judges our bytes by Envoy's own schema. A test that uses it is skipped until .ci/envoy-schema has installed that.</summary>
+internal static class RealEnvoy
+{
+    /// <summary>The deprecated fields and values of enums that we may send, each with its reason.</summary>
+    public static readonly IReadOnlyDictionary<string, string> DeprecatedButSent = new Dictionary<string, string>();
+
+    /// <summary>
+    /// Asserts that Envoy's schema knows every field, that none is deprecated, that all validation rules hold, and that the bytes mean
+    /// what the JSON says. A TypedStruct is refused unless allowed, since a misspelt field of ours would travel as one.
+    /// </summary>
+    public static void Check(string typeName, JsonObject message, bool allowTypedStruct = false)
+    {
+        List<string> faults = Faults(typeName, message, ProtoJson.Encode(typeName, message), allowTypedStruct);
+        if (faults.Count > 0)
+            Assert.Fail($"{typeName} {message["name"] ?? message["clusterName"]}:\n{string.Join('\n', faults)}");
+    }
+
+    /// <summary>What is wrong with these bytes as the encoding of that message.</summary>
+    public static List<string> Faults(string typeName, JsonObject message, byte[] bytes, bool allowTypedStruct = false)
+    {
+        RealSchema schema = RealSchema.Installed;
+        string type = "." + typeName;
+        List<string> faults = [];
+        var decoder = new RealDecoder(schema, faults);
+        JsonNode decoded = decoder.Message(type, ByteString.CopyFrom(bytes), "$");
+        if (!allowTypedStruct)
+            faults.AddRange(decoder.TypedStructs.Select(path => $"{path}: is a TypedStruct, so our files lack its type or a field of it"));
+        try
+        {
+            JsonNode received = new RealJson(schema, faults).Message(type, decoded, "$");
+            JsonNode meant = new RealJson(schema, faults).Message(type, message, "$");
+            if (!JsonNode.DeepEquals(meant, received))
+                faults.Add($"$: decodes as {received.ToJsonString()}, not as {meant.ToJsonString()}");
+        }
+        catch (FormatException error)
+        {
+            faults.Add(error.Message);
+        }
+
+        return [.. faults.Distinct()];
+    }
+}
