@@ -4,7 +4,7 @@ using WireType = Google.Protobuf.WireFormat.WireType;
 
 namespace Praetor.Api.Grpc.Schema;
 
-/// <summary>Checks one message in JSON form and writes its bytes. Errors name the place and never the value, which may be a secret.</summary>
+/// <summary>Checks one message in JSON form and writes its bytes. Errors name the place, never the value: it may be a key.</summary>
 internal sealed class ProtoEncoder
 {
     private const string TypedStructUrl = "type.googleapis.com/xds.type.v3.TypedStruct";
@@ -24,7 +24,7 @@ internal sealed class ProtoEncoder
     {
         var encoder = new ProtoEncoder(message);
         if (message[ProtoJson.TypeKey] is { } url && EnvoySchema.FindByUrl(JsonScalars.Text(url) ?? "") != type)
-            throw encoder.Error(url, $"must be type.googleapis.com/{type.Name}");
+            throw new FormatException($"{ProtoJson.TypeKey}: must be type.googleapis.com/{type.Name}");
         encoder.Fields(type, message, typed: true);
         return encoder._wire.ToArray();
     }

@@ -7,8 +7,8 @@ namespace Praetor.Tests.Grpc.Schema;
 /// <summary>Judges our bytes by Envoy's own schema. A test that uses it is skipped until .ci/envoy-schema has installed that.</summary>
 internal static class RealEnvoy
 {
-    /// <summary>The deprecated fields and values of enums that we may send, each with its reason.</summary>
-    public static readonly IReadOnlyDictionary<string, string> DeprecatedButSent = new Dictionary<string, string>();
+    /// <summary>The deprecated fields and values of enums that we may send: full name, and reason.</summary>
+    private static readonly Dictionary<string, string> s_deprecatedButSent = [];
 
     /// <summary>
     /// Asserts that Envoy's schema knows every field, that none is deprecated, that all validation rules hold, and that the bytes mean
@@ -31,14 +31,15 @@ internal static class RealEnvoy
         JsonNode decoded = decoder.Message(type, ByteString.CopyFrom(bytes), "$");
         if (!allowTypedStruct)
             faults.AddRange(decoder.TypedStructs.Select(path => $"{path}: is a TypedStruct, so our files lack its type or a field of it"));
+        var reader = new RealJson(schema, s_deprecatedButSent, faults);
         try
         {
-            JsonNode received = new RealJson(schema, faults).Message(type, decoded, "$");
-            JsonNode meant = new RealJson(schema, faults).Message(type, message, "$");
+            JsonNode received = reader.Message(type, decoded, "$");
+            JsonNode meant = reader.Message(type, message, "$");
             if (!JsonNode.DeepEquals(meant, received))
                 faults.Add($"$: decodes as {received.ToJsonString()}, not as {meant.ToJsonString()}");
         }
-        catch (FormatException error)
+        catch (InvalidDataException error)
         {
             faults.Add(error.Message);
         }

@@ -11,7 +11,7 @@ namespace Praetor.Tests.Grpc.Schema;
 /// Reads JSON by Envoy's schema, and finds its faults. The result is the same for all spellings of a message:
 /// no defaults, enums as numbers, numbers as strings, and each TypedStruct replaced by the message that it stands for.
 /// </summary>
-internal sealed class RealJson(RealSchema schema, List<string> faults)
+internal sealed class RealJson(RealSchema schema, IReadOnlyDictionary<string, string> excused, List<string> faults)
 {
     public const string AnyType = ".google.protobuf.Any";
     public const string TypedStructType = ".xds.type.v3.TypedStruct";
@@ -60,7 +60,7 @@ internal sealed class RealJson(RealSchema schema, List<string> faults)
 
         foreach ((int index, OneofDescriptorProto oneof) in descriptor.OneofDecl.Index())
         {
-            int set = descriptor.Field.Count(field => field.HasOneofIndex && field.OneofIndex == index && message.ContainsKey(field.JsonName));
+            int set = descriptor.Field.Count(each => each.HasOneofIndex && each.OneofIndex == index && message.ContainsKey(each.JsonName));
             if (set > 1)
                 faults.Add($"{path}: sets several of {oneof.Name}");
             if (set == 0 && (bool?)schema.Options(oneof.Options)["required"] == true)
@@ -112,7 +112,7 @@ internal sealed class RealJson(RealSchema schema, List<string> faults)
         catch (Exception error) when (error is FormatException or OverflowException or InvalidOperationException or IOException)
         {
             // Only the content of a TypedStruct gets here: the encoder has checked everything else.
-            throw new FormatException(error.Message.StartsWith('$') ? error.Message : $"{path}: is no {field.Type} {field.TypeName}", error);
+            throw new InvalidDataException($"{path}: is no {field.Type}{field.TypeName}", error);
         }
     }
 
@@ -144,7 +144,7 @@ internal sealed class RealJson(RealSchema schema, List<string> faults)
 
     private void Deprecated(string name, string path)
     {
-        if (!RealEnvoy.DeprecatedButSent.ContainsKey(name[1..]))
+        if (!excused.ContainsKey(name[1..]))
             faults.Add($"{path}: deprecated ({name[1..]})");
     }
 }

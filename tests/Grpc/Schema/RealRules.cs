@@ -6,7 +6,7 @@ using Google.Protobuf.Reflection;
 
 namespace Praetor.Tests.Grpc.Schema;
 
-/// <summary>Applies the validation rules of one field to a value in the form of <see cref="RealJson"/>. An unknown rule is a fault.</summary>
+/// <summary>Applies the validation rules of a field to a value as <see cref="RealJson"/> gives it. An unknown rule is a fault.</summary>
 internal sealed class RealRules(RealSchema schema, List<string> faults)
 {
     private const int HeaderName = 1;
