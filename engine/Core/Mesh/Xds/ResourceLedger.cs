@@ -1,0 +1,222 @@
+namespace Praetor.Core.Mesh.Xds;
+
+/// <summary>
+/// The resources of one type on one stream: what the proxy should have, asks for and has. Each change of an entry ends in
+/// <see cref="Review"/>, which keeps the queues true, so that sending never has to search.
+/// </summary>
+internal sealed class ResourceLedger(XdsType type, bool isDelta)
+{
+    /// <summary>For names without a resource, which only the proxy has brought up. It is enough for about 20,000.</summary>
+    internal const int MaxUnknownBytes = 8 << 20;
+
+    private const int BytesOfAnEntry = 256;
+    private const int VersionLength = 64;
+
+    private readonly Dictionary<string, TrackedResource> _entries = new(StringComparer.Ordinal);
+    private long _unknownBytes;
+
+    public XdsType Type => type;
+
+    public Dictionary<string, TrackedResource>.ValueCollection Entries => _entries.Values;
+
+    /// <summary>What is to be sent, the oldest first.</summary>
+    public LinkedList<TrackedResource> Due { get; } = new();
+
+    /// <summary>What differs, but is not sent again without an occasion.</summary>
+    public LinkedList<TrackedResource> Refused { get; } = new();
+
+    /// <summary>The proxy has sent a request of this type.</summary>
+    public bool IsOpen { get; set; }
+
+    public bool IsWildcard { get; private set; }
+
+    public int RetiredCount { get; private set; }
+
+    /// <summary>Changes with any resource of the type, and is the same on all streams that have the same.</summary>
+    public ulong Fingerprint { get; private set; }
+
+    public TrackedResource? Find(string name) => _entries.GetValueOrDefault(name);
+
+    public bool Covers(TrackedResource entry) => IsWildcard || entry.IsNamed;
+
+    /// <summary>Returns whether the configuration has changed by this.</summary>
+    public bool Put(XdsResource resource)
+    {
+        TrackedResource entry = Find(resource.Name) ?? Add(resource.Name);
+        bool changed = entry.IsRetired || entry.Wanted?.Version != resource.Version;
+        // The texts of a request are this stream's own copies; those of a resource are shared.
+        if (entry.Wanted is null)
+        {
+            _entries.Remove(entry.Name);
+            _entries.Add(entry.Name = resource.Name, entry);
+        }
+
+        if (entry.Held == resource.Version)
+            entry.Held = resource.Version;
+        Want(entry, resource);
+        SetRetired(entry, false);
+        Review(entry);
+        return changed;
+    }
+
+    /// <summary>Retires what the configuration no longer has. Returns whether there was any.</summary>
+    public bool RetireAllBut(HashSet<string> names)
+    {
+        int before = RetiredCount;
+        foreach (TrackedResource entry in Entries)
+        {
+            if (entry.Wanted is not null && !names.Contains(entry.Name))
+                SetRetired(entry, true);
+        }
+
+        return RetiredCount > before;
+    }
+
+    /// <summary>Lets go of what is retired.</summary>
+    public void Release()
+    {
+        if (RetiredCount == 0)
+            return;
+        foreach (TrackedResource entry in Entries)
+        {
+            if (!entry.IsRetired)
+                continue;
+            Want(entry, null);
+            SetRetired(entry, false);
+            Review(entry);
+        }
+    }
+
+    public void SetWildcard(bool isWildcard)
+    {
+        if (IsWildcard == isWildcard)
+            return;
+        IsWildcard = isWildcard;
+        foreach (TrackedResource entry in Entries)
+            Review(entry);
+    }
+
+    public void Subscribe(string name)
+    {
+        TrackedResource entry = Admit(name);
+        entry.IsNamed = true;
+        Owe(entry);
+    }
+
+    public void Unsubscribe(string name)
+    {
+        if (Find(name) is not { IsNamed: true } entry)
+            return;
+        entry.IsNamed = false;
+        // Under a wildcard, an incremental client cannot tell whether to keep the resource until it is told.
+        if (isDelta)
+            Owe(entry);
+        else
+            Review(entry);
+    }
+
+    /// <summary>Takes note of a version that the proxy has from an earlier stream.</summary>
+    public void Assume(string name, string version)
+    {
+        TrackedResource entry = Admit(name);
+        entry.IsNamed |= !IsWildcard;
+        if (entry.Wanted?.Version == version)
+            entry.Held = entry.Wanted.Version;
+        else
+            entry.Held = version.Length == VersionLength ? version : TrackedResource.Unknown;
+        if (entry.Wanted is null && type.IsParent())
+            SetRetired(entry, true);
+        Review(entry);
+    }
+
+    /// <summary>Has the entry sent again, if the proxy subscribes to it.</summary>
+    public void Owe(TrackedResource entry)
+    {
+        entry.IsOwed = true;
+        entry.Held = TrackedResource.Unknown;
+        Review(entry);
+    }
+
+    /// <summary>Puts an entry into the queue where it belongs, or forgets it. One in flight is reviewed when the answer comes.</summary>
+    public void Review(TrackedResource entry)
+    {
+        if (entry.IsInFlight)
+            return;
+        if (!Covers(entry) || (entry.Wanted is null && !TellsAbsence(entry)))
+            entry.Held = null;
+        if (!Covers(entry) || !entry.Differs)
+        {
+            entry.IsOwed = entry.IsSuspect = false;
+            entry.Refusal = null;
+            entry.MoveTo(null);
+        }
+        else
+        {
+            entry.MoveTo(entry.Refusal is null || entry.IsSuspect || entry.IsOwed ? Due : Refused);
+        }
+
+        if (entry is { Wanted: null, Held: null, IsNamed: false })
+        {
+            SetRetired(entry, false);
+            _entries.Remove(entry.Name);
+            _unknownBytes -= BytesOf(entry.Name);
+        }
+    }
+
+    public XdsStatus Status()
+    {
+        List<string> accepted = [], pending = [], missing = [];
+        List<XdsRefusal> refused = [];
+        foreach (TrackedResource entry in Entries.Where(Covers).OrderBy(static entry => entry.Name, StringComparer.Ordinal))
+        {
+            if (entry is { Refusal: { } words, IsSuspect: false })
+                refused.Add(new(entry.Name, words));
+            else if (entry is { Wanted: null, IsNamed: true })
+                missing.Add(entry.Name);
+            else
+                (entry.Differs || entry.IsRetired ? pending : accepted).Add(entry.Name);
+        }
+
+        return new(type, accepted, pending, refused, missing);
+    }
+
+    private static long BytesOf(string name) => BytesOfAnEntry + (2L * name.Length);
+
+    /// <summary>A cluster that waits for endpoints which do not exist keeps Envoy from taking any other cluster, so it is told.</summary>
+    private bool TellsAbsence(TrackedResource entry) => type.IsParent() || (isDelta && type == XdsType.Endpoints && entry.IsOwed);
+
+    private TrackedResource Admit(string name)
+    {
+        if (Find(name) is { } known)
+            return known;
+        if (_unknownBytes + BytesOf(name) > MaxUnknownBytes)
+            throw new XdsRequestException($"too many names of resources that do not exist, of the type {type.Url()}");
+        return Add(name);
+    }
+
+    private TrackedResource Add(string name)
+    {
+        _unknownBytes += BytesOf(name);
+        return _entries[name] = new(name);
+    }
+
+    private void Want(TrackedResource entry, XdsResource? resource)
+    {
+        if (entry.Wanted?.Version != resource?.Version)
+        {
+            entry.Refusal = null;
+            entry.IsSuspect = false;
+        }
+
+        _unknownBytes += BytesOf(entry.Name) * ((resource is null ? 1 : 0) - (entry.Wanted is null ? 1 : 0));
+        Fingerprint ^= (entry.Wanted?.Fingerprint ?? 0) ^ (resource?.Fingerprint ?? 0);
+        entry.Wanted = resource;
+    }
+
+    private void SetRetired(TrackedResource entry, bool isRetired)
+    {
+        if (entry.IsRetired != isRetired)
+            RetiredCount += isRetired ? 1 : -1;
+        entry.IsRetired = isRetired;
+    }
+}

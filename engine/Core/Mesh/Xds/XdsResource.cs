@@ -1,0 +1,42 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
+namespace Praetor.Core.Mesh.Xds;
+
+/// <summary>One encoded resource. It never changes, so any number of streams may refer to it.</summary>
+public sealed class XdsResource
+{
+    /// <summary>Takes the bytes without a copy.</summary>
+    /// <param name="type">Its type.</param>
+    /// <param name="name">The name by which a proxy subscribes to it.</param>
+    /// <param name="bytes">The message in protobuf. Equal content must give equal bytes.</param>
+    /// <param name="children">The endpoints that a cluster gets from this server, or the routes that a listener does.</param>
+    public XdsResource(XdsType type, string name, ReadOnlyMemory<byte> bytes, params IReadOnlyList<string> children)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (children.Count > 0 && !type.IsParent())
+            throw new ArgumentException("only clusters and listeners have children", nameof(children));
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(bytes.Span, hash);
+        Type = type;
+        Name = name;
+        Bytes = bytes;
+        Children = children;
+        Version = Convert.ToHexStringLower(hash);
+        Fingerprint = BinaryPrimitives.ReadUInt64BigEndian(hash);
+    }
+
+    public XdsType Type { get; }
+
+    public string Name { get; }
+
+    public ReadOnlyMemory<byte> Bytes { get; }
+
+    public IReadOnlyList<string> Children { get; }
+
+    /// <summary>SHA-256 of the bytes, in lower-case hex.</summary>
+    public string Version { get; }
+
+    /// <summary>The start of the hash, from which the version of a whole type is made.</summary>
+    internal ulong Fingerprint { get; }
+}

@@ -1,0 +1,165 @@
+namespace Praetor.Core.Mesh.Xds;
+
+/// <summary>
+/// One ADS stream as a step function (dataplane 2): requests and configurations go in, responses come out. This class has the order
+/// between the types; <see cref="DeltaStream"/> and <see cref="WorldStream"/> read the subscriptions. Not thread-safe.
+/// </summary>
+public abstract class XdsStream
+{
+    /// <summary>Of each type, how many retired resources may outlast a further configuration.</summary>
+    internal const int MaxRetired = 1024;
+
+    private protected const string Wildcard = "*";
+
+    private readonly TypeSender _secrets;
+    private readonly TypeSender _clusters;
+    private readonly TypeSender _endpoints;
+    private readonly TypeSender _listeners;
+    private readonly TypeSender _routes;
+    private readonly TypeSender[] _senders;
+    private List<XdsResponse>? _responses;
+    private uint _nonces;
+    private bool _isConfigured;
+
+    private protected XdsStream(bool isDelta)
+    {
+        _secrets = new(XdsType.Secret, isDelta);
+        _endpoints = new(XdsType.Endpoints, isDelta);
+        _clusters = new(XdsType.Cluster, isDelta, _endpoints);
+        _routes = new(XdsType.Route, isDelta);
+        _listeners = new(XdsType.Listener, isDelta, _routes);
+        _senders = [_secrets, _clusters, _endpoints, _listeners, _routes];
+    }
+
+    /// <summary>Who the client is. Null before its first request.</summary>
+    public XdsNode? Node { get; private set; }
+
+    /// <summary>Sets all that the proxy should have. Nothing is sent before the first call.</summary>
+    /// <exception cref="ArgumentException">Two resources have the same type and name. The stream is as it was.</exception>
+    public XdsStep Configure(IReadOnlyList<XdsResource> resources)
+    {
+        HashSet<string>[] names = Array.ConvertAll(_senders, static _ => new HashSet<string>(StringComparer.Ordinal));
+        foreach (XdsResource resource in resources)
+        {
+            if (!names[(int)resource.Type].Add(resource.Name))
+                throw new ArgumentException($"two resources of the type {resource.Type.Url()} are named \"{resource.Name}\"");
+        }
+
+        bool changed = Put(resources);
+        foreach (TypeSender sender in _senders)
+        {
+            if (_isConfigured && sender.Ledger.RetiredCount > MaxRetired)
+                sender.Ledger.Release();
+            changed |= sender.Ledger.RetireAllBut(names[(int)sender.Ledger.Type]);
+            // The proxy cannot depend on what it was never sent.
+            if (!sender.Ledger.IsOpen && _nonces == 0)
+                sender.Ledger.Release();
+        }
+
+        _isConfigured = true;
+        return changed ? Retry() : new(Round());
+    }
+
+    /// <summary>Replaces or adds some resources, at a cost that does not depend on the others. It is meant for endpoints.</summary>
+    public XdsStep Change(params IReadOnlyList<XdsResource> resources) => Put(resources) ? Retry() : new([]);
+
+    /// <summary>Offers one refused resource of each type again, as each change does. A taken port, say, may be free by now.</summary>
+    public XdsStep Retry()
+    {
+        foreach (TypeSender sender in _senders)
+            sender.AllowRetry();
+        return new(Round());
+    }
+
+    /// <summary>For each type that the proxy has asked for.</summary>
+    public IReadOnlyList<XdsStatus> Status() =>
+        [.. _senders.Where(static sender => sender.Ledger.IsOpen).Select(static sender => sender.Ledger.Status())];
+
+    /// <summary>An unknown or stale nonce answers nothing, but the names beside it count: the client has already acted on them.</summary>
+    private protected XdsStep Receive<T>(T request, Action<ResourceLedger, T> subscribe)
+        where T : XdsRequest
+    {
+        if (request.TypeUrl.Length == 0)
+            throw new XdsRequestException("type URL is required for ADS");
+        Node ??= request.Node switch
+        {
+            null or { Id.Length: 0 } => throw new XdsRequestException("the first request must have a node with an ID"),
+            { IsTooOld: true } old => throw new XdsRequestException($"Envoy {old.Version} is too old and is not supported by Consul"),
+            _ => request.Node,
+        };
+        if (XdsTypes.Of(request.TypeUrl) is not { } type)
+            return new([]);
+        TypeSender sender = _senders[(int)type];
+        string? words = sender.Answer(request.Nonce, request.Error);
+        subscribe(sender.Ledger, request);
+        sender.Ledger.IsOpen = true;
+        return new(Round(), words is null ? null : $"proxy {XdsRefusal.Clean(Node.Id)} has refused an update of the type {type}: {words}");
+    }
+
+    private bool Put(IReadOnlyList<XdsResource> resources)
+    {
+        bool changed = false;
+        for (int i = 0; i < resources.Count; i++)
+            changed |= _senders[(int)resources[i].Type].Ledger.Put(resources[i]);
+        return changed;
+    }
+
+    /// <summary>Make before break (dataplane 2.3).</summary>
+    private IReadOnlyList<XdsResponse> Round()
+    {
+        if (!_isConfigured)
+            return [];
+        Send(_secrets, retries: true);
+        Send(_clusters, retries: false);
+        // Never behind the ACK of the clusters: Envoy holds that back until they have their endpoints.
+        Send(_endpoints, retries: true);
+        if (AreClustersWarm())
+        {
+            _listeners.Ledger.Release();
+            Send(_listeners, retries: true);
+            Send(_routes, retries: true);
+            if (Array.Exists(_senders, static sender => sender.Ledger.RetiredCount > 0) && IsRetiredUnused())
+                Array.ForEach(_senders, static sender => sender.Ledger.Release());
+        }
+
+        // Last, so that a cluster which is refused again and again does not keep the listeners waiting.
+        Send(_clusters, retries: true);
+        Send(_endpoints, retries: false);
+        IReadOnlyList<XdsResponse> responses = _responses ?? (IReadOnlyList<XdsResponse>)[];
+        _responses = null;
+        return responses;
+    }
+
+    private void Send(TypeSender sender, bool retries)
+    {
+        if (sender.Next(retries, ref _nonces) is { } response)
+            (_responses ??= []).Add(response);
+    }
+
+    /// <summary>
+    /// Who takes all listeners also takes all clusters, though after a reconnect it may ask for them later. A refused cluster holds
+    /// nothing back, since listeners carry the intentions.
+    /// </summary>
+    private bool AreClustersWarm() =>
+        (_clusters.Ledger.IsOpen || !_listeners.Ledger.IsWildcard || _clusters.Ledger.Entries.Count == 0)
+        && _clusters.IsIdle && !_endpoints.IsAwaited;
+
+    /// <summary>Whether all that could point to a retired resource is replaced. A refusal leaves an older version at work.</summary>
+    private bool IsRetiredUnused()
+    {
+        if (_clusters.Ledger.IsWildcard && !_listeners.Ledger.IsOpen)
+            return false;
+        if (!_clusters.IsSettled || !_listeners.IsSettled || !_routes.IsSettled)
+            return false;
+        // The listener that a new one replaces works until the new one has its routes, which it may not even have asked for yet.
+        foreach (TrackedResource listener in _listeners.Ledger.Entries)
+        {
+            if (_listeners.Ledger.Covers(listener) && listener.Wanted?.Children.Any(IsRouteLacking) == true)
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool IsRouteLacking(string name) => _routes.Ledger.Find(name) is { Differs: true };
+}
