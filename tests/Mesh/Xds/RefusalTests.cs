@@ -25,6 +25,16 @@ public sealed class RefusalTests
         """);
 
     [Fact]
+    public void Listeners_wait_for_first_endpoints_that_were_refused_with_others() => Running("""
+        change C:c1 C:d1 E:c1 E:d1 L:l2 => C c1 d1
+        sub E c d => E c1 d1
+        ack C
+        nack E => E c1
+        nack E => E d1
+        ack E => L l2
+        """);
+
+    [Fact]
     public void What_may_have_been_applied_beside_a_refused_resource_is_undone() => Running("""
         change E:a2 E:b2 => E a2 b2
         change E:a1 E:b1
