@@ -1,0 +1,176 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Praetor.Core.Codec;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>
+/// One object in the arguments of an extension. Names match in any case and with underscores, and types are as weak as in config
+/// entries (mesh 3.1). All errors are a <see cref="FormatException"/> that names the argument and never quotes its value.
+/// </summary>
+internal sealed class Arguments
+{
+    /// <summary>Enough for HCL's lists around each block, and little enough for protobuf's limit on what is made of it.</summary>
+    private const int MaxDepth = 24;
+
+    private readonly JsonObject _members;
+    private readonly string _path;
+    private readonly HashSet<string> _read = new(StringComparer.Ordinal);
+    private readonly List<Arguments> _parts = [];
+
+    private Arguments(JsonObject members, string path)
+    {
+        _members = members;
+        _path = path;
+    }
+
+    public static Arguments Parse(string? json)
+    {
+        try
+        {
+            var strict = new JsonDocumentOptions { AllowDuplicateProperties = false, MaxDepth = MaxDepth };
+            JsonNode all = JsonNode.Parse(json ?? "{}", documentOptions: strict) ?? new JsonObject();
+            // Strings are unescaped, and found to be broken, only when they are used.
+            all.ToJsonString();
+            if (AsObject(all) is { } members)
+                return new Arguments(members, "");
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // Its message would quote a part of the text.
+        }
+
+        throw new FormatException($"Arguments must be a JSON object, at most {MaxDepth} levels deep");
+    }
+
+    /// <summary>A copy of an object, or the union of a list of objects, which is what HCL makes of blocks. Otherwise null.</summary>
+    public static JsonObject? AsObject(JsonNode? value)
+    {
+        if (value is not JsonArray list || !list.All(static item => item is JsonObject))
+            return (value as JsonObject)?.Copy();
+        var merged = new JsonObject();
+        foreach (JsonNode? item in list)
+        {
+            foreach ((string name, JsonNode? member) in (JsonObject)item!)
+            {
+                if (!merged.TryAdd(name, member?.DeepClone()))
+                    return null;
+            }
+        }
+
+        return merged;
+    }
+
+    /// <summary>True if a key is that name, in any case and with any underscores.</summary>
+    public static bool Means(string key, string name) =>
+        key.Replace("_", "", StringComparison.Ordinal).Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The value as it was written; null if there is none.</summary>
+    public JsonNode? Raw(string name)
+    {
+        string? found = null;
+        foreach ((string key, _) in _members)
+        {
+            if (Means(key, name))
+                found = found is null ? key : throw Error(name, "is given twice");
+        }
+
+        if (found is null)
+            return null;
+        _read.Add(found);
+        return _members[found];
+    }
+
+    /// <summary>Empty if there is none.</summary>
+    public string Text(string name) => TextOf(Raw(name), name);
+
+    public string Text(string name, string usual) => Text(name) is { Length: > 0 } text ? text : usual;
+
+    public string NeedText(string name) => Text(name) is { Length: > 0 } text ? text : throw Error(name, "is required");
+
+    /// <summary>One of some words. Without a usual one it is required.</summary>
+    public string Choice(string name, string? usual, params string[] choices)
+    {
+        string text = usual is null ? NeedText(name) : Text(name, usual);
+        return choices.Contains(text) ? text : throw Error(name, $"must be {string.Join(" or ", choices)}");
+    }
+
+    public bool IsInbound(string name, string? usual) => Choice(name, usual, "inbound", "outbound") == "inbound";
+
+    public bool Flag(string name) =>
+        GoStrconv.TryParseBool(Text(name, "false"), out bool flag, out _) ? flag : throw Error(name, "must be true or false");
+
+    public long? Number(string name, long least = 0)
+    {
+        string text = Text(name);
+        if (text.Length == 0)
+            return null;
+        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
+            && number >= least && number <= uint.MaxValue
+            ? number
+            : throw Error(name, $"must be a whole number from {least} to {uint.MaxValue}");
+    }
+
+    /// <summary>Nanoseconds, from Go's text or from a number. Zero is taken for none.</summary>
+    public long? Duration(string name)
+    {
+        string text = Text(name, "0");
+        bool isNumber = Raw(name)?.GetValueKind() == JsonValueKind.Number;
+        if (!GoDuration.TryParse(isNumber ? text + "ns" : text, out long nanoseconds, out _) || nanoseconds < 0)
+            throw Error(name, "must be a duration, such as \"2s\"");
+        return nanoseconds == 0 ? null : nanoseconds;
+    }
+
+    /// <summary>A duration in the JSON form of protobuf.</summary>
+    public static string? Seconds(long? nanoseconds) =>
+        nanoseconds is { } known ? ((decimal)known / GoDuration.Second).ToString("0.#########", CultureInfo.InvariantCulture) + "s" : null;
+
+    /// <summary>A list of texts; a single one is a list of one.</summary>
+    public List<string> Texts(string name) => [.. Items(name).Select(item => TextOf(item, name))];
+
+    /// <summary>A copy of an object whose keys are the user's own; empty if there is none.</summary>
+    public JsonObject Map(string name) => AsObject(Raw(name) ?? new JsonObject()) ?? throw Error(name, "must be an object");
+
+    /// <summary>An object of further arguments; null if there is none.</summary>
+    public Arguments? Part(string name) => Raw(name) is null ? null : Below(Map(name), name);
+
+    public Arguments NeedPart(string name) => Part(name) ?? throw Error(name, "is required");
+
+    public List<Arguments> Parts(string name) =>
+        [.. Items(name).Select((item, i) => Below(AsObject(item) ?? throw Error(name, "must be a list of objects"), $"{name}[{i}]"))];
+
+    /// <summary>Refuses the first argument, at any depth, that nothing has asked for.</summary>
+    public void RefuseUnread()
+    {
+        foreach ((string key, _) in _members)
+        {
+            if (!_read.Contains(key))
+                throw new FormatException($"unknown argument {GoQuote.Quote(_path + key)}");
+        }
+
+        _parts.ForEach(static part => part.RefuseUnread());
+    }
+
+    public FormatException Error(string name, string problem) => new($"{_path}{name} {problem}");
+
+    public string TextOf(JsonNode? value, string name) => value switch
+    {
+        null => "",
+        JsonValue plain => plain.TryGetValue(out string? text) ? text : plain.ToJsonString(),
+        _ => throw Error(name, "must be a single value"),
+    };
+
+    private IEnumerable<JsonNode?> Items(string name) => Raw(name) switch
+    {
+        null => [],
+        JsonArray list => list,
+        JsonNode single => (JsonNode?[])[single],
+    };
+
+    private Arguments Below(JsonObject members, string name)
+    {
+        _parts.Add(new Arguments(members, $"{_path}{name}."));
+        return _parts[^1];
+    }
+}

@@ -1,0 +1,32 @@
+using Praetor.Api.Grpc.Xds;
+using Praetor.Core.Mesh.Plans.Envoy;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>Changes the generated resources of a proxy as its user has asked (dataplane 8, 10). Pure.</summary>
+internal static class EnvoyPatches
+{
+    /// <summary>Applies the overrides, then the extensions. What is left out becomes a line in the problems of the resources.</summary>
+    /// <exception cref="PatchException">An override or a required extension has failed. The resources must not be sent.</exception>
+    public static void Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy)
+    {
+        Roles roles = Overrides.Apply(resources, envoy, proxy.Kind);
+        ExtensionRunner.Apply(resources, envoy, proxy, roles);
+    }
+}
+
+/// <summary>The proxy whose resources are changed.</summary>
+/// <param name="Kind">Kind of its registration.</param>
+/// <param name="Service">The destination of a sidecar, or the name of a gateway.</param>
+/// <param name="EnvoyVersion">Such as 1.35.2; empty if the proxy has not told it.</param>
+/// <param name="ConsulVersion">The version of Consul that this agent stands for.</param>
+internal sealed record PatchedProxy(string Kind, string Service, string EnvoyVersion, string ConsulVersion);
+
+/// <summary>A proxy cannot get resources. The message quotes no secret.</summary>
+/// <param name="message">What has failed, and why.</param>
+/// <param name="isOfExtension">See <see cref="IsOfExtension"/>.</param>
+internal sealed class PatchException(string message, bool isOfExtension) : Exception(message)
+{
+    /// <summary>True if the stream ends with InvalidArgument; after a broken override it ends with Unavailable (dataplane 2.4).</summary>
+    public bool IsOfExtension { get; } = isOfExtension;
+}

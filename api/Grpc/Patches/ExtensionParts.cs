@@ -1,0 +1,51 @@
+using System.Text.Json.Nodes;
+using Praetor.Core.Codec;
+using static Praetor.Api.Grpc.Patches.Shapes;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>Arguments that several extensions have.</summary>
+internal static class ExtensionParts
+{
+    public static string ServiceName(Arguments service)
+    {
+        service.Choice("Namespace", "default", "default");
+        service.Choice("Partition", "default", "default");
+        return service.NeedText("Name");
+    }
+
+    /// <summary>Reads a list of Key and Value; null if it is empty.</summary>
+    public static JsonArray? Headers(Arguments parent, string name) => ListOf(parent.Parts(name).Select(Header));
+
+    /// <summary>Reads the argument RetryPolicy; null if there is none.</summary>
+    public static JsonObject? RetryPolicy(Arguments parent)
+    {
+        if (parent.Part("RetryPolicy") is not { } policy)
+            return null;
+        // -1 asks for Envoy's default.
+        long? retries = policy.Number("NumRetries", least: -1);
+        return Message(("retryBackOff", BackOff(policy.Part("RetryBackOff"))), ("numRetries", retries < 0 ? null : retries));
+    }
+
+    private static JsonObject Header(Arguments header)
+    {
+        string key = header.NeedText("Key"), value = header.Text("Value");
+        // Envoy would refuse the listener.
+        if ((key + value).AsSpan().ContainsAny('\0', '\r', '\n'))
+            throw header.Error("Key", "and Value must be one line each");
+        return Message(("key", key), ("value", value));
+    }
+
+    private static JsonObject? BackOff(Arguments? backOff)
+    {
+        if (backOff is null)
+            return null;
+        long first = backOff.Duration("BaseInterval") ?? GoDuration.Second;
+        long? most = backOff.Duration("MaxInterval");
+        if (first < GoDuration.Second / 1000)
+            throw backOff.Error("BaseInterval", "must be at least 1ms");
+        if (most < first)
+            throw backOff.Error("MaxInterval", "must not be less than BaseInterval");
+        return Message(("baseInterval", Arguments.Seconds(first)), ("maxInterval", Arguments.Seconds(most)));
+    }
+}

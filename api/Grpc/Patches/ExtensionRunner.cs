@@ -1,0 +1,101 @@
+using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>Decides which extensions apply to a proxy, and applies each one whole or not at all (dataplane 10).</summary>
+internal static class ExtensionRunner
+{
+    /// <exception cref="PatchException">A required extension has failed.</exception>
+    public static void Apply(EnvoyResources resources, PlanEnvoy envoy, PatchedProxy proxy, Roles roles)
+    {
+        foreach (EnvoyExtension extension in envoy.Extensions.Where(each => each.Name != Lambda.Name && KindOf(each) == proxy.Kind))
+            Apply(resources, extension, proxy.Service, proxy, roles);
+        if (proxy.Kind is not (ServiceKinds.ConnectProxy or ServiceKinds.TerminatingGateway))
+            return;
+        // No other extension of a service gets into the proxies of its callers.
+        foreach (PlanCalled called in roles.Extended.DistinctBy(static each => each.Service, StringComparer.OrdinalIgnoreCase))
+        {
+            foreach (EnvoyExtension extension in called.Extensions.Where(static each => each.Name == Lambda.Name))
+                Apply(resources, extension, called.Service, proxy, roles);
+        }
+    }
+
+    private static void Apply(EnvoyResources resources, EnvoyExtension written, string service, PatchedProxy proxy, Roles roles)
+    {
+        string name = GoQuote.Quote(written.Name);
+        string subject = $"extension {name} for service {GoQuote.Quote(service)}";
+        string failure = $"failed to construct {subject}";
+        try
+        {
+            if (!VersionConstraints.Parse(nameof(written.ConsulVersion), written.ConsulVersion).Allow(proxy.ConsulVersion)
+                || !VersionConstraints.Parse(nameof(written.EnvoyVersion), written.EnvoyVersion).Allow(proxy.EnvoyVersion))
+            {
+                return;
+            }
+
+            Extension extension = Extension.Of(written);
+            failure = $"failed to validate arguments for {subject}";
+            if (extension.Upstream is { } upstream && roles.ClustersOf(upstream).Count == 0)
+                throw new FormatException($"no upstream definition found for service {GoQuote.Quote(upstream)}");
+
+            failure = $"failed to patch xDS resources in the {name} extension";
+            EnvoyResources patched = CopyOf(resources);
+            extension.Apply(patched, roles, service);
+            if (!Adopt(resources, patched))
+                patched.Problems.Add("it changes nothing in this proxy");
+            resources.Problems.AddRange(patched.Problems.Distinct().Select(problem => $"{subject}: {problem}"));
+        }
+        catch (FormatException error)
+        {
+            if (written.Required)
+                throw new PatchException($"{failure}: {error.Message}", isOfExtension: true);
+            resources.Problems.Add($"{failure}: {error.Message}");
+        }
+    }
+
+    /// <summary>An extension is for sidecars unless it names a kind of gateway. There it fails, as it may be meant as a guard.</summary>
+    private static string KindOf(EnvoyExtension extension)
+    {
+        try
+        {
+            string kind = Arguments.Parse(extension.ArgumentsJson).Text("ProxyType");
+            return ServiceKinds.IsGateway(kind) ? kind : ServiceKinds.ConnectProxy;
+        }
+        catch (FormatException)
+        {
+            return ServiceKinds.ConnectProxy;
+        }
+    }
+
+    private static List<JsonObject>[] Patchable(EnvoyResources all) => [all.Listeners, all.Routes, all.Clusters, all.Endpoints];
+
+    private static EnvoyResources CopyOf(EnvoyResources resources)
+    {
+        var copy = new EnvoyResources();
+        List<JsonObject>[] from = Patchable(resources), to = Patchable(copy);
+        for (int i = 0; i < from.Length; i++)
+            to[i].AddRange(from[i].Select(Shapes.Copy));
+        return copy;
+    }
+
+    /// <summary>Returns true if anything has changed.</summary>
+    private static bool Adopt(EnvoyResources resources, EnvoyResources patched)
+    {
+        bool isChanged = false;
+        List<JsonObject>[] from = Patchable(patched), to = Patchable(resources);
+        for (int i = 0; i < from.Length; i++)
+        {
+            if (from[i].SequenceEqual(to[i], EqualityComparer<JsonObject>.Create(JsonNode.DeepEquals)))
+                continue;
+            isChanged = true;
+            to[i].Clear();
+            to[i].AddRange(from[i]);
+        }
+
+        return isChanged;
+    }
+}

@@ -1,0 +1,155 @@
+using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>Applies the escape hatches (dataplane 8). Use once.</summary>
+internal sealed class Overrides
+{
+    private readonly EnvoyResources _resources;
+    private readonly Roles _roles;
+
+    // By generated names. All are put in place at the end, so that one new name cannot be mistaken for another's old one.
+    private readonly Dictionary<string, (JsonObject Resource, string Source)> _listeners = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (JsonObject Resource, string Source)> _clusters = new(StringComparer.Ordinal);
+
+    private Overrides(EnvoyResources resources, PlanEnvoy envoy)
+    {
+        _resources = resources;
+        _roles = new Roles(envoy);
+    }
+
+    /// <exception cref="PatchException">An override of a listener or cluster is broken.</exception>
+    public static Roles Apply(EnvoyResources resources, PlanEnvoy envoy, string kind)
+    {
+        var overrides = new Overrides(resources, envoy);
+        OverrideConfig config = Try("the settings of the proxy", () => new OverrideConfig(envoy.ConfigJson));
+        overrides.Trace(config);
+        if (kind == ServiceKinds.ConnectProxy)
+        {
+            overrides.ReadInbound(config);
+            foreach (PlanUpstream upstream in envoy.Upstreams)
+                overrides.ReadUpstream(upstream);
+            overrides.PutInPlace();
+        }
+
+        return overrides._roles;
+    }
+
+    private void Trace(OverrideConfig config)
+    {
+        try
+        {
+            if (config.Read(OverrideKey.Tracing) is not { } tracing)
+                return;
+            IEnumerable<JsonObject> traced = _roles.Listeners(_resources, isInbound: false)
+                .Where(static listener => !listener.Text("name").Contains("?peer=", StringComparison.Ordinal))
+                .Concat(_roles.Listeners(_resources, isInbound: true));
+            foreach (JsonObject manager in traced.SelectMany(Shapes.Managers))
+                manager["tracing"] = tracing.Copy();
+        }
+        catch (FormatException error)
+        {
+            _resources.Problems.Add(OverrideKey.Tracing.ErrorPrefix + error.Message);
+        }
+    }
+
+    private void ReadInbound(OverrideConfig config)
+    {
+        string source = OverrideKey.PublicListener.Name;
+        if (Try(source, () => config.Read(OverrideKey.PublicListener)) is { } listener
+            && _resources.Listeners.Find(_roles.IsPublic) is { } generated)
+        {
+            _listeners[generated.Text("name")] = (Try(source, () => PublicListenerGuard.Protect(listener, generated, Warn)), source);
+        }
+
+        source = OverrideKey.LocalCluster.Name;
+        if (Try(source, () => config.Read(OverrideKey.LocalCluster)) is not { } cluster)
+            return;
+        foreach (string name in _resources.Clusters.Select(static each => each.Text("name")))
+        {
+            if (name == Roles.LocalApp || name.StartsWith("exposed_cluster_", StringComparison.Ordinal))
+                _clusters[name] = (cluster, source);
+        }
+
+        void Warn(string problem) => _resources.Problems.Add($"{OverrideKey.PublicListener.Name}: {problem}");
+    }
+
+    private void ReadUpstream(PlanUpstream upstream)
+    {
+        string place = $"upstream {GoQuote.Quote(upstream.Listener)}";
+        OverrideConfig config = Try($"the settings of {place}", () => new OverrideConfig(upstream.ConfigJson));
+        Read(OverrideKey.Listener, _resources.Listeners, upstream.Listener, "trafficDirection", _listeners);
+        Read(OverrideKey.Cluster, _resources.Clusters, upstream.Cluster, "transportSocket", _clusters);
+
+        void Read(OverrideKey key, List<JsonObject> all, string name, string kept, Dictionary<string, (JsonObject, string)> into)
+        {
+            if (!config.Has(key))
+                return;
+            string source = $"{key.Name} of {place}";
+            if (upstream.Cluster.Length == 0)
+            {
+                _resources.Problems.Add($"{source} is ignored: the service has a router, splitter or resolver");
+                return;
+            }
+
+            JsonObject resource = Try(source, () => config.Read(key))!;
+            JsonObject? generated = all.Find(each => each.Text("name") == name);
+            if (generated?[kept] is { } member)
+                resource[kept] = member.DeepClone();
+            if (generated is null)
+                _resources.Problems.Add($"{source} is ignored: there is nothing to replace yet");
+            else if (!into.TryAdd(name, (resource, source)) && !JsonNode.DeepEquals(into[name].Item1, resource))
+                _resources.Problems.Add($"{source} is ignored: {into[name].Item2} replaces the same cluster");
+        }
+    }
+
+    private void PutInPlace()
+    {
+        Replace(_resources.Listeners, _listeners, "listener");
+        Replace(_resources.Clusters, _clusters, "cluster");
+        foreach ((string generated, (JsonObject listener, _)) in _listeners)
+            _roles.GeneratedListeners[listener.Text("name")] = generated;
+        foreach ((string generated, (JsonObject cluster, _)) in _clusters)
+            _roles.PresentClusters[generated] = cluster.Text("name");
+        if (_clusters.Count == 0)
+            return;
+
+        // What named a replaced cluster would otherwise lead nowhere.
+        foreach (JsonObject assignment in _resources.Endpoints)
+            assignment["clusterName"] = _roles.PresentName(assignment.Text("clusterName"));
+        foreach (JsonValue reference in _resources.Listeners.Concat(_resources.Routes).SelectMany(Shapes.ClusterReferences))
+            reference.Parent![reference.GetPropertyName()] = _roles.PresentName((string)reference!);
+    }
+
+    private static void Replace(List<JsonObject> all, Dictionary<string, (JsonObject Resource, string Source)> replacements, string what)
+    {
+        // The local cluster replaces several.
+        JsonObject[] replaced =
+            [.. all.Select(each => replacements.TryGetValue(each.Text("name"), out var found) ? found.Resource : each).Distinct()];
+        foreach ((JsonObject resource, string source) in replacements.Values)
+        {
+            string name = resource.Text("name");
+            if (replaced.Count(each => each.Text("name") == name) > 1)
+                throw new PatchException($"invalid {source}: another {what} has the name {GoQuote.Quote(name)}", isOfExtension: false);
+        }
+
+        all.Clear();
+        all.AddRange(replaced);
+    }
+
+    private static T Try<T>(string source, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (FormatException error)
+        {
+            throw new PatchException($"invalid {source}: {error.Message}", isOfExtension: false);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+using System.Text.Json.Nodes;
+
+namespace Praetor.Api.Grpc.Patches;
+
+/// <summary>Finds and makes the parts of Envoy's resources that patches work on.</summary>
+internal static class Shapes
+{
+    public const string Listener = "envoy.config.listener.v3.Listener";
+    public const string Cluster = "envoy.config.cluster.v3.Cluster";
+    public const string Manager = "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager";
+
+    private const string TypeUrl = "type.googleapis.com/";
+
+    /// <summary>A member that is a string; empty if there is none.</summary>
+    public static string Text(this JsonObject? parent, string name) =>
+        parent?[name] is JsonValue value && value.TryGetValue(out string? text) ? text : "";
+
+    /// <summary>The objects in a member that is a list.</summary>
+    public static IEnumerable<JsonObject> Items(this JsonObject? parent, string name) =>
+        (parent?[name] as JsonArray)?.OfType<JsonObject>() ?? [];
+
+    /// <summary>A member that is a list. It is added if it is missing.</summary>
+    public static JsonArray ListAt(this JsonObject parent, string name) => (JsonArray)(parent[name] ??= new JsonArray());
+
+    public static JsonObject Copy(this JsonObject message) => (JsonObject)message.DeepClone();
+
+    /// <summary>An object and all objects below it.</summary>
+    public static IEnumerable<JsonObject> Objects(JsonNode? node)
+    {
+        if (node is JsonArray list)
+            return list.SelectMany(Objects);
+        if (node is not JsonObject message)
+            return [];
+        var found = new List<JsonObject> { message };
+        foreach ((_, JsonNode? member) in message)
+            found.AddRange(Objects(member));
+        return found;
+    }
+
+    /// <summary>All filter chains of a listener, the default one too.</summary>
+    public static IEnumerable<JsonObject> Chains(JsonObject listener) =>
+        listener["defaultFilterChain"] is JsonObject last ? listener.Items("filterChains").Append(last) : listener.Items("filterChains");
+
+    /// <summary>The chains of a listener that lead somewhere. One without filters closes its connections.</summary>
+    public static IEnumerable<JsonObject> OpenChains(JsonObject listener) =>
+        Chains(listener).Where(static chain => chain.Items("filters").Any());
+
+    /// <summary>The configuration of a filter, if it has the given type. Envoy goes by the type, whatever the filter's name is.</summary>
+    public static JsonObject? ConfigOf(JsonObject? filter, string type) =>
+        filter?["typedConfig"] is JsonObject config && config.Text("@type") == TypeUrl + type ? config : null;
+
+    /// <summary>The HTTP connection manager that a chain ends in; null if it ends in anything else.</summary>
+    public static JsonObject? ManagerOf(JsonObject chain) => ConfigOf(chain.Items("filters").LastOrDefault(), Manager);
+
+    public static IEnumerable<JsonObject> Managers(JsonObject listener) => Chains(listener).Select(ManagerOf).OfType<JsonObject>();
+
+    /// <summary>The lists of HTTP filters of a manager. An upgrade with a list of its own does not pass the usual one.</summary>
+    public static IEnumerable<JsonArray> HttpFilterLists(JsonObject manager) => manager.Items("upgradeConfigs")
+        .Select(static upgrade => upgrade["filters"])
+        .OfType<JsonArray>()
+        .Where(static filters => filters.Count > 0)
+        .Prepend(manager.ListAt("httpFilters"));
+
+    /// <summary>The strings below a node that name a cluster.</summary>
+    public static List<JsonValue> ClusterReferences(JsonNode? node) =>
+    [
+        .. Objects(node)
+            .SelectMany(static part => (part["weightedClusters"] as JsonObject).Items("clusters")
+                .Select(static share => share["name"])
+                .Append(part["cluster"]))
+            .OfType<JsonValue>()
+            .Where(static value => value.TryGetValue(out string? _)),
+    ];
+
+    public static bool LeadsTo(JsonNode? node, IReadOnlyList<string> clusters) =>
+        ClusterReferences(node).Exists(reference => clusters.Contains((string)reference!));
+
+    /// <summary>Makes an object. Members that are null, false or an empty string are left out, as in protobuf.</summary>
+    public static JsonObject Message(params ReadOnlySpan<(string Name, JsonNode? Value)> members)
+    {
+        var message = new JsonObject();
+        foreach ((string name, JsonNode? value) in members)
+        {
+            bool isEmpty = value is JsonValue plain
+                && ((plain.TryGetValue(out bool flag) && !flag) || (plain.TryGetValue(out string? text) && text.Length == 0));
+            if (value is not null && !isEmpty)
+                message[name] = value;
+        }
+
+        return message;
+    }
+
+    /// <summary>Makes a list; null if it would be empty.</summary>
+    public static JsonArray? ListOf(IEnumerable<JsonNode?> items) => items.ToArray() is { Length: > 0 } all ? new JsonArray(all) : null;
+
+    public static JsonArray? ListOf(IEnumerable<string> texts) => ListOf(texts.Select(static JsonNode? (text) => text));
+
+    /// <summary>Turns a message into an Any.</summary>
+    public static JsonObject Any(string type, JsonObject message)
+    {
+        message.Insert(0, "@type", TypeUrl + type);
+        return message;
+    }
+
+    /// <summary>Makes a filter, a logger or a transport socket.</summary>
+    public static JsonObject Named(string name, string type, JsonObject config) =>
+        Message(("name", name), ("typedConfig", Any(type, config)));
+
+    /// <summary>Makes the load assignment of a cluster with one endpoint.</summary>
+    public static JsonObject OneEndpoint(string cluster, string host, int port)
+    {
+        JsonObject address = Message(("socketAddress", Message(("address", host), ("portValue", port))));
+        JsonObject group = Message(("lbEndpoints", new JsonArray(Message(("endpoint", Message(("address", address)))))));
+        return Message(("clusterName", cluster), ("endpoints", new JsonArray(group)));
+    }
+}
