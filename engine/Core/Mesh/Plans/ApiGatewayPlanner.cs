@@ -55,6 +55,12 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
             return [entrance];
         var versions = new TlsSettings { MinVersion = all[0].MinVersion, MaxVersion = all[0].MaxVersion, CipherSuites = all[0].CipherSuites };
         List<string> names = [.. all.SelectMany(static tls => tls.Certificates!).Select(static each => $"{each.Kind}/{each.Name}").Distinct()];
+        if (builder.Envoy is { } envoy)
+        {
+            foreach (EntryReference certificate in all.SelectMany(static tls => tls.Certificates!))
+                envoy.AddCertificate(certificate);
+        }
+
         if (names.Count > 1)
             names.Add(PlanBuilder.LeafOf(registration.Name));
         return [.. names.Select(name => entrance with { Tls = new PlanServerTls(name, RequiresClient: false, versions) })];

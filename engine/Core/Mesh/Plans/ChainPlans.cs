@@ -37,7 +37,25 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
             if (node.Resolver is { } resolver)
                 AddCluster(resolver, node.LoadBalancer);
         }
+
+        builder.Envoy?.AddCalled(chain.Service, ClusterNames(), chain.EnvoyExtensions);
     }
+
+    /// <summary>The cluster for calls that no route matches comes first, the members of failovers last.</summary>
+    private string[] ClusterNames()
+    {
+        ChainNode[] resolvers = [.. chain.Nodes.Values.Where(static node => node.Resolver is not null)];
+        List<string> names = [RouteBelowRouter().Shares[0].Cluster, .. resolvers.Select(ClusterOf).Order(StringComparer.Ordinal)];
+        foreach (ChainNode node in resolvers.OrderBy(ClusterOf, StringComparer.Ordinal))
+        {
+            for (int i = 0; i <= node.Resolver!.Failover?.Count; i++)
+                names.Add(MemberOf(ClusterOf(node), i));
+        }
+
+        return [.. names];
+    }
+
+    private static string MemberOf(string cluster, int place) => $"failover-target~{place}~{cluster}";
 
     /// <summary>The cluster of a chain without routes and splits.</summary>
     public string Cluster => ClusterOf(chain.Start);
@@ -88,7 +106,7 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         var members = new List<string>();
         foreach (ChainTarget member in failover.Select(id => chain.Targets[id]).Prepend(target))
         {
-            string memberName = $"failover-target~{members.Count}~{name}";
+            string memberName = MemberOf(name, members.Count);
             members.Add(memberName);
             builder.Add(MakeCluster(memberName, member, balancer));
         }
@@ -103,7 +121,7 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
             return cluster;
         // The cluster stays, without endpoints. Without it, its requests would take the route to another service.
         bool isHidden = target.Name.Peer.Length == 0 && !builder.MayLeadTo(target.Name.Service);
-        if (isHidden || UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, builder.AddProblem))
+        if (isHidden || builder.LacksExtension(chain.Service, chain.EnvoyExtensions))
             return cluster;
         if (target.Name.Peer.Length > 0)
             return builder.Peers.Lead(cluster, builder.Peers.Find(target.Name), caller, target.MeshGatewayMode);

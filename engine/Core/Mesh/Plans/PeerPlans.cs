@@ -64,6 +64,7 @@ internal sealed class PeerPlans(PlanBuilder builder)
             Limits = settings.Known.Limits,
             PassiveHealthCheck = PassiveHealthCheck.ForPeer(settings.Known.PassiveHealthCheck),
         }, service, caller, settings.Overrides.MeshGatewayMode));
+        builder.Envoy?.AddCalled(upstream.DestinationName, [service.Cluster]);
         return PlanEntrance.To(service.Cluster, service.Protocol);
     }
 

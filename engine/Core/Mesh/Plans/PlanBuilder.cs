@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
@@ -31,6 +32,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         Ask(new AuthorityRead());
         TrustDomain = root.CertificateAuthority.TrustDomain;
         Mesh = this.Find(MeshSettings.Description, MeshSettings.Mesh);
+        Envoy = request.IsForEnvoy ? new EnvoyPlanner(this, _rights) : null;
     }
 
     public PlanRequest Request { get; }
@@ -44,6 +46,9 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     public string TrustDomain { get; }
 
     public MeshSettings? Mesh { get; }
+
+    /// <summary>Null unless the proxy is an Envoy.</summary>
+    public EnvoyPlanner? Envoy { get; }
 
     public PeerPlans Peers => field ??= new PeerPlans(this);
 
@@ -80,6 +85,10 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         AddProblem($"{ProxyRights.FailureOf(right.Name)}: the proxy's token lacks permission {right}");
         return false;
     }
+
+    /// <summary>True if the proxy must not call a service, because it cannot apply an extension that the service requires.</summary>
+    public bool LacksExtension(string service, IReadOnlyList<EnvoyExtensionSettings>? extensions) =>
+        Envoy is null && UnsupportedExtensions.CloseCalls(service, extensions, AddProblem);
 
     /// <summary>Returns a fact about the mesh endpoints of a service; null without any. Only its change makes a new plan.</summary>
     public object? AboutEndpoints(string service, Func<ServiceView, object?> fact, string peer = "") =>

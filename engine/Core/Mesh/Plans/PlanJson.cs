@@ -4,6 +4,8 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -49,6 +51,12 @@ public static class PlanJson
 
         Part(json, "HTTP"u8, MeshHttp.Fields, plan.Http);
         json.MemberIfNotEmpty("PrometheusAddress"u8, plan.PrometheusAddress);
+        if (plan.Envoy is { } envoy)
+        {
+            json.Name("Envoy"u8);
+            Write(json, envoy);
+        }
+
         WriteTexts(json, "Problems"u8, plan.Problems);
         json.EndObject();
     }
@@ -81,6 +89,58 @@ public static class PlanJson
     /// <summary>Returns 128 bits of the hash of what is written, as text.</summary>
     internal static string HashOf(Action<GoJsonWriter> write) =>
         Convert.ToHexStringLower(SHA256.HashData(CompactJson.BytesOf(write)).AsSpan(0, 16));
+
+    private static void Write(GoJsonWriter json, PlanEnvoy envoy)
+    {
+        json.BeginObject();
+        json.Member("Config"u8, envoy.ConfigJson);
+        Items(json, "Upstreams"u8, envoy.Upstreams, static (json, upstream) =>
+        {
+            json.BeginObject();
+            json.Member("Listener"u8, upstream.Listener);
+            json.MemberIfNotEmpty("Cluster"u8, upstream.Cluster);
+            json.Member("Config"u8, upstream.ConfigJson);
+            json.EndObject();
+        });
+        Items(json, "Extensions"u8, envoy.Extensions, Write);
+        Items(json, "Called"u8, envoy.Called, static (json, called) =>
+        {
+            json.BeginObject();
+            json.Member("Service"u8, called.Service);
+            WriteTexts(json, "Clusters"u8, called.Clusters);
+            Items(json, "Extensions"u8, called.Extensions, Write);
+            json.EndObject();
+        });
+        Items(json, "Redirected"u8, envoy.Redirected, static (json, redirected) =>
+        {
+            json.BeginObject();
+            json.Member("Address"u8, redirected.Address);
+            json.Member("Upstream"u8, redirected.Upstream);
+            json.MemberIfTrue("HasRules"u8, redirected.HasRules);
+            json.EndObject();
+        });
+        Items(json, "CertificateFiles"u8, envoy.CertificateFiles, static (json, files) =>
+        {
+            json.BeginObject();
+            json.Member("Name"u8, files.Name);
+            json.Member("CertificateFile"u8, files.CertificateFile);
+            json.Member("KeyFile"u8, files.KeyFile);
+            json.EndObject();
+        });
+        json.MemberIfTrue("ValidatesClusters"u8, envoy.ValidatesClusters);
+        json.EndObject();
+    }
+
+    private static void Write(GoJsonWriter json, EnvoyExtension extension)
+    {
+        json.BeginObject();
+        json.Member("Name"u8, extension.Name);
+        json.MemberIfTrue("Required"u8, extension.Required);
+        json.MemberIfNotEmpty("Arguments"u8, extension.ArgumentsJson ?? "");
+        json.MemberIfNotEmpty("ConsulVersion"u8, extension.ConsulVersion);
+        json.MemberIfNotEmpty("EnvoyVersion"u8, extension.EnvoyVersion);
+        json.EndObject();
+    }
 
     private static void Write(GoJsonWriter json, PlanListener listener)
     {

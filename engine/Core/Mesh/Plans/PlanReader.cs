@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -42,8 +43,31 @@ public static class PlanReader
         ExposesChecks = plan.Flag("ExposesChecks"),
         AccessLogs = plan.One("AccessLogs", static logs => new AccessLogs(true, logs.Flag("DisableListenerLogs"), logs.Text("Type"), logs.Text("Path"), logs.Text("JSONFormat"), logs.Text("TextFormat"))),
         Http = plan.One("HTTP", MeshHttp.Fields),
+        Envoy = plan.One("Envoy", ForEnvoy),
         Problems = plan.Texts("Problems"),
     };
+
+    private static PlanEnvoy ForEnvoy(Part envoy) => new()
+    {
+        ConfigJson = envoy.Text("Config"),
+        Upstreams = envoy.Items("Upstreams", static each =>
+            new PlanUpstream(each.Text("Listener"), each.Text("Cluster"), each.Text("Config"))),
+        Extensions = envoy.Items("Extensions", Extension),
+        Called = envoy.Items("Called", static each =>
+            new PlanCalled(each.Text("Service"), each.Texts("Clusters"), each.Items("Extensions", Extension))),
+        Redirected = envoy.Items("Redirected", static each =>
+            new PlanRedirected(each.Text("Address"), each.Text("Upstream"), each.Flag("HasRules"))),
+        CertificateFiles = envoy.Items("CertificateFiles", static each =>
+            new PlanCertificateFiles(each.Text("Name"), each.Text("CertificateFile"), each.Text("KeyFile"))),
+        ValidatesClusters = envoy.Flag("ValidatesClusters"),
+    };
+
+    private static EnvoyExtension Extension(Part extension) => new(
+        extension.Text("Name"),
+        extension.Flag("Required"),
+        extension.Has("Arguments") ? extension.Text("Arguments") : null,
+        extension.Text("ConsulVersion"),
+        extension.Text("EnvoyVersion"));
 
     private static PlanListener Listener(Part listener)
     {

@@ -2,6 +2,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -59,6 +60,9 @@ public sealed record ProxyPlan
 
     /// <summary>Where the proxy serves its metrics, as <c>ip:port</c>. Optional.</summary>
     public string PrometheusAddress { get; init; } = "";
+
+    /// <summary>What only Envoy needs. Null unless <see cref="PlanRequest.IsForEnvoy"/> was set.</summary>
+    public PlanEnvoy? Envoy { get; init; }
 
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];

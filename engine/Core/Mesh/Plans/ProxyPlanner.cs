@@ -15,6 +15,9 @@ public sealed record PlanRequest(string Node, string Id, string Datacenter, bool
 {
     /// <summary>Takes the place of the registration in the catalog. Optional.</summary>
     public ServiceRecord? Unregistered { get; init; }
+
+    /// <summary>True if the proxy is an Envoy. Its plan has <see cref="ProxyPlan.Envoy"/>, and extensions close nothing.</summary>
+    public bool IsForEnvoy { get; init; }
 }
 
 /// <summary>Makes the plans of proxies from the state. Equal states give equal plans.</summary>
@@ -56,13 +59,14 @@ public static class ProxyPlanner
                 return null;
         }
 
-        bool isClosed = UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.AddProblem);
+        bool isClosed = builder.Envoy is null && UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.AddProblem);
         ProxyPlan plan = builder.Build(proxy with { Proxy = central.Proxy }, service, identity);
         // The listeners are left out here, and not by the proxy, so that proxies of older releases close them, too.
         return plan with
         {
             Listeners = isClosed ? [] : plan.Listeners,
             PrometheusAddress = ProxyConfig.Of(central.Config).PrometheusAddress,
+            Envoy = builder.Envoy?.Build(central),
         };
     }
 }

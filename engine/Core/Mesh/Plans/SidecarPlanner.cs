@@ -86,10 +86,23 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
     private void AddUpstream(ServiceUpstream upstream)
     {
         CallSettings settings = central.CallsTo(upstream);
+        string name = upstream.DestinationName;
         if (upstream.DestinationPeer.Length > 0)
-            builder.Add(ListenerOf(upstream, $"{upstream.DestinationName}?peer={upstream.DestinationPeer}", builder.Peers.EntranceTo(upstream, service, settings)));
-        else if (builder.Compile(upstream.DestinationName, upstream.Datacenter, settings.Overrides) is { } chain)
-            builder.Add(ListenerOf(upstream, upstream.Datacenter.Length > 0 ? $"{upstream.DestinationName}?dc={upstream.Datacenter}" : upstream.DestinationName, ChainPlans.EntranceTo(builder, chain, service, settings.Known)));
+        {
+            PlanEntrance entrance = builder.Peers.EntranceTo(upstream, service, settings);
+            Add(ListenerOf(upstream, $"{name}?peer={upstream.DestinationPeer}", entrance), settings);
+        }
+        else if (builder.Compile(name, upstream.Datacenter, settings.Overrides) is { } chain)
+        {
+            string id = upstream.Datacenter.Length > 0 ? $"{name}?dc={upstream.Datacenter}" : name;
+            Add(ListenerOf(upstream, id, ChainPlans.EntranceTo(builder, chain, service, settings.Known)), settings, chain);
+        }
+    }
+
+    private void Add(PlanListener listener, CallSettings settings, DiscoveryChain? chain = null)
+    {
+        builder.Add(listener);
+        builder.Envoy?.AddUpstream(listener, settings, chain);
     }
 
     /// <summary>The instances are found by executing the query, which depends on more than this state.</summary>
@@ -109,7 +122,7 @@ internal sealed class SidecarPlanner(PlanBuilder builder, ServiceRecord registra
             PassiveHealthCheck = settings.Known.PassiveHealthCheck,
             Tls = builder.TlsIntoMesh(cluster, service),
         });
-        builder.Add(ListenerOf(upstream, $"prepared_query:{upstream.DestinationName}", PlanEntrance.To(cluster, protocol)));
+        Add(ListenerOf(upstream, $"prepared_query:{upstream.DestinationName}", PlanEntrance.To(cluster, protocol)), settings);
     }
 
     private static PlanListener ListenerOf(ServiceUpstream upstream, string id, PlanEntrance entrance)

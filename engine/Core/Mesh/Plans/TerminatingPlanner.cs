@@ -36,15 +36,17 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
         if (!builder.MayLeadTo(name) || !builder.MayGuard(name))
             return;
         ServiceDefaults? defaults = builder.Find(ServiceDefaults.Description, name);
-        if (UnsupportedExtensions.CloseCalls(name, defaults?.EnvoyExtensions, builder.AddProblem))
+        if (builder.LacksExtension(name, defaults?.EnvoyExtensions))
             return;
         ServiceResolver? resolver = builder.Find(ServiceResolver.Description, name);
         string protocol = Texts.FirstOf(CentralConfig.ProtocolOf(builder, name), "tcp");
         PlanAccess access = builder.AccessTo(name);
+        int first = _entrances.Count;
         if (defaults?.Destination is { } destination)
         {
             foreach (string address in destination.Addresses ?? [])
                 Add([NameOf(builder, name, address)], [new PlanEndpoint(address, (int)destination.Port, true, 1)]);
+            NoteClusters();
             return;
         }
 
@@ -56,6 +58,11 @@ internal sealed class TerminatingPlanner(PlanBuilder builder, ServiceRecord regi
             Add([sni, .. importers.Select(peer => Importers.SniOf(name, peer, builder.TrustDomain))],
                 [], new PlainEndpoints(name, definition));
         }
+
+        NoteClusters();
+
+        void NoteClusters() => builder.Envoy?.AddCalled(
+            name, [.. _entrances.Skip(first).Select(static entrance => entrance.ServerNames[0])], defaults?.EnvoyExtensions);
 
         void Add(string[] serverNames, IReadOnlyList<PlanEndpoint> endpoints, EndpointSource? source = null)
         {

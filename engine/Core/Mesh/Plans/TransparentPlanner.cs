@@ -33,8 +33,10 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         builder.ForEachImport((name, address) =>
         {
             var upstream = new ServiceUpstream { DestinationName = name.Service, DestinationPeer = name.Peer };
-            if (!explicitly.Contains(address.Service))
-                _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = [address.Address] });
+            if (explicitly.Contains(address.Service))
+                return;
+            _entrances.Add(builder.Peers.EntranceTo(upstream, service, central.CallsTo(upstream)) with { Addresses = [address.Address] });
+            builder.Envoy?.AddRedirected(address.Address, $"{name.Service}?peer={name.Peer}", hasRules: false);
         });
         AddDestinations(callable);
         if (builder.Mesh?.TransparentProxy?.MeshDestinationsOnly != true)
@@ -54,6 +56,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             return;
         string[] tagged = (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
         _entrances.Add(ChainPlans.EntranceTo(builder, chain, service, settings.Known) with { Addresses = [address.Address, .. address.Manual.Union(tagged)] });
+        builder.Envoy?.AddRedirected(address.Address, address.Service, hasRules: !chain.IsDefault);
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
             AddDirect(target);
     }

@@ -68,6 +68,9 @@ public static class UnsupportedExtensions
         return closes;
     }
 
+    /// <summary>True for an extension of a service that its callers apply.</summary>
+    internal static bool IsForCallers(EnvoyExtension extension) => extension.Name == Lambda;
+
     private static string Problem(string extension, string? consequence) => consequence is null
         ? $"the built-in proxy does not apply the extension {GoQuote.Quote(extension)}"
         : $"{consequence}: the built-in proxy cannot apply the required extension {GoQuote.Quote(extension)}";

@@ -16,7 +16,28 @@ public sealed record PlanEnvoy
 
     /// <summary>The services that it calls or, as a gateway, leads to.</summary>
     public IReadOnlyList<PlanCalled> Called { get; init; } = [];
+
+    /// <summary>The upstreams that a transparent proxy knows by their virtual addresses.</summary>
+    public IReadOnlyList<PlanRedirected> Redirected { get; init; } = [];
+
+    /// <summary>The certificates of the plan that are files on the machine of the proxy.</summary>
+    public IReadOnlyList<PlanCertificateFiles> CertificateFiles { get; init; } = [];
+
+    /// <summary>True if Envoy is to refuse routes to clusters that it does not have.</summary>
+    public bool ValidatesClusters { get; init; }
 }
+
+/// <summary>An upstream of a transparent proxy.</summary>
+/// <param name="Address">The first address of its entrance.</param>
+/// <param name="Upstream">Its id (dataplane 4).</param>
+/// <param name="HasRules">True if a router, splitter or resolver decides.</param>
+public sealed record PlanRedirected(string Address, string Upstream, bool HasRules);
+
+/// <summary>A certificate that Envoy reads by itself.</summary>
+/// <param name="Name">As in <see cref="PlanServerTls"/>.</param>
+/// <param name="CertificateFile">File with the certificate and its intermediates.</param>
+/// <param name="KeyFile">File with its key.</param>
+public sealed record PlanCertificateFiles(string Name, string CertificateFile, string KeyFile);
 
 /// <summary>An upstream with a listener of its own.</summary>
 /// <param name="Listener">Name of that listener.</param>
