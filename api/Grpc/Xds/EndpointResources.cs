@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+using Praetor.Core.Mesh.Plans;
+using static Praetor.Api.Grpc.Xds.Messages;
+
+namespace Praetor.Api.Grpc.Xds;
+
+/// <summary>Translates the endpoints of one cluster, from that cluster alone (dataplane 5.6). Pure.</summary>
+internal static class EndpointResources
+{
+    /// <summary>
+    /// Returns the resource with the endpoints. Null if they are a part of the cluster's own resource, as host names are:
+    /// if this is so before or after a change, the whole setup must be translated again.
+    /// </summary>
+    public static JsonObject? Of(PlanCluster cluster) =>
+        cluster.Members.Count > 0 || cluster.IsOriginalDestination || IsLocal(cluster) || cluster.Endpoints.Any(HasHostName)
+            ? null
+            : Assignment(cluster.Name, cluster.Endpoints);
+
+    /// <summary>True for the clusters that lead to a sidecar's own service. The names of all others have dots.</summary>
+    public static bool IsLocal(PlanCluster cluster) => !cluster.Name.Contains('.', StringComparison.Ordinal);
+
+    public static bool HasHostName(PlanEndpoint endpoint) =>
+        endpoint is { Port: > 0, Address.Length: > 0 } && Addresses.Ip(endpoint.Address) is null;
+
+    /// <summary>Endpoints that Envoy cannot connect to are left out: it would refuse all others with them.</summary>
+    public static JsonObject Assignment(string cluster, IEnumerable<PlanEndpoint> endpoints) => Message(
+        ("clusterName", cluster),
+        ("endpoints", Repeated(Message(("lbEndpoints", Repeated(endpoints.Select(Endpoint)))))));
+
+    private static JsonObject? Endpoint(PlanEndpoint endpoint) => AddressOf(endpoint) is not { } address ? null : Message(
+        ("endpoint", Message(("address", address))),
+        ("healthStatus", endpoint.IsHealthy ? "HEALTHY" : "UNHEALTHY"),
+        ("loadBalancingWeight", Math.Max(1, endpoint.Weight)));
+
+    // An instance of another datacenter that lacks a port is unhealthy, and must not be taken for a socket of this machine.
+    private static JsonObject? AddressOf(PlanEndpoint endpoint) => endpoint switch
+    {
+        { Address: "" } or { Port: < 0 or > ushort.MaxValue } => null,
+        _ when endpoint.Port > 0 || Addresses.Ip(endpoint.Address) is not null => Addresses.Socket(endpoint.Address, endpoint.Port),
+        _ => endpoint.IsHealthy && Addresses.IsPath(endpoint.Address) ? Addresses.Pipe(endpoint.Address) : null,
+    };
+}

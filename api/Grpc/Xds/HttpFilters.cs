@@ -1,0 +1,111 @@
+using System.Text.Json.Nodes;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using static Praetor.Api.Grpc.Xds.Messages;
+
+namespace Praetor.Api.Grpc.Xds;
+
+/// <summary>The connection manager of an entrance with requests, and its filters (dataplane 5.2).</summary>
+internal sealed class HttpFilters(Translation work, PlanEntrance entrance, EntranceName name)
+{
+    public const string Rbac = "envoy.filters.http.rbac";
+    public const string RateLimit = "envoy.filters.http.local_ratelimit";
+
+    private const int MaxHeadersKb = 8192;
+
+    /// <summary>The last identity in the header is that of the connection. The groups are in the order of the keys.</summary>
+    private const string CallerPattern = ".*;URI=spiffe://([^/]+)(?:/ap/([^/]+))?/ns/([^/]+)/dc/([^/]+)/svc/([^/;,]+).*";
+
+    private static readonly string[] s_callerKeys = ["trust-domain", "partition", "namespace", "datacenter", "service"];
+
+    private readonly IntentionJwt[] _ofRoutes =
+        [.. entrance.Hosts!.SelectMany(static host => host.Routes).SelectMany(static route => route.Tokens)];
+
+    private IEnumerable<IntentionJwt?> RequiredTokens => (entrance.Access?.Intentions ?? [])
+        .SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt))
+        .Concat(_ofRoutes);
+
+    /// <summary>True if the service is told who calls (dataplane 12.2).</summary>
+    private bool ShowsCaller =>
+        entrance is { Access: not null, Protocol: not "grpc" } && work.Plan.Http?.SanitizeXForwardedClientCert != true;
+
+    /// <summary>The intentions of peers need the header even if the service does not get it.</summary>
+    private bool KeepsCaller => ShowsCaller || entrance is { Access: not null, Tls.Peers.Count: > 0 };
+
+    public static JsonObject Limiter() => Typed("filters.http.local_ratelimit.v3.LocalRateLimit", ("statPrefix", "local_rate_limit"));
+
+    public JsonObject Manager()
+    {
+        List<string> removed = [.. work.Tokens.UnguardedHeaders(RequiredTokens)];
+        if (KeepsCaller && !ShowsCaller)
+            removed.Add(RbacRules.CallerHeader);
+        JsonObject routes = new RouteResources(work).Of(name.Routes, entrance, removed);
+        JsonObject manager = Typed(
+            "filters.network.http_connection_manager.v3.HttpConnectionManager",
+            ("statPrefix", name.Stats),
+            ("routeConfig", name.IsInline ? routes : null),
+            ("rds", name.IsInline ? null : Message(("routeConfigName", work.AddRoutes(routes)), ("configSource", work.Ads()))),
+            ("httpFilters", Repeated(Filters())),
+            ("tracing", Message(("randomSampling", Message()))),
+            ("http2ProtocolOptions", entrance.Protocol is "http2" or "grpc" ? Message() : null),
+            ("upgradeConfigs", Repeated(Message(("upgradeType", "websocket")))),
+            ("maxRequestHeadersKb", Positive(work.Settings.Number("max_request_headers_kb", MaxHeadersKb))),
+            ("stripTrailingHostDot", Flag(_ofRoutes.Length > 0)),
+            ("accessLog", AccessLoggers.OfFilter(work)));
+        AddCaller(manager);
+        if (entrance.Access is not null || _ofRoutes.Length > 0)
+            AddNormalization(manager, work.Plan.Http?.Incoming?.RequestNormalization);
+        return Named("envoy.filters.network.http_connection_manager", manager);
+    }
+
+    private IEnumerable<JsonObject?> Filters()
+    {
+        if (entrance.Protocol == "grpc")
+        {
+            yield return Named(
+                "envoy.filters.http.grpc_stats", Typed("filters.http.grpc_stats.v3.FilterConfig", ("statsForAllMethods", true)));
+            yield return Named("envoy.filters.http.grpc_http1_bridge", Typed("filters.http.grpc_http1_bridge.v3.Config"));
+        }
+
+        yield return work.Tokens.Filter(RequiredTokens);
+        // Without rules the filter lets all pass, except on routes with rules of their own.
+        JsonObject? rules = entrance.Access is { } access ? new RbacRules(work, access, entrance.Tls, hasRequests: true).Rules() : null;
+        if (rules is not null || _ofRoutes.Length > 0)
+            yield return Named(Rbac, Typed("filters.http.rbac.v3.RBAC", ("rules", rules)));
+        if (ShowsCaller && work.Plan.Kind == ServiceKinds.ConnectProxy)
+            yield return CallerMetadata();
+        if (entrance.RateLimit is not null)
+            yield return Named(RateLimit, Limiter());
+        yield return Named("envoy.filters.http.router", Typed("filters.http.router.v3.Router"));
+    }
+
+    private void AddCaller(JsonObject manager)
+    {
+        bool isGateway = work.Plan.Kind == ServiceKinds.MeshGateway;
+        if (!isGateway && !KeepsCaller)
+            return;
+        // Sidecars trust what a gateway writes, so it leaves out the texts that a peer is free to choose.
+        JsonObject details =
+            Message(("cert", true), ("chain", true), ("uri", true), ("subject", Flag(!isGateway)), ("dns", Flag(!isGateway)));
+        manager.With(("forwardClientCertDetails", isGateway ? "SANITIZE_SET" : "APPEND_FORWARD"), ("setCurrentClientCertDetails", details));
+    }
+
+    private static void AddNormalization(JsonObject manager, RequestNormalization? given) => manager.With(
+        ("normalizePath", Flag(given?.InsecureDisablePathNormalization != true)),
+        ("mergeSlashes", Flag(given?.MergeSlashes == true)),
+        ("pathWithEscapedSlashesAction", Text(given?.PathWithEscapedSlashesAction)),
+        ("commonHttpProtocolOptions", IfFilled(Message(("headersWithUnderscoresAction", Text(given?.HeadersWithUnderscoresAction))))));
+
+    private static JsonObject CallerMetadata()
+    {
+        IEnumerable<JsonObject> rules = s_callerKeys.Select(static (key, at) => Message(
+            ("header", RbacRules.CallerHeader),
+            ("onHeaderPresent", Message(
+                ("metadataNamespace", "consul"),
+                ("key", key),
+                ("regexValueRewrite", Message(("pattern", Matchers.Expression(CallerPattern)), ("substitution", $"\\{at + 1}")))))));
+        return Named(
+            "envoy.filters.http.header_to_metadata", Typed("filters.http.header_to_metadata.v3.Config", ("requestRules", Repeated(rules))));
+    }
+}

@@ -1,0 +1,87 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Praetor.Api.Client;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans;
+using static Praetor.Api.Grpc.Xds.Messages;
+
+namespace Praetor.Api.Grpc.Xds;
+
+/// <summary>Tells Envoy where the keys of a JWT provider are (dataplane 5.5).</summary>
+internal static class JwtKeys
+{
+    private const long MaxCacheNs = 9_000_000 * NanosecondsPerSecond;
+
+    /// <summary>Adds the keys to Envoy's form of the provider, and the cluster that fetches them. Returns why it cannot, or null.</summary>
+    public static string? Add(JwtProvider provider, JsonObject made, EnvoyResources resources)
+    {
+        if (provider.JsonWebKeySet?.Remote is { } remote)
+            return AddRemote($"jwks_cluster_{provider.Name}", remote, made, resources);
+        LocalJwtKeySet? local = provider.JsonWebKeySet?.Local;
+        if (local is { Filename.Length: > 0 })
+            made["localJwks"] = Message(("filename", local.Filename));
+        else if (Decode(local?.Jwks ?? "") is { } keys)
+            made["localJwks"] = Message(("inlineString", keys));
+        else
+            return "its JWKS has no keys";
+        return null;
+    }
+
+    private static string? Decode(string base64)
+    {
+        try
+        {
+            byte[] bytes = Convert.FromBase64String(base64);
+            using var json = JsonDocument.Parse(bytes);
+            return json.RootElement.Field("keys") is { ValueKind: JsonValueKind.Array } keys && keys.GetArrayLength() > 0
+                ? Encoding.UTF8.GetString(bytes)
+                : null;
+        }
+        catch (Exception error) when (error is FormatException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static string? AddRemote(string cluster, RemoteJwtKeySet remote, JsonObject made, EnvoyResources resources)
+    {
+        if (!Uri.TryCreate(remote.Uri, UriKind.Absolute, out Uri? url) || url is not { Scheme: "http" or "https", Port: > 0 })
+            return "its URI does not begin with https:// or http://";
+        JsonObject? roots = url.Scheme == "https" ? Roots(remote.JwksCluster?.TlsCertificates?.TrustedCa) : null;
+        // Envoy has no roots of its own, and would take the keys of anyone on the way.
+        if (url.Scheme == "https" && roots is null)
+            return "Envoy needs JWKSCluster.TLSCertificates.TrustedCA to verify the server of its keys";
+        string host = url.IdnHost, type = remote.JwksCluster?.DiscoveryType ?? "";
+        resources.Clusters.Add(Message(
+            ("name", cluster),
+            ("connectTimeout", Duration(remote.JwksCluster?.ConnectTimeoutNs) ?? Duration(ClusterResources.DefaultTimeoutNs)),
+            ("type", Addresses.Ip(host) is not null ? "STATIC" : type == "LOGICAL_DNS" ? type : "STRICT_DNS"),
+            ("loadAssignment", EndpointResources.Assignment(cluster, [new PlanEndpoint(host, url.Port, true, 1)])),
+            ("transportSocket", roots is null ? null : TlsSockets.Outside(roots, host, remote.UseSni))));
+        long timeoutNs = Math.Min(remote.RequestTimeoutMs, int.MaxValue) * NanosecondsPerMillisecond;
+        JsonNode? timeout = Duration(timeoutNs) ?? Duration(ClusterResources.DefaultTimeoutNs);
+        long cacheNs = remote.CacheDurationNs > 0 ? Math.Clamp(remote.CacheDurationNs, NanosecondsPerMillisecond, MaxCacheNs) : 0;
+        made["remoteJwks"] = Message(
+            ("httpUri", Message(("uri", remote.Uri), ("cluster", cluster), ("timeout", timeout))),
+            ("asyncFetch", Message(("fastListener", Flag(remote.FetchAsynchronously)))),
+            ("cacheDuration", Duration(cacheNs)),
+            ("retryPolicy", remote.RetryPolicy is { } retries ? Retries(retries) : null));
+        return null;
+    }
+
+    private static JsonObject Retries(JwksRetryPolicy policy) => Message(
+        ("numRetries", Count(policy.NumRetries)),
+        ("retryBackOff", policy.RetryPolicyBackOff is { BaseIntervalNs: >= NanosecondsPerMillisecond } wait
+            ? Message(("baseInterval", Duration(wait.BaseIntervalNs)), ("maxInterval", Duration(wait.MaxIntervalNs)))
+            : null));
+
+    private static JsonObject? Roots(JwksTrustedCa? roots) => roots switch
+    {
+        { Filename.Length: > 0 } => Message(("filename", roots.Filename)),
+        { EnvironmentVariable.Length: > 0 } => Message(("environmentVariable", roots.EnvironmentVariable)),
+        { InlineString.Length: > 0 } => Message(("inlineString", roots.InlineString)),
+        { InlineBytes.Length: > 0 } => Message(("inlineBytes", roots.InlineBytes)),
+        _ => null,
+    };
+}

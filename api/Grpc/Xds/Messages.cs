@@ -1,0 +1,56 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace Praetor.Api.Grpc.Xds;
+
+/// <summary>Writes messages in the JSON form of protobuf. Null stands for a field that is not set.</summary>
+internal static class Messages
+{
+    public const long NanosecondsPerMillisecond = 1_000_000;
+    public const long NanosecondsPerSecond = 1_000_000_000;
+
+    public static JsonObject Message(params ReadOnlySpan<(string Name, JsonNode? Value)> fields) => new JsonObject().With(fields);
+
+    public static JsonObject With(this JsonObject message, params ReadOnlySpan<(string Name, JsonNode? Value)> fields)
+    {
+        foreach ((string name, JsonNode? value) in fields)
+        {
+            if (value is not null)
+                message[name] = value;
+        }
+
+        return message;
+    }
+
+    /// <summary>Returns an Any. Its type is given without <c>envoy.extensions.</c>.</summary>
+    public static JsonObject Typed(string type, params ReadOnlySpan<(string Name, JsonNode? Value)> fields) =>
+        Message(("@type", $"type.googleapis.com/envoy.extensions.{type}")).With(fields);
+
+    /// <summary>Returns a filter, a transport socket or another extension.</summary>
+    public static JsonObject Named(string name, JsonObject config) => Message(("name", name), ("typedConfig", config));
+
+    public static JsonArray? Repeated(params IEnumerable<JsonNode?> items) =>
+        items.Where(static item => item is not null).ToArray() is { Length: > 0 } given ? new JsonArray(given) : null;
+
+    public static JsonArray? Strings(IEnumerable<string>? texts) => Repeated((texts ?? []).Select(static text => (JsonNode?)text));
+
+    public static JsonNode? Text(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
+    public static JsonNode? Flag(bool isSet) => isSet ? true : null;
+
+    /// <summary>Returns a number within the range of uint32.</summary>
+    public static JsonNode? Count(long? number) => number is { } given ? Math.Clamp(given, 0, uint.MaxValue) : null;
+
+    public static JsonNode? Positive(long? number) => number > 0 ? Count(number) : null;
+
+    public static JsonObject? IfFilled(JsonObject message) => message.Count > 0 ? message : null;
+
+    /// <summary>Returns a duration; null unless it is positive.</summary>
+    public static JsonNode? Duration(long? nanoseconds)
+    {
+        if (nanoseconds is not > 0)
+            return null;
+        (long seconds, long rest) = Math.DivRem(nanoseconds.Value, NanosecondsPerSecond);
+        return string.Create(CultureInfo.InvariantCulture, $"{seconds}.{rest:D9}").TrimEnd('0').TrimEnd('.') + "s";
+    }
+}

@@ -1,0 +1,151 @@
+using System.Text.Json.Nodes;
+using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Rates;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Transport.Http1;
+using static Praetor.Api.Grpc.Xds.Messages;
+
+namespace Praetor.Api.Grpc.Xds;
+
+/// <summary>Translates the hosts and routes of an entrance (dataplane 6.2, 12.3, 12.4).</summary>
+internal sealed class RouteResources(Translation work)
+{
+    /// <summary>Returns the route configuration.</summary>
+    /// <param name="name">Its name.</param>
+    /// <param name="entrance">Has the hosts.</param>
+    /// <param name="removed">Headers of requests that are not passed on.</param>
+    public JsonObject Of(string name, PlanEntrance entrance, IEnumerable<string> removed)
+    {
+        // Envoy refuses a domain that is there twice.
+        var taken = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        List<JsonObject> hosts = [];
+        foreach (PlanHost host in entrance.Hosts ?? [])
+        {
+            string[] domains = [.. host.Domains.Where(domain => domain.Length > 0 && HttpSyntax.IsValue(domain) && taken.Add(domain))];
+            if (domains.Length == 0)
+                continue;
+            JsonArray? routes = Repeated(host.Routes.SelectMany(route => Limited(route, entrance.RateLimit)));
+            hosts.Add(Message(("name", domains[0] == "*" ? name : domains[0]), ("domains", Strings(domains)), ("routes", routes))
+                .WithHeaders(work, host.RequestHeaders, host.ResponseHeaders));
+        }
+
+        return Message(
+            ("name", name),
+            ("virtualHosts", Repeated(hosts)),
+            ("requestHeadersToRemove", Strings(removed)),
+            ("validateClusters", Flag(work.Envoy.ValidatesClusters)),
+            // Another port must not lead past the routes of a name, and the tokens they require, to those of a wildcard.
+            ("ignorePortInHostMatching", Flag(work.Plan.Kind == ServiceKinds.ApiGateway)));
+    }
+
+    /// <summary>
+    /// Envoy keeps a token bucket for each route, so the only route of a sidecar becomes one for each limit (dataplane 12.10).
+    /// </summary>
+    private IEnumerable<JsonObject?> Limited(PlanRoute route, InstanceRate? rates) => rates is null ? [Route(route, null)] :
+    [
+        .. (rates.Routes ?? [])
+            .OrderBy(static rate => rate.PathExact.Length > 0 ? 0 : rate.PathRegex.Length > 0 ? 1 : 2)
+            .ThenByDescending(static rate => rate.PathPrefix.Length)
+            .Select(rate => Route(route with { Match = rate.Match }, rate)),
+        Route(route, rates),
+    ];
+
+    private JsonObject? Route(PlanRoute route, RequestRate? rate)
+    {
+        if (Match(route.Match ?? new RouteHttpMatch()) is not { } match)
+            return null;
+        JsonObject filters = Message((HttpFilters.Rbac, Tokens(route)), (HttpFilters.RateLimit, Bucket(rate)));
+        return Message(("match", match), ("route", Action(route)), ("typedPerFilterConfig", IfFilled(filters)))
+            .WithHeaders(work, route.Settings?.RequestHeaders, route.Settings?.ResponseHeaders);
+    }
+
+    private JsonObject? Match(RouteHttpMatch match)
+    {
+        IReadOnlyList<RouteHeaderMatch> headers = match.Header ?? [];
+        IReadOnlyList<RouteQueryMatch> parameters = match.QueryParam ?? [];
+        string[] regexes = [match.PathRegex, .. headers.Select(static each => each.Regex), .. parameters.Select(static each => each.Regex)];
+        if (!regexes.All(work.Compiles))
+            return null;
+        JsonObject made = match.PathRegex.Length > 0 ? Message(("safeRegex", Matchers.Expression(match.PathRegex, match.CaseInsensitive)))
+            : match.PathExact.Length > 0 ? Message(("path", match.PathExact))
+            : Message(("prefix", Text(match.PathPrefix) ?? "/"));
+        return made.With(
+            ("caseSensitive", match.CaseInsensitive ? false : null),
+            ("headers", Repeated([
+                .. headers.Select(static each =>
+                    Matchers.Value(each.Name, Matchers.Test(each.Exact, each.Regex, each.Prefix, each.Suffix), each.Invert)),
+                Matchers.Methods(match.Methods)])),
+            ("queryParameters",
+                Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(each.Exact, each.Regex))))));
+    }
+
+    private JsonObject Action(PlanRoute route)
+    {
+        RouteDestination? settings = route.Settings;
+        JsonObject action = route.Shares is [{ RequestHeaders: null, ResponseHeaders: null } only] ? Message(("cluster", only.Cluster))
+            : Message(("weightedClusters", Message(("clusters", Repeated(route.Shares.Select(Share))))));
+        return action.With(
+            ("prefixRewrite", Text(HttpSyntax.AsAscii(HttpSyntax.BytesOf(settings?.PrefixRewrite ?? ""), " #"))),
+            ("autoHostRewrite", Flag(route.RewritesHost)),
+            ("timeout", Limit(settings?.RequestTimeoutNs ?? 0) ?? Limit(route.RequestTimeoutNs)),
+            ("idleTimeout", Limit(settings?.IdleTimeoutNs ?? 0) ?? Limit(route.IdleTimeoutNs)),
+            ("retryPolicy", settings is null ? null : Retries(settings)),
+            ("hashPolicy", Repeated((route.HashBalancer?.HashPolicies ?? []).Select(Hash))));
+    }
+
+    private JsonObject Share(PlanShare share) =>
+        Message(("name", share.Cluster), ("weight", share.Weight)).WithHeaders(work, share.RequestHeaders, share.ResponseHeaders);
+
+    /// <summary>In a plan 0 is the default and a negative time is no limit; for Envoy 0 is no limit.</summary>
+    private static JsonNode? Limit(long nanoseconds) => nanoseconds < 0 ? "0s" : Duration(nanoseconds);
+
+    private static JsonObject? Retries(RouteDestination settings)
+    {
+        var codes = new JsonArray();
+        foreach (long code in settings.RetryOnStatusCodes ?? [])
+            codes.Add(Count(code));
+        string[] conditions =
+        [
+            .. settings.RetryOn ?? [],
+            settings.RetryOnConnectFailure ? "connect-failure" : "",
+            codes.Count > 0 ? "retriable-status-codes" : "",
+        ];
+        return IfFilled(Message(
+            ("retryOn", Text(string.Join(',', conditions.Where(static each => each.Length > 0).Distinct()))),
+            ("numRetries", Positive(settings.NumRetries)),
+            ("retriableStatusCodes", codes.Count > 0 ? codes : null)));
+    }
+
+    private static JsonObject? Hash(HashPolicy policy) => (policy switch
+    {
+        { SourceIp: true } => Message(("connectionProperties", Message(("sourceIp", true)))),
+        { FieldValue: "" } => null,
+        { Field: "header" } => Message(("header", Message(("headerName", policy.FieldValue)))),
+        { Field: "query_parameter" } => Message(("queryParameter", Message(("name", policy.FieldValue)))),
+        { Field: "cookie" } => Message(("cookie", Message(
+            ("name", policy.FieldValue),
+            ("ttl", policy.CookieConfig?.Session == true ? "0s" : Duration(policy.CookieConfig?.TtlNs)),
+            ("path", Text(policy.CookieConfig?.Path))))),
+        _ => null,
+    })?.With(("terminal", Flag(policy.Terminal)));
+
+    private JsonObject? Tokens(PlanRoute route)
+    {
+        if (route.Tokens.Count == 0)
+            return null;
+        JsonObject holder = Rule.Principals.All(route.Tokens.Select(required => work.Tokens.Condition(required, Rule.Principals)));
+        JsonObject rules = Message(("policies", Message(("tokens", RbacRules.ForAllRequests([holder])))));
+        return Typed("filters.http.rbac.v3.RBACPerRoute", ("rbac", Message(("rules", rules))));
+    }
+
+    private static JsonObject? Bucket(RequestRate? rate) => rate is not { RequestsPerSecond: > 0 } ? null : HttpFilters.Limiter().With(
+        ("tokenBucket", Message(
+            ("maxTokens", Positive(rate.RequestsMaxBurst) ?? Count(rate.RequestsPerSecond)),
+            ("tokensPerFill", Count(rate.RequestsPerSecond)),
+            ("fillInterval", "1s"))),
+        ("filterEnabled", AllRequests()),
+        ("filterEnforced", AllRequests()));
+
+    private static JsonObject AllRequests() => Message(("defaultValue", Message(("numerator", 100))));
+}
