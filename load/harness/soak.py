@@ -1,8 +1,8 @@
 """Runs three servers and a client agent with ACLs and HTTPS under a light load, and judges what must not grow.
 
-The load is many kinds of clients, half of them at the client agent. It has six stretches. After each, the agents rest until
-they have compacted their heaps, so garbage does not count. The first two stretches are warm-up.
-The exit code is 0 if no request failed and nothing has grown from the second rest to the last.
+The load is many kinds of clients, half of them at the client agent. It has six stretches, of which two are warm-up.
+After each, the agents rest and usually compact their heaps, so garbage does not count.
+The exit code is 0 if no request failed and nothing has grown from the second and third rest to the last two.
 A run of under ten minutes may still be warming up at its end.
 NETWORK sets the first three bytes of all addresses, such as 127.40.1; it is random by default.
 """
@@ -22,6 +22,7 @@ import time
 import uuid
 from collections import Counter
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import data
@@ -206,9 +207,10 @@ def start_agents(lab: Lab, binary: Path) -> list[Server]:
     return [*servers, client]
 
 
-def repeat(kind: Callable[[Server], None], rate: float, agents: list[Server], stop: threading.Event, outcomes: Counter[str]) -> None:
+def repeat(kind: Callable[[Server], None], rate: float, agents: list[Server], stop: threading.Event) -> Counter[str]:
     """Visits the agents in turn. Visits that fall behind are dropped, so the rate is an upper bound."""
     *servers, client = agents
+    outcomes = Counter[str]()
     for agent in itertools.cycle([each for server in servers for each in (server, client)]):
         began = time.monotonic()
         try:
@@ -218,22 +220,20 @@ def repeat(kind: Callable[[Server], None], rate: float, agents: list[Server], st
             outcomes["failed"] += 1
             print(f"{kind.__name__} at {agent.address}: {error!r}", file=sys.stderr)
         if stop.wait(began + 1 / rate - time.monotonic()):
-            return
+            break
+    return outcomes
 
 
 def load(agents: list[Server], token: str, seconds: float, rate: float) -> Counter[str]:
     """Runs one stretch, and closes its connections."""
     stop = threading.Event()
-    outcomes: list[Counter[str]] = []
-    with contextlib.closing(Clients(token)) as clients, contextlib.ExitStack() as threads:
-        for kind, percent in clients.kinds().items():
-            outcomes.append(Counter())
-            thread = threading.Thread(target=repeat, args=(kind, rate * percent / 100, agents, stop, outcomes[-1]))
-            thread.start()
-            threads.callback(thread.join)
-            threads.callback(stop.set)
-        time.sleep(seconds)
-    return sum(outcomes, Counter[str]())
+    with contextlib.closing(Clients(token)) as clients, ThreadPoolExecutor(len(kinds := clients.kinds())) as threads:
+        try:
+            runs = [threads.submit(repeat, kind, rate * percent / 100, agents, stop) for kind, percent in kinds.items()]
+            time.sleep(seconds)
+        finally:
+            stop.set()
+        return sum((each.result() for each in runs), Counter[str]())
 
 
 def rest(agents: list[Server]) -> dict[str, list[float]]:
@@ -246,11 +246,14 @@ def rest(agents: list[Server]) -> dict[str, list[float]]:
     return least
 
 
-def judge(earlier: dict[str, list[float]], later: dict[str, list[float]]) -> bool:
+def judge(rests: list[dict[str, list[float]]]) -> bool:
+    """Takes the least of two rests, because an agent that compacted just before a rest may keep its garbage."""
     print("\n| what | agent | after the warm-up | at the end | may rise by | verdict |\n|---|---|---|---|---|---|")
     is_flat = True
     for name, (_, allowed) in GAUGES.items():
-        for agent, first, last in zip(("server 1", "server 2", "server 3", "client agent"), earlier[name], later[name], strict=True):
+        for place, agent in enumerate(("server 1", "server 2", "server 3", "client agent")):
+            values = [each[name][place] for each in rests]
+            first, last = min(values[WARM_UP - 1 : WARM_UP + 1]), min(values[-2:])
             has_grown = last - first > allowed
             is_flat &= not has_grown
             print(f"| {name} | {agent} | {first:.1f} | {last:.1f} | {allowed:g} | {'GROWS' if has_grown else 'flat'} |")
@@ -272,7 +275,7 @@ def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
         gauges = [" ".join(f"{value:.4g}" for value in values) for values in rests[-1].values()]
         cells = [f"{number * minutes / STRETCHES:.3g}", total["ok"], total["failed"], agents[0].raft_term(), *gauges]
         print(f"| {' | '.join(map(str, cells))} |", flush=True)
-    return judge(rests[WARM_UP - 1], rests[-1]) and total["failed"] == 0
+    return judge(rests) and total["failed"] == 0
 
 
 def main() -> int:

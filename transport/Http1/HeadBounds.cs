@@ -24,7 +24,7 @@ internal static class HeadBounds
         return end > 0;
     }
 
-    /// <summary>Some clients send an empty line after a body. Other protocols are refused at once: they would wait in vain.</summary>
+    /// <summary>Some clients send an empty line after a body. TLS and the like are refused at once: they would wait in vain.</summary>
     private static int Start(ReadOnlySpan<byte> bytes, bool isLenient)
     {
         if (!isLenient)

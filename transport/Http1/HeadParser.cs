@@ -46,10 +46,10 @@ public sealed class HeadParser(Http1Policy policy)
         if (colon <= 0 || line[colon] != ':')
             throw new BadMessageException("invalid header name");
         ReadOnlySpan<byte> value = line[(colon + 1)..].Trim(" \t"u8);
-        // As with a sign before it, such a length ends its connection.
+        // The NUL stays in the value: the reader of the length ignores it, and ends the connection.
         bool isPaddedLength = isLenient && value is [.., 0] && Ascii.EqualsIgnoreCase(line[..colon], "content-length"u8);
         ReadOnlySpan<byte> text = isPaddedLength ? value.TrimEnd((byte)0) : value;
-        if (isLenient ? text.ContainsAny((byte)0, (byte)'\r') : value.ContainsAny(HttpSyntax.ControlBytes))
+        if (isLenient ? text.ContainsAny((byte)0, (byte)'\r') : text.ContainsAny(HttpSyntax.ControlBytes))
             throw new BadMessageException("invalid header value");
         return new Header(Text(line[..colon], known.Name), Text(value, known.Value));
     }

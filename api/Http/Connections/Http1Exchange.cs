@@ -63,7 +63,7 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         int length = s_parser.Parser.Parse(input.Unread.Span, ref searched, _head);
         if (length == 0)
             return false;
-        if (Target.Span is not ['/', ..] && !(Target.Span is "*" ? Method == "OPTIONS" : Method == "CONNECT" || IsAbsolute(Target.Span)))
+        if (Target.Span is not ['/', ..] && !IsOtherForm(Target.Span))
             throw new BadMessageException("malformed request target");
         input.Consume(length);
         _input = input;
@@ -71,6 +71,10 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
             Arriving = new Http1Body(input, BodyDecoder.For(_head, policy));
         return true;
     }
+
+    /// <summary>The forms of a target beside a path (RFC 9112 3.2).</summary>
+    private bool IsOtherForm(ReadOnlySpan<char> target) =>
+        target is "*" ? Method == "OPTIONS" : IsAbsolute(target) || (Method == "CONNECT" && target.Contains(':') && !target.Contains('/'));
 
     public PipeWriter Start(AnswerHead head)
     {

@@ -126,7 +126,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
             return request.RespondStatusAsync(400);
         // CONNECT names a host and a port, which is no route.
         if (path is not ['/', ..] && request.Method == "CONNECT")
-            return IndexAsync(request);
+            return request.RespondTextAsync(404, NotTheApiText);
         if (PathRules.NeedsCleaning(path))
             return path is "*" ? request.RespondEmptyAsync() : RedirectAsync(request, PathRules.Clean(path));
         RouteMatch match = routes.Find(path);

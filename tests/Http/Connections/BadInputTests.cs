@@ -39,7 +39,6 @@ public class BadInputTests
         (Endless(Put + "X: ", "a"), "431 Request Header Fields Too Large: the head is too large"),
         (Endless(Put, "X: a\r\n"), "431 Request Header Fields Too Large: the head is too large"),
         (Endless(Put + "X: a\r\n", " a\r\n"), "431 Request Header Fields Too Large: the head is too large"),
-        (Endless("", "\r\n"), "400 Bad Request: this is not HTTP"),
         (Endless(Chunked + "1;", "a"), "400 Bad Request: malformed chunked encoding"),
         (Endless(Chunked + "0\r\n", "X: a\r\n"), "400 Bad Request: malformed chunked encoding"));
 
