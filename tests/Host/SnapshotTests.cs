@@ -31,26 +31,6 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
     }
 
     [Fact]
-    public async Task A_restore_wakes_all_blocking_queries()
-    {
-        await cluster.Client.SendAsync("PUT", "/v1/kv/watched", "1");
-        byte[] archive = (await cluster.Client.GetAsync("/v1/snapshot")).Bytes;
-        long index = (await cluster.Client.GetAsync("/v1/kv/watched")).Index;
-        long services = (await cluster.Client.GetAsync("/v1/catalog/services")).Index;
-        Task<Reply>[] waiting = [.. cluster.Agents.Select(agent => agent.GetAsync($"/v1/kv/watched?index={index}&wait=120s")), .. cluster.Agents.Select(agent => agent.GetAsync($"/v1/catalog/services?index={services}&wait=120s"))];
-        await Task.Delay(100, TestContext.Current.CancellationToken);
-        // These reads follow the waits through each agent. At the client agent they end only when its views have begun.
-        foreach (HostedAgent agent in cluster.Agents)
-            await Task.WhenAll(agent.GetAsync("/v1/kv/watched"), agent.GetAsync("/v1/catalog/services"));
-        Assert.All(waiting, static each => Assert.False(each.IsCompleted));
-
-        await cluster.Agents[1].SendAsync("PUT", "/v1/snapshot", archive);
-
-        foreach (Task<Reply> each in waiting)
-            Assert.Equal(200, (await each).Status);
-    }
-
-    [Fact]
     public async Task Writes_after_a_restore_continue_with_higher_indexes()
     {
         for (int i = 0; i < 30; i++)
@@ -152,4 +132,29 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
     }
 
     private static (int, string) Text(Reply reply) => (reply.Status, reply.Body);
+}
+
+/// <summary>A cluster of its own, because a client agent that hears of another test's restore late ends the waits for that.</summary>
+public sealed class RestoreWakeTests(SharedCluster cluster) : IClassFixture<SharedCluster>
+{
+    [Fact]
+    public async Task A_restore_wakes_all_blocking_queries()
+    {
+        await cluster.Client.SendAsync("PUT", "/v1/kv/watched", "1");
+        byte[] archive = (await cluster.Client.GetAsync("/v1/snapshot")).Bytes;
+        long index = (await cluster.Client.GetAsync("/v1/kv/watched")).Index;
+        long services = (await cluster.Client.GetAsync("/v1/catalog/services")).Index;
+        string[] paths = [$"/v1/kv/watched?index={index}&wait=120s", $"/v1/catalog/services?index={services}&wait=120s"];
+        Task<Reply>[] waiting = [.. paths.SelectMany(path => cluster.Agents.Select(agent => agent.GetAsync(path)))];
+        await Task.Delay(100, TestContext.Current.CancellationToken);
+        // These reads follow the waits through each agent. At the client agent they end only when its views have begun.
+        foreach (HostedAgent agent in cluster.Agents)
+            await Task.WhenAll(agent.GetAsync("/v1/kv/watched"), agent.GetAsync("/v1/catalog/services"));
+        Assert.All(waiting, static each => Assert.False(each.IsCompleted));
+
+        await cluster.Agents[1].SendAsync("PUT", "/v1/snapshot", archive);
+
+        foreach (Task<Reply> each in waiting)
+            Assert.Equal(200, (await each).Status);
+    }
 }
