@@ -149,12 +149,15 @@ class Lab:
         server.until_writable()
         return server
 
-    def cluster(self, binary: Path, config: Mapping[str, object] | None = None) -> list[Server]:
+    def cluster(
+        self, binary: Path, config: Mapping[str, object] | None = None, environment: Mapping[str, str] | None = None
+    ) -> list[Server]:
         """Starts three servers. The leader comes first in the result."""
         servers: list[Server] = []
         for _ in range(3):
             joins = [f"-retry-join={other.address}" for other in servers]
-            servers.append(self.agent(binary, "-server", "-bootstrap-expect=3", "-retry-interval=1s", *joins, config=config))
+            flags = ["-server", "-bootstrap-expect=3", "-retry-interval=1s", *joins]
+            servers.append(self.agent(binary, *flags, config=config, environment=environment))
             servers[-1].token = management_token(config)
         return leader_first(servers)
 

@@ -26,6 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import data
+from footprint import young_generation
 from lab import HTTP_PORT, HTTPS_PORT, PATIENCE_SECONDS, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
 
 RULES = 'key_prefix "" { policy = "write" } service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
@@ -197,8 +198,10 @@ def ask(connection: socket.socket, request: bytes, status: int = 200) -> http.cl
 def start_agents(lab: Lab, binary: Path) -> list[Server]:
     """Returns three servers and a client agent, which is the last."""
     config = acl_config(str(uuid.uuid4())) | lab.tls_config() | SMALL_STORES
-    servers = lab.cluster(binary, config)
-    client = lab.agent(binary, f"-retry-join={servers[0].address}", config=config)
+    # A small young generation makes sure of a collection in each stretch, and so of a compaction after it.
+    environment = young_generation(4)
+    servers = lab.cluster(binary, config, environment)
+    client = lab.agent(binary, f"-retry-join={servers[0].address}", config=config, environment=environment)
     client.token = servers[0].token
     client.until_writable()
     data.put_keys(client, [*data.KEYS_READ, "woken", "quiet"])
