@@ -16,7 +16,7 @@ public class RoomOrderTests
         ("engine/Core", "Acl Consensus Gossip"),
         ("engine/Core", "State"),
         ("engine/Core", "Mesh"),
-        ("engine/Core", "Mesh/Plans Views"),
+        ("engine/Core", "Mesh/Plans Mesh/Xds Views"),
         ("engine/Core", "Import"),
 
         ("engine/Storage", "."),
@@ -51,6 +51,8 @@ public class RoomOrderTests
         ("api", "Proxy"),
         ("api", "ProxyFeed Integrations/Vault"),
         ("api", "Http"),
+        ("api", "Grpc/Schema Grpc/Xds"),
+        ("api", "Grpc/Patches"),
         ("api", "Migration Ui"),
         ("api", "Hosting"),
         ("api", "Cli"),
