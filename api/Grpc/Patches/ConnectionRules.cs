@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
 using static Praetor.Api.Grpc.Patches.Shapes;
 
 namespace Praetor.Api.Grpc.Patches;
@@ -21,7 +22,7 @@ internal static class ConnectionRules
             var policy = (JsonObject)node!;
             if (!denies && !policy.Items("permissions").Any(static permission => permission["any"] is not null))
                 dropped.Add(name);
-            policy["permissions"] = new JsonArray(Always());
+            policy["permissions"] = new JsonArray(Rule.Always());
             policy["principals"] = new JsonArray([.. policy.Items("principals").Select(principal => Known(principal, denies))]);
         }
 
@@ -36,15 +37,13 @@ internal static class ConnectionRules
         if (principal["authenticated"] is not null || principal["any"] is not null)
             return principal.Copy();
         if (principal["notId"] is JsonObject negated)
-            return Message(("notId", Known(negated, !assumed)));
+            return Rule.Principals.Not(Known(negated, !assumed));
         foreach (string set in (string[])["andIds", "orIds"])
         {
             if (principal[set] is JsonObject members)
                 return Message((set, Message(("ids", new JsonArray([.. members.Items("ids").Select(id => Known(id, assumed))])))));
         }
 
-        return assumed ? Always() : Message(("notId", Always()));
+        return assumed ? Rule.Always() : Rule.Principals.Not(Rule.Always());
     }
-
-    private static JsonObject Always() => Message(("any", true));
 }

@@ -49,7 +49,7 @@ internal sealed class ExtAuthz : Extension
         _httpOnly = Message(
             ("allowedHeaders", request is null ? null : Patterns(request, "AllowedHeaders")),
             ("clearRouteCache", config.Flag("ClearRouteCache")),
-            ("metadataContextNamespaces", ListOf(config.Texts("MetadataContextNamespaces"))),
+            ("metadataContextNamespaces", Messages.Strings(config.Texts("MetadataContextNamespaces"))),
             ("statusOnError", Status(config)),
             ("withRequestBody", Body(config.Part("WithRequestBody"))));
     }
@@ -128,7 +128,7 @@ internal sealed class ExtAuthz : Extension
     }
 
     private static JsonObject? Patterns(Arguments parent, string name) =>
-        ListOf(parent.Parts(name).Select(Pattern)) is { } patterns ? Message(("patterns", patterns)) : null;
+        Messages.Repeated(parent.Parts(name).Select(Pattern)) is { } patterns ? Message(("patterns", patterns)) : null;
 
     private static JsonObject Pattern(Arguments matcher)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
 using Praetor.Core.Codec;
 using static Praetor.Api.Grpc.Patches.Shapes;
 
@@ -15,7 +16,7 @@ internal static class ExtensionParts
     }
 
     /// <summary>Reads a list of Key and Value; null if it is empty.</summary>
-    public static JsonArray? Headers(Arguments parent, string name) => ListOf(parent.Parts(name).Select(Header));
+    public static JsonArray? Headers(Arguments parent, string name) => Messages.Repeated(parent.Parts(name).Select(Header));
 
     /// <summary>Reads the argument RetryPolicy; null if there is none.</summary>
     public static JsonObject? RetryPolicy(Arguments parent)

@@ -27,7 +27,7 @@ internal sealed class OtelAccessLogging : Extension
             ("transportApiVersion", "V3"),
             ("bufferFlushInterval", Arguments.Seconds(config.Duration("BufferFlushInterval"))),
             ("bufferSizeBytes", config.Number("BufferSizeBytes")),
-            ("filterStateObjectsToLog", ListOf(config.Texts("FilterStateObjectsToLog"))),
+            ("filterStateObjectsToLog", Messages.Strings(config.Texts("FilterStateObjectsToLog"))),
             ("grpcStreamRetryPolicy", ExtensionParts.RetryPolicy(config)));
         _config = Message(
             ("commonConfig", common),
@@ -53,14 +53,14 @@ internal sealed class OtelAccessLogging : Extension
         var pairs = new List<JsonNode?>();
         foreach ((string key, JsonNode? value) in map)
             pairs.Add(Message(("key", key), ("value", AnyValue(value))));
-        return ListOf(pairs) is { } values ? Message(("values", values)) : null;
+        return Messages.Repeated(pairs) is { } values ? Message(("values", values)) : null;
     }
 
     /// <summary>Envoy formats only strings, lists and maps, so numbers and flags become strings.</summary>
     private static JsonObject AnyValue(JsonNode? value) => value switch
     {
         JsonObject map => Message(("kvlistValue", Pairs(map) ?? new JsonObject())),
-        JsonArray list => Message(("arrayValue", Message(("values", ListOf(list.Select(AnyValue)))))),
+        JsonArray list => Message(("arrayValue", Message(("values", Messages.Repeated(list.Select(AnyValue)))))),
         _ => new JsonObject { ["stringValue"] = value?.ToString() ?? "" },
     };
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
 
 namespace Praetor.Api.Grpc.Patches;
 
@@ -75,7 +76,7 @@ internal static class Shapes
     public static bool LeadsTo(JsonNode? node, IReadOnlyList<string> clusters) =>
         ClusterReferences(node).Exists(reference => clusters.Contains((string)reference!));
 
-    /// <summary>Makes an object. Members that are null, false or an empty string are left out, as in protobuf.</summary>
+    /// <summary>Unlike <see cref="Messages.Message"/> it also leaves out false and empty strings, as protobuf does.</summary>
     public static JsonObject Message(params ReadOnlySpan<(string Name, JsonNode? Value)> members)
     {
         var message = new JsonObject();
@@ -90,11 +91,6 @@ internal static class Shapes
         return message;
     }
 
-    /// <summary>Makes a list; null if it would be empty.</summary>
-    public static JsonArray? ListOf(IEnumerable<JsonNode?> items) => items.ToArray() is { Length: > 0 } all ? new JsonArray(all) : null;
-
-    public static JsonArray? ListOf(IEnumerable<string> texts) => ListOf(texts.Select(static JsonNode? (text) => text));
-
     /// <summary>Turns a message into an Any.</summary>
     public static JsonObject Any(string type, JsonObject message)
     {
@@ -103,14 +99,12 @@ internal static class Shapes
     }
 
     /// <summary>Makes a filter, a logger or a transport socket.</summary>
-    public static JsonObject Named(string name, string type, JsonObject config) =>
-        Message(("name", name), ("typedConfig", Any(type, config)));
+    public static JsonObject Named(string name, string type, JsonObject config) => Messages.Named(name, Any(type, config));
 
     /// <summary>Makes the load assignment of a cluster with one endpoint.</summary>
     public static JsonObject OneEndpoint(string cluster, string host, int port)
     {
-        JsonObject address = Message(("socketAddress", Message(("address", host), ("portValue", port))));
-        JsonObject group = Message(("lbEndpoints", new JsonArray(Message(("endpoint", Message(("address", address)))))));
-        return Message(("clusterName", cluster), ("endpoints", new JsonArray(group)));
+        JsonObject endpoint = Message(("endpoint", Message(("address", Addresses.Socket(host, port)))));
+        return Message(("clusterName", cluster), ("endpoints", new JsonArray(Message(("lbEndpoints", new JsonArray(endpoint))))));
     }
 }

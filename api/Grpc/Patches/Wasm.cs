@@ -93,7 +93,7 @@ internal sealed class Wasm : Extension
             values[key] = variables.TextOf(value, "KeyValues");
         }
 
-        return Message(("hostEnvKeys", ListOf(inherited)), ("keyValues", values.Count > 0 ? values : null));
+        return Message(("hostEnvKeys", Messages.Strings(inherited)), ("keyValues", values.Count > 0 ? values : null));
     }
 
     private static JsonObject? Capabilities(Arguments? restriction)
