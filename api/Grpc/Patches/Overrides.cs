@@ -97,12 +97,15 @@ internal sealed class Overrides
             }
 
             JsonObject resource = Try(source, () => config.Read(key))!;
-            JsonObject? generated = all.Find(each => each.Text("name") == name);
-            if (generated?[kept] is { } member)
-                resource[kept] = member.DeepClone();
-            if (generated is null)
+            // A cluster whose TLS cannot be set up has no socket. Its override would send the calls in plain text.
+            if (all.Find(each => each.Text("name") == name)?[kept] is not { } member)
+            {
                 _resources.Problems.Add($"{source} is ignored: there is nothing to replace yet");
-            else if (!into.TryAdd(name, (resource, source)) && !JsonNode.DeepEquals(into[name].Item1, resource))
+                return;
+            }
+
+            resource[kept] = member.DeepClone();
+            if (!into.TryAdd(name, (resource, source)) && !JsonNode.DeepEquals(into[name].Item1, resource))
                 _resources.Problems.Add($"{source} is ignored: {into[name].Item2} replaces the same cluster");
         }
     }
