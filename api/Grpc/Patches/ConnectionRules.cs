@@ -6,7 +6,7 @@ namespace Praetor.Api.Grpc.Patches;
 
 /// <summary>
 /// Turns RBAC rules for requests into rules for connections, which admit a caller only if each of its requests would pass
-/// (dataplane 5.4, step 2). The network filter sees no path, header or JWT: left as they are, rules that deny would never match.
+/// (dataplane 5.4; step 2). The network filter sees no path, header or JWT: left as they are, rules that deny would never match.
 /// </summary>
 internal static class ConnectionRules
 {

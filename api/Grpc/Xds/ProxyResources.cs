@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Grpc.Xds;
 
-/// <summary>Translates the setup of a proxy for Envoy (dataplane 4 to 7). Pure.</summary>
+/// <summary>Translates the setup of a proxy for Envoy (dataplane 4, 5, 6, 7). Pure.</summary>
 internal static class ProxyResources
 {
     /// <summary>Returns all resources, each kind sorted by name. Escape hatches and extensions are not applied.</summary>

@@ -84,7 +84,7 @@ public sealed class ExtAuthzTests
     public void The_plain_chain_of_a_permissive_HTTP_service_stays_as_it_is()
     {
         var proxy = new TestProxy();
-        proxy.Listener(Public)["filterChains"]!.AsArray().Add((JsonNode)Json(Chain(Tcp("local_app"))));
+        proxy.Listener(Public)["filterChains"]!.AsArray().Add((JsonNode)Node(Chain(Tcp("local_app"))));
 
         proxy.With(Extension("ext-authz", $"{{'Config':{{{Http}}}}}")).Patch();
 

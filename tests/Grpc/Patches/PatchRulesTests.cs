@@ -12,7 +12,7 @@ public sealed class PatchRulesTests
 
     [Fact]
     public void Sound_settings_have_no_problems() => Assert.Empty(PatchRules.Problems(
-        Config("envoy_cluster_json", "{'name':'a'}"),
+        ConfigOf("envoy_cluster_json", "{'name':'a'}"),
         [Extension("ext-authz", "{'Config':{'GrpcService':{'Target':{'Service':{'Name':'not-known-yet'}}}}}")]));
 
     [Fact]

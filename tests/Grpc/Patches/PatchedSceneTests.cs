@@ -90,7 +90,7 @@ public sealed class PatchedSceneTests
     [Fact]
     public void The_cluster_override_of_an_upstream_keeps_TLS_endpoints_and_listener()
     {
-        string config = Config("envoy_cluster_json", "{'name':'own','type':'EDS','edsClusterConfig':{'edsConfig':{'ads':{}}}}");
+        string config = ConfigOf("envoy_cluster_json", "{'name':'own','type':'EDS','edsClusterConfig':{'edsConfig':{'ads':{}}}}");
 
         EnvoyResources all = Patched(Scene.Sidecar(ofUpstreams: config));
 
@@ -102,7 +102,7 @@ public sealed class PatchedSceneTests
     [Fact]
     public void The_cluster_override_of_an_upstream_waits_until_there_is_TLS_for_it()
     {
-        ProxySetup setup = Scene.Sidecar(ofUpstreams: Config("envoy_cluster_json", "{'name':'own','type':'STATIC'}")).Setup();
+        ProxySetup setup = Scene.Sidecar(ofUpstreams: ConfigOf("envoy_cluster_json", "{'name':'own','type':'STATIC'}")).Setup();
         EnvoyResources all = ProxyResources.Of(new ProxySetup(setup.Plan, [], setup.Certificates));
 
         EnvoyPatches.Apply(all, setup.Plan.Envoy!, s_web);
@@ -114,7 +114,7 @@ public sealed class PatchedSceneTests
     [Fact]
     public void The_local_cluster_override_takes_the_calls_of_the_public_listener()
     {
-        EnvoyResources all = Patched(Scene.Sidecar(Config("envoy_local_cluster_json", "{'name':'own','type':'STATIC'}")));
+        EnvoyResources all = Patched(Scene.Sidecar(ConfigOf("envoy_local_cluster_json", "{'name':'own','type':'STATIC'}")));
 
         Assert.Equal("own", Assert.Single(Called(all.Listeners, "public_listener:").All("cluster").Texts()));
     }

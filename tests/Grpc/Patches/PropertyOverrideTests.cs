@@ -28,7 +28,7 @@ public sealed class PropertyOverrideTests
         TestProxy proxy = new TestProxy().With(Patch($"'Op':'add','Path':'{path}','Value':4242", type, direction, services)).Patch();
 
         IEnumerable<JsonObject> changed = proxy.Text.Split('\n').Where(line => line.Contains("4242", StringComparison.Ordinal))
-            .Select(Json);
+            .Select(Node);
         Assert.Equal(names, string.Join(' ', changed.Select(each => each["name"] ?? each["clusterName"])));
     }
 

@@ -38,7 +38,7 @@ public sealed class PublicListenerOverrideTests
     public void The_plain_chain_of_permissive_mTLS_is_not_the_model()
     {
         var proxy = new TestProxy(isHttp: false);
-        proxy.Listener(Public)["filterChains"]!.AsArray().Insert(0, Json(s_tcp));
+        proxy.Listener(Public)["filterChains"]!.AsArray().Insert(0, Node(s_tcp));
 
         Assert.Equal("rbac tcp_proxy", Names(proxy.With(Key, Own(s_tcp)).Patch().Filters("own")));
     }
@@ -177,7 +177,7 @@ public sealed class PublicListenerOverrideTests
     {
         string expected = $"invalid {Key}: {what} is not allowed, because calls could get past the intentions";
         Assert.Equal(expected, new TestProxy().With(Key, listener).Failure().Message);
-        Assert.Equal([expected], PatchRules.Problems(Config(Key, listener), null));
+        Assert.Equal([expected], PatchRules.Problems(ConfigOf(Key, listener), null));
     }
 
     private static string Rules(string action, string permissions, string principal) =>

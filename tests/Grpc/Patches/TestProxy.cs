@@ -44,17 +44,17 @@ internal sealed class TestProxy
         AddListener(Db, "OUTBOUND", Chain(Tcp("db.dc1")));
         AddListener(Shop, "OUTBOUND", Chain(Manager("'rds':{'routeConfigName':'shop','configSource':{'ads':{}}}")));
         AddListener(Exposed, "INBOUND", Chain(Manager(Inline("exposed_cluster_7001"))));
-        Resources.Routes.Add(Json(Routes(
+        Resources.Routes.Add(Node(Routes(
             "shop",
             "'autoHostRewrite':true,'weightedClusters':{'clusters':[{'name':'v1.shop','weight':9},{'name':'v2.shop','weight':1}]}")));
         foreach (string name in (string[])["local_app", "exposed_cluster_7001"])
-            Resources.Clusters.Add(Json($"{{'name':'{name}','type':'STATIC','loadAssignment':{{'clusterName':'{name}'}}}}"));
+            Resources.Clusters.Add(Node($"{{'name':'{name}','type':'STATIC','loadAssignment':{{'clusterName':'{name}'}}}}"));
         foreach (string name in (string[])["pay.dc1", "db.dc1", "v1.shop", "v2.shop"])
         {
-            Resources.Clusters.Add(Json(
+            Resources.Clusters.Add(Node(
                 $"{{'name':'{name}','type':'EDS','connectTimeout':'5s','outlierDetection':{{'consecutive5xx':3}},'transportSocket':"
                 + $"{{'name':'tls','typedConfig':{{'@type':'{Types}transport_sockets.tls.v3.UpstreamTlsContext','sni':'{name}'}}}}}}"));
-            Resources.Endpoints.Add(Json($"{{'clusterName':'{name}'}}"));
+            Resources.Endpoints.Add(Node($"{{'clusterName':'{name}'}}"));
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class TestProxy
     public string Text => string.Join(
         '\n', Resources.Listeners.Concat(Resources.Routes).Concat(Resources.Clusters).Concat(Resources.Endpoints).Select(Quoted));
 
-    public static JsonObject Json(string text) => JsonNode.Parse(text.Replace('\'', '"'))!.AsObject();
+    public static JsonObject Node(string text) => JsonNode.Parse(text.Replace('\'', '"'))!.AsObject();
 
     public static string Quoted(JsonNode? node) => node?.ToJsonString().Replace('"', '\'') ?? "null";
 
@@ -81,7 +81,7 @@ internal sealed class TestProxy
             JsonNode.DeepEquals(JsonNode.Parse(expected.Replace('\'', '"')), JsonNode.Parse(actual?.ToJsonString() ?? "null")),
             Quoted(actual));
 
-    public static string Config(string key, string json) => new JsonObject { [key] = json.Replace('\'', '"') }.ToJsonString();
+    public static string ConfigOf(string key, string json) => new JsonObject { [key] = json.Replace('\'', '"') }.ToJsonString();
 
     public static EnvoyExtension Extension(string name, string arguments, bool required = true) =>
         new("builtin/" + name, required, arguments.Replace('\'', '"'), "", "");
@@ -103,7 +103,7 @@ internal sealed class TestProxy
         string.Join(' ', filters!.AsArray().Select(filter => ((string)filter!["name"]!).Split('.')[^1]));
 
     public void AddListener(string name, string direction, string chains) =>
-        Resources.Listeners.Add(Json($"{{'name':'{name}','trafficDirection':'{direction}',{Address},'filterChains':[{chains}]}}"));
+        Resources.Listeners.Add(Node($"{{'name':'{name}','trafficDirection':'{direction}',{Address},'filterChains':[{chains}]}}"));
 
     public JsonObject Listener(string name) => Resources.Listeners.Single(each => (string?)each["name"] == name);
 
@@ -126,7 +126,7 @@ internal sealed class TestProxy
 
     public TestProxy With(string key, string json)
     {
-        Envoy = Envoy with { ConfigJson = Config(key, json) };
+        Envoy = Envoy with { ConfigJson = ConfigOf(key, json) };
         return this;
     }
 
@@ -135,7 +135,7 @@ internal sealed class TestProxy
         Envoy = Envoy with
         {
             Upstreams = [.. Envoy.Upstreams
-                .Select(each => each.Listener == listener ? each with { ConfigJson = Config(key, json) } : each)],
+                .Select(each => each.Listener == listener ? each with { ConfigJson = ConfigOf(key, json) } : each)],
         };
         return this;
     }

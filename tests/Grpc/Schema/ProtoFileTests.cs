@@ -94,7 +94,7 @@ public class ProtoFileTests
         (_, JsonForm.Wrapper) => Value(field.Message!.Fields[0], random),
         (_, JsonForm.Duration) => $"{random.Next()}.{random.Next(1000)}s",
         (_, JsonForm.Struct) => new JsonObject { ["key"] = random.Next() },
-        (_, JsonForm.Any) => ProtoJsonTests.Json("{'@type':'type.googleapis.com/envoy.type.v3.Percent','value':2}"),
+        (_, JsonForm.Any) => ProtoJsonTests.Message("{'@type':'type.googleapis.com/envoy.type.v3.Percent','value':2}"),
         _ => new JsonObject(),
     };
 }

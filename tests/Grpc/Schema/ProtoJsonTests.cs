@@ -13,9 +13,9 @@ public class ProtoJsonTests
     private const string TcpProxy = "type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy";
 
     /// <summary>JSON with single quotes, which need no escapes in a table.</summary>
-    internal static JsonObject Json(string text) => JsonNode.Parse(text.Replace('\'', '"'))!.AsObject();
+    internal static JsonObject Message(string text) => JsonNode.Parse(text.Replace('\'', '"'))!.AsObject();
 
-    private static byte[] Encode(string type, string json) => ProtoJson.Encode(type, Json(json));
+    private static byte[] Encode(string type, string json) => ProtoJson.Encode(type, Message(json));
 
     private static string Refusal(string type, string json) =>
         Assert.Throws<FormatException>(() => ProtoJson.Parse(type, json.Replace('\'', '"'))).Message;
@@ -110,7 +110,7 @@ public class ProtoJsonTests
         Any any = TypedConfig($"{{'@type':'{url}',{members[1..]}");
         Assert.Equal("type.googleapis.com/xds.type.v3.TypedStruct", any.TypeUrl);
         Assert.Equal(url, Field(any.Value.ToByteArray(), 1).ToStringUtf8());
-        Assert.Equal(Struct.Parser.ParseJson(Json(members).ToJsonString()), Struct.Parser.ParseFrom(Field(any.Value.ToByteArray(), 2)));
+        Assert.Equal(Struct.Parser.ParseJson(Message(members).ToJsonString()), Struct.Parser.ParseFrom(Field(any.Value.ToByteArray(), 2)));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public class ProtoJsonTests
     [Fact]
     public void The_path_of_a_refusal_begins_at_the_message_and_not_at_its_parent()
     {
-        JsonObject inner = Json("{'resources':[{'name':1}]}")["resources"]![0]!.AsObject();
+        JsonObject inner = Message("{'resources':[{'name':1}]}")["resources"]![0]!.AsObject();
         Assert.StartsWith("name: ", Assert.Throws<FormatException>(() => ProtoJson.Encode(Cluster, inner)).Message);
     }
 
@@ -193,7 +193,7 @@ public class ProtoJsonTests
                {"typedConfig":{"@type":"{{{{TcpProxy}}}}","statPrefix":"a","max_connect_attempts":3}},
                {"typedConfig":{"@type":"x/y","stat_prefix":"b"}}]}]}
             """;
-        Assert.Equal(Json(expected).ToJsonString(), ProtoJson.Parse(Listener, given).ToJsonString());
+        Assert.Equal(Message(expected).ToJsonString(), ProtoJson.Parse(Listener, given).ToJsonString());
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public class RealEnvoyTests
     private const string TcpProxy = "'@type':'type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy'";
 
     private static List<string> Faults(string type, string json, bool allowTypedStruct = false) =>
-        RealEnvoy.Faults(type, Json(json), ProtoJson.Encode(type, Json(json)), allowTypedStruct);
+        RealEnvoy.Faults(type, Message(json), ProtoJson.Encode(type, Message(json)), allowTypedStruct);
 
     private static string FilterWith(string any) => $"{{'name':'f','typedConfig':{{{any}}}}}";
 
@@ -82,7 +82,7 @@ public class RealEnvoyTests
     public void Rules_that_few_fields_have_are_applied_too(string rules, string value, string start)
     {
         List<string> faults = [];
-        new RealRules(RealSchema.Installed, faults).Check(new(), Json(rules), Json($"{{'v':{value}}}")["v"], "$");
+        new RealRules(RealSchema.Installed, faults).Check(new(), Message(rules), Message($"{{'v':{value}}}")["v"], "$");
         Assert.StartsWith(start, Assert.Single(faults));
     }
 
@@ -92,21 +92,22 @@ public class RealEnvoyTests
     [InlineData("0A0162", "$: decodes as")]
     [InlineData("0A01611003", "$: decodes as")]
     public void Bytes_that_are_not_the_message_are_found(string hex, string start) =>
-        Assert.StartsWith(start, Assert.Single(RealEnvoy.Faults(Cluster, Json("{'name':'a'}"), Convert.FromHexString(hex))));
+        Assert.StartsWith(start, Assert.Single(RealEnvoy.Faults(Cluster, Message("{'name':'a'}"), Convert.FromHexString(hex))));
 
     [Fact]
     public void A_deprecated_field_with_a_reason_passes()
     {
         List<string> faults = [];
         var reasons = new Dictionary<string, string> { [Cluster + ".max_requests_per_connection"] = "a reason" };
-        new RealJson(RealSchema.Installed, reasons, faults).Message("." + Cluster, Json("{'name':'a','maxRequestsPerConnection':1}"), "$");
+        JsonObject cluster = Message("{'name':'a','maxRequestsPerConnection':1}");
+        new RealJson(RealSchema.Installed, reasons, faults).Message("." + Cluster, cluster, "$");
         Assert.Empty(faults);
     }
 
     [Fact]
     public void A_typed_struct_fails_a_test_unless_it_is_allowed()
     {
-        JsonObject filter = Json(FilterWith(TcpProxy + ",'statPrefix':'a','cluster':'b','max_connect_attempts':3"));
+        JsonObject filter = Message(FilterWith(TcpProxy + ",'statPrefix':'a','cluster':'b','max_connect_attempts':3"));
         RealEnvoy.Check(Filter, filter, allowTypedStruct: true);
         Assert.Contains("$.typedConfig: is a TypedStruct", Assert.Throws<FailException>(() => RealEnvoy.Check(Filter, filter)).Message);
     }

@@ -6,7 +6,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Plans;
 
-/// <summary>What a plan has only for Envoy (dataplane 8 to 10). The sidecar of web calls api.</summary>
+/// <summary>What a plan has only for Envoy (dataplane 8, 9, 10). The sidecar of web calls api.</summary>
 public sealed class EnvoyPlanTests
 {
     private const string Web = "web-21000";

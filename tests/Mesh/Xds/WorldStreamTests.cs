@@ -2,7 +2,7 @@ using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Tests.Mesh.Xds;
 
-/// <summary>The state-of-the-world variant (row 1 of dataplane 14), as a client of gRPC speaks it.</summary>
+/// <summary>The state-of-the-world variant (dataplane 14; row 1), as a client of gRPC speaks it.</summary>
 public sealed class WorldStreamTests
 {
     [Fact]

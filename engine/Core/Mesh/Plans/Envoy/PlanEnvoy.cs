@@ -2,7 +2,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans.Envoy;
 
-/// <summary>The settings of a proxy that only Envoy applies (dataplane 7 to 10). Immutable.</summary>
+/// <summary>The settings of a proxy that only Envoy applies (dataplane 7, 8, 9, 10). Immutable.</summary>
 public sealed record PlanEnvoy
 {
     /// <summary>The proxy's free-form settings, merged with the central ones, as a JSON object.</summary>
