@@ -66,6 +66,9 @@ public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, 
             throw new SigningRefusedException($"SPIFFE ID in CSR from a different datacenter: {identity.Datacenter}, we are {datacenter}");
         if (identity.TrustDomain != trustDomain && identity.Kind != IdentityKind.Agent)
             throw new SigningRefusedException($"SPIFFE ID in CSR from a different trust domain: {identity.TrustDomain}, we are {trustDomain}");
+        // No intention names such an identity, so under default allow it would pass every deny.
+        if (identity is not { Namespace: SpiffeId.Default, Partition: SpiffeId.Default })
+            throw new SigningRefusedException("SPIFFE ID in CSR must be of the default namespace and partition");
         return identity with { TrustDomain = trustDomain };
     }
 

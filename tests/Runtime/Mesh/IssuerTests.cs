@@ -15,6 +15,9 @@ public sealed class IssuerTests
 
     [Theory]
     [InlineData("spiffe://{td}/ns/default/dc/dc2/svc/web", "SPIFFE ID in CSR from a different datacenter: dc2, we are dc1")]
+    [InlineData("spiffe://{td}/ns/x/dc/dc1/svc/web", "SPIFFE ID in CSR must be of the default namespace and partition")]
+    [InlineData("spiffe://{td}/ap/x/ns/default/dc/dc1/svc/web", "SPIFFE ID in CSR must be of the default namespace and partition")]
+    [InlineData("spiffe://{td}/ap/x/gateway/mesh/dc/dc1", "SPIFFE ID in CSR must be of the default namespace and partition")]
     [InlineData($"spiffe://{Foreign}/ns/default/dc/dc1/svc/web", "SPIFFE ID in CSR from a different trust domain: " + Foreign + ", we are {td}")]
     [InlineData("spiffe://{td}/svc/web", "SPIFFE ID is not in the expected format: spiffe://{td}/svc/web")]
     [InlineData("http://{td}/ns/default/dc/dc1/svc/web", "SPIFFE ID must have 'spiffe' scheme")]
