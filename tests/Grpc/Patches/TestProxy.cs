@@ -148,8 +148,11 @@ internal sealed class TestProxy
 
     public TestProxy WithCalled(string service, params EnvoyExtension[] extensions)
     {
-        Envoy = Envoy with { Called = [.. Envoy.Called
-            .Select(each => each.Service == service ? each with { Extensions = extensions } : each)] };
+        Envoy = Envoy with
+        {
+            Called = [.. Envoy.Called
+            .Select(each => each.Service == service ? each with { Extensions = extensions } : each)]
+        };
         return this;
     }
 
