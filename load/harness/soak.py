@@ -1,9 +1,8 @@
 """Runs three servers and a client agent with ACLs and HTTPS under a light load, and judges what must not grow.
 
-The load is many kinds of clients, half of them at the client agent. It has six stretches, of which two are warm-up.
-After each, the agents rest and usually compact their heaps, so garbage does not count.
-The exit code is 0 if no request failed and nothing has grown from the second and third rest to the last two.
-A run of under ten minutes may still be warming up at its end.
+The load is many kinds of clients, half of them at the client agent. A warm-up at ten times the rate takes a tenth of the time.
+Six stretches follow. After each, the agents rest and usually compact their heaps, so garbage does not count.
+The exit code is 0 if no request failed and nothing has grown from the first two rests to the last two.
 NETWORK sets the first three bytes of all addresses, such as 127.40.1; it is random by default.
 """
 
@@ -30,11 +29,13 @@ from footprint import young_generation
 from lab import HTTP_PORT, HTTPS_PORT, PATIENCE_SECONDS, Failure, Lab, Server, acl_config, choose_network, create_token, open_lab
 
 RULES = 'key_prefix "" { policy = "write" } service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
-STRETCHES, WARM_UP = 6, 2
+STRETCHES = 6
 # An agent compacts its heap 10 to 15 s after its last garbage collection, and idle threads of its pool end after 20 s.
 REST_SECONDS = 25
 # What grows with each write up to a bound, reaches that bound during the warm-up.
 SMALL_STORES = {"history": {"max_bytes": "256KB"}, "raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
+# The log of the record heap takes 8 MB before it reuses its pages. These rounds of writes fill it.
+FILLING_ROUNDS = 80
 # What is sampled, and by how much it may rise.
 GAUGES: dict[str, tuple[Callable[[Server], float], float]] = {
     "own memory, MB": (lambda agent: agent.status("RssAnon") / 1024, 2),
@@ -198,13 +199,15 @@ def ask(connection: socket.socket, request: bytes, status: int = 200) -> http.cl
 def start_agents(lab: Lab, binary: Path) -> list[Server]:
     """Returns three servers and a client agent, which is the last."""
     config = acl_config(str(uuid.uuid4())) | lab.tls_config() | SMALL_STORES
-    # A small young generation makes sure of a collection in each stretch, and so of a compaction after it.
-    environment = young_generation(4)
+    # With a small young generation an agent collects until its load ends, and so compacts its heap in the rest.
+    environment = young_generation(1)
     servers = lab.cluster(binary, config, environment)
     client = lab.agent(binary, f"-retry-join={servers[0].address}", config=config, environment=environment)
     client.token = servers[0].token
     client.until_writable()
     data.put_keys(client, [*data.KEYS_READ, "woken", "quiet"])
+    for _ in range(FILLING_ROUNDS):
+        data.put_keys(client, data.KEYS_READ, new_value())
     data.put_list(client, megabytes=1)
     data.put_instances(client)
     return [*servers, client]
@@ -256,7 +259,7 @@ def judge(rests: list[dict[str, list[float]]]) -> bool:
     for name, (_, allowed) in GAUGES.items():
         for place, agent in enumerate(("server 1", "server 2", "server 3", "client agent")):
             values = [each[name][place] for each in rests]
-            first, last = min(values[WARM_UP - 1 : WARM_UP + 1]), min(values[-2:])
+            first, last = min(values[:2]), min(values[-2:])
             has_grown = last - first > allowed
             is_flat &= not has_grown
             print(f"| {name} | {agent} | {first:.1f} | {last:.1f} | {allowed:g} | {'GROWS' if has_grown else 'flat'} |")
@@ -269,7 +272,8 @@ def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
     for agent in agents:
         # A default read waits until the agent's server has the new token.
         agent.ask("GET", "/v1/kv/quiet")
-    total = Counter[str]()
+    # The arenas of malloc need about 100,000 visits to level off.
+    total = load(agents, token, minutes * 60 / 10, rate * 10)
     rests = []
     print(f"| minutes of load | visits | failed | Raft term | {' | '.join(GAUGES)} |\n{'|---' * (4 + len(GAUGES))}|")
     for number in range(1, STRETCHES + 1):
