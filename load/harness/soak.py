@@ -272,7 +272,7 @@ def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
     for agent in agents:
         # A default read waits until the agent's server has the new token.
         agent.ask("GET", "/v1/kv/quiet")
-    # The arenas of malloc need about 100,000 visits to level off.
+    # The arenas of malloc grow fastest in the first tens of thousands of visits.
     total = load(agents, token, minutes * 60 / 10, rate * 10)
     rests = []
     print(f"| minutes of load | visits | failed | Raft term | {' | '.join(GAUGES)} |\n{'|---' * (4 + len(GAUGES))}|")
