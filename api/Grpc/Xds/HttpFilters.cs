@@ -26,7 +26,7 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
         .SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt))
         .Concat(_ofRoutes);
 
-    /// <summary>True if the service is told who calls (dataplane 12.2).</summary>
+    /// <summary>True if requests carry the caller's identity to the service (dataplane 12.2).</summary>
     private bool ShowsCaller =>
         entrance is { Access: not null, Protocol: not "grpc" } && work.Plan.Http?.SanitizeXForwardedClientCert != true;
 

@@ -12,7 +12,7 @@ using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Grpc.Xds;
 
-/// <summary>Who may call through an Envoy (dataplane 5.4, 5.5).</summary>
+/// <summary>Access rules in Envoy's resources (dataplane 5.4, 5.5).</summary>
 public sealed class AccessTests
 {
     private const string Gateway = "spiffe://td.consul/gateway/mesh/dc/dc1";

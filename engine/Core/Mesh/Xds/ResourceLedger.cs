@@ -108,7 +108,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
         if (Find(name) is not { IsNamed: true } entry)
             return;
         entry.IsNamed = false;
-        // Under a wildcard, an incremental client cannot tell whether to keep the resource until it is told.
+        // Under a wildcard, an incremental client needs a response to know whether to keep the resource.
         if (isDelta)
             Owe(entry);
         else
@@ -182,7 +182,7 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
 
     private static long BytesOf(string name) => BytesOfAnEntry + (2L * name.Length);
 
-    /// <summary>A cluster that waits for endpoints which do not exist keeps Envoy from taking any other cluster, so it is told.</summary>
+    /// <summary>Missing endpoints are reported as removed: a cluster that waits for them blocks all other clusters in Envoy.</summary>
     private bool TellsAbsence(TrackedResource entry) => type.IsParent() || (isDelta && type == XdsType.Endpoints && entry.IsOwed);
 
     private TrackedResource Admit(string name)

@@ -31,7 +31,7 @@ public abstract class XdsStream
         _senders = [_secrets, _clusters, _endpoints, _listeners, _routes];
     }
 
-    /// <summary>Who the client is. Null before its first request.</summary>
+    /// <summary>The client's identity. Null before its first request.</summary>
     public XdsNode? Node { get; private set; }
 
     /// <summary>Sets all that the proxy should have. Nothing is sent before the first call.</summary>
@@ -137,7 +137,7 @@ public abstract class XdsStream
     }
 
     /// <summary>
-    /// Who takes all listeners also takes all clusters, though after a reconnect it may ask for them later. A refused cluster holds
+    /// A client of all listeners also wants all clusters, but may ask for them later after a reconnect. A refused cluster holds
     /// nothing back, since listeners carry the intentions.
     /// </summary>
     private bool AreClustersWarm() =>
