@@ -41,6 +41,8 @@ internal sealed class MeshProxy : IAsyncDisposable
         }
     }
 
+    public IReadOnlyList<StatGroup> Stats => _parts.Stats;
+
     /// <summary>
     /// Puts a setup into force for the next connection and the next request (dataplane 11.4). A listener that cannot be opened does not fail the rest: see <see cref="Status"/>.
     /// Port 0 stands for any free port. After a drain, setups are ignored.

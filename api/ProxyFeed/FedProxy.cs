@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy;
+using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 
@@ -27,6 +28,9 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     /// <summary>Receives new setups, and the last one at a stop, as <see cref="SetupJson"/>. Optional.</summary>
     public Action<byte[]>? Keep { get; init; }
 
+    /// <summary>False if its owner serves <see cref="Stats"/>, so that the plan's address for metrics must stay closed.</summary>
+    public bool OpensMetricsAddress { get; init; } = true;
+
     /// <summary>The plan in use; null before the first.</summary>
     public ProxyPlan? Plan => _inUse?.Plan;
 
@@ -35,13 +39,15 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
 
     public ProxyStatus Status => _proxy.Status;
 
+    public IReadOnlyList<StatGroup> Stats => _proxy.Stats;
+
     /// <summary>True if it has a setup, and all its listeners are open.</summary>
     public bool IsServing => _inUse is not null && _proxy.Status.Listeners.All(static listener => listener.Error.Length == 0);
 
     /// <summary>Uses a setup, unless it is the one in use. Before <see cref="FollowAsync"/>, it may be one from before a restart.</summary>
     public async Task UseAsync(ProxySetup setup)
     {
-        setup = setup with { Plan = fence.Confine(setup.Plan) };
+        setup = setup with { Plan = fence.Confine(OpensMetricsAddress ? setup.Plan : setup.Plan with { PrometheusAddress = "" }) };
         if (_inUse is not null && SetupDifference.EndpointsOnly(_inUse, setup) is { } changed)
         {
             _proxy.ApplyEndpoints(changed);
