@@ -90,6 +90,17 @@ public sealed class SocketListener : IDisposable
     public void Dispose()
     {
         _closed.Cancel();
+        try
+        {
+            // Closing alone may leave the port taken. A loop that is just looking at the socket holds it until it next wakes, and a child
+            // process holds it while it starts.
+            _socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception refused) when (refused is SocketException or ObjectDisposedException)
+        {
+            // It is closed already, or the platform shuts down only connections.
+        }
+
         _onLoop?.Dispose();
         _socket.Dispose();
     }
