@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Praetor.Api.Hosting;
 
 /// <summary>
@@ -5,7 +7,7 @@ namespace Praetor.Api.Hosting;
 /// days. After ten seconds without a collection, this class compacts the heap once. The pause grows with the live heap (about 1 ms per 3
 /// MB), so a large heap is left alone. To measure the live heap, it first collects garbage in the background, without a pause.
 /// In a process at rest, timers and gossip would fill the collector's whole budget with garbage (tens of megabytes, by the size of the
-/// processor's cache). Its heap is therefore also compacted when it has grown by half, and the pages of the program are unmapped
+/// processor's cache). Its heap is therefore also compacted when it has grown by half, and unused pages outside it are released
 /// afterwards. Rest is judged by processor time, because requests may allocate nothing.
 /// </summary>
 /// <param name="collections">Returns the number of collections so far.</param>
@@ -13,8 +15,8 @@ namespace Praetor.Api.Hosting;
 /// <param name="sweep">Collects garbage in the background; counts as a collection.</param>
 /// <param name="compact">Compacts the heap; counts as a collection.</param>
 /// <param name="processorTime">Returns the processor time of the process so far.</param>
-/// <param name="releasePages">Unmaps the pages of the program.</param>
-internal sealed class IdleCompaction(
+/// <param name="releasePages">Releases the pages of the program, and the free ones of malloc.</param>
+internal sealed partial class IdleCompaction(
     Func<int> collections, Func<long> heapBytes, Action sweep, Action compact, Func<TimeSpan> processorTime, Action releasePages)
 {
     /// <summary>Larger heaps are never compacted here.</summary>
@@ -51,12 +53,33 @@ internal sealed class IdleCompaction(
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false),
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
             static () => Environment.CpuUsage.TotalTime,
-            ProgramPages.Release);
+            static () =>
+            {
+                TrimMalloc();
+                ProgramPages.Release();
+            });
         return compaction.Start(time);
     }
 
     /// <summary>Starts the regular checks. Dispose the result to stop them.</summary>
     public ITimer Start(TimeProvider time) => time.CreateTimer(static self => ((IdleCompaction)self!).Look(), this, LookEvery, LookEvery);
+
+    /// <summary>TLS connections leave free memory all over the arenas of glibc, which by itself returns only their ends.</summary>
+    private static void TrimMalloc()
+    {
+        try
+        {
+            if (OperatingSystem.IsLinux())
+                _ = MallocTrim(0);
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // Another C library, such as musl.
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    private static partial int MallocTrim(nuint keptBytes);
 
     private void Look()
     {

@@ -180,6 +180,8 @@ def new_value() -> str:
 def sometimes_reset(connection: socket.socket) -> None:
     """Lets every second connection end with a reset instead of an orderly close."""
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", random.randrange(2), 0))
+    # An agent keeps a half-closed connection until this side has forgotten it. By default that takes 60 s, longer than a rest.
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_LINGER2, 1)
 
 
 def receive(connection: socket.socket, status: int = 200) -> http.client.HTTPResponse:
