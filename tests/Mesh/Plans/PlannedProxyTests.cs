@@ -1,6 +1,9 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Plans;
 
@@ -25,6 +28,55 @@ public sealed class PlannedProxyTests
         _mesh.Write("""{"Kind":"service-intentions","Name":"other","Sources":[{"Name":"web","Action":"deny"}]}""");
 
         Assert.Same(before, before.At(_mesh.Root));
+    }
+
+    [Fact]
+    public void A_changed_instance_is_one_changed_set_and_a_changed_entry_is_a_new_layout()
+    {
+        PlannedProxy first = _mesh.Make("web-21000").WithoutPlan();
+        _mesh.RegisterSidecar("pay", 21001, CheckStatus.Critical);
+        PlannedProxy second = first.At(_mesh.Root);
+        _mesh.Write("""{"Kind":"service-resolver","Name":"pay","ConnectTimeout":"9s"}""");
+
+        (string cluster, EndpointSet set) = Assert.Single(second.SetsChangedSince(first)!);
+        Assert.Equal(("pay.default.dc1.internal.td.consul", false), (cluster, Assert.Single(set).IsHealthy));
+        Assert.Null(second.At(_mesh.Root).SetsChangedSince(second));
+    }
+
+    [Fact]
+    public void A_change_that_leaves_the_endpoints_as_they_are_changes_no_set()
+    {
+        PlannedProxy before = _mesh.Make("web-21000");
+        _mesh.RegisterSidecar("pay", 21001, meta: new Dictionary<string, string> { ["a"] = "b" });
+
+        Assert.Empty(before.At(_mesh.Root).SetsChangedSince(before)!);
+    }
+
+    [Fact]
+    public void A_plan_does_not_take_the_endpoints_that_a_caller_with_more_rights_has_found()
+    {
+        const string Rules = """
+            service_prefix "" { policy = "write" } node_prefix "" { policy = "read" } node "node-pay-21002" { policy = "deny" }
+            """;
+        Authorizer rights = new RuledCallers(new Dictionary<string, string> { ["t"] = Rules }).CallerOf("t")!.Authorizer;
+        PlannedProxy free = _mesh.Make("web-21000");
+        PlannedProxy limited = ProxyPlanner.Make(_mesh.Root.VisibleTo(rights), new PlanRequest("node-web-21000", "web-21000", "dc1", true));
+        _mesh.RegisterSidecar("pay", 21002);
+
+        Assert.Equal(2, Assert.Single(free.At(_mesh.Root).SetsChangedSince(free)!).Set.Count);
+        Assert.Empty(limited.At(_mesh.Root.VisibleTo(rights)).SetsChangedSince(limited)!);
+    }
+
+    [Fact]
+    public void A_plan_does_not_take_the_endpoints_that_another_has_found_in_a_later_state()
+    {
+        PlannedProxy before = _mesh.Make("web-21000");
+        _mesh.RegisterSidecar("pay", 21002);
+        StateRoot earlier = _mesh.Root;
+        _mesh.RegisterSidecar("pay", 21003);
+
+        Assert.Equal(3, Assert.Single(before.At(_mesh.Root).SetsChangedSince(before)!).Set.Count);
+        Assert.Equal(2, Assert.Single(before.At(earlier).SetsChangedSince(before)!).Set.Count);
     }
 
     public static TheoryData<string> Changes() => ["health", "chain", "intention", "registration"];

@@ -29,7 +29,7 @@ internal abstract class PlanRead
 /// <summary>A question with the answer that a plan was made from.</summary>
 internal readonly record struct PlanAnswer(PlanRead Read, object? Answer)
 {
-    public static bool Hold(PlanAnswer[] answers, StateRoot root, bool hasSameEntries)
+    public static bool Hold(ReadOnlySpan<PlanAnswer> answers, StateRoot root, bool hasSameEntries)
     {
         foreach ((PlanRead read, object? answer) in answers)
         {
@@ -111,6 +111,9 @@ internal sealed class RegistrationRead(string node, string id, Authorizer rights
 /// <param name="fact">Makes the answer from the instances, if only that much of them counts. Optional.</param>
 internal sealed class InstancesRead(string service, bool inMesh, string peer = "", Func<ServiceView, object?>? fact = null) : PlanRead
 {
+    // Each change of one upstream asks again for all upstreams of all its callers.
+    private readonly byte[] _key = CatalogKey.Of(service);
+
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) =>
         topics.Add((inMesh ? Upstream(service) : WatchTopic.Service(service)).OfPeer(peer));
 
@@ -119,7 +122,8 @@ internal sealed class InstancesRead(string service, bool inMesh, string peer = "
 
     public override long IndexOf(StateRoot root) => ViewOf(root).Index;
 
-    private ServiceView ViewOf(StateRoot root) => inMesh ? root.OfPeer(peer).Catalog.EndpointsOf(service) : root.OfPeer(peer).Catalog.Service(service);
+    private ServiceView ViewOf(StateRoot root) =>
+        inMesh ? root.OfPeer(peer).Catalog.EndpointsOf(_key) : root.OfPeer(peer).Catalog.Service(service);
 }
 
 /// <summary>What is computed from config entries. A deleted entry leaves no index, so all have that of the table.</summary>

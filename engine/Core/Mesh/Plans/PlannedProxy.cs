@@ -10,11 +10,14 @@ namespace Praetor.Core.Mesh.Plans;
 public sealed class PlannedProxy
 {
     private readonly PlanRequest _request;
+
+    // The answers about config entries come last, so that a changed instance does not have to look at them.
     private readonly PlanAnswer[] _answers;
+    private readonly int _firstAboutEntries;
 
     // Clusters with the same source have the same part.
     private readonly int[] _partOfCluster;
-    private Part[] _parts;
+    private PlanPart[] _parts;
     private volatile object _entries;
     private string? _layoutHash;
     private string? _contentHash;
@@ -23,8 +26,16 @@ public sealed class PlannedProxy
     internal PlannedProxy(StateRoot root, PlanRequest request, ProxyPlan? plan, PlanAnswer[] answers)
     {
         (_request, _answers, _entries, Service) = (request, answers, root.ConfigEntries.Version, plan?.Service);
+        for (int i = 0; i < answers.Length; i++)
+        {
+            if (answers[i].Read is EntriesRead)
+                continue;
+            (answers[_firstAboutEntries], answers[i]) = (answers[i], answers[_firstAboutEntries]);
+            _firstAboutEntries++;
+        }
+
         IReadOnlyList<PlanCluster> clusters = plan?.Clusters ?? [];
-        var parts = new List<Part>(clusters.Count);
+        var parts = new List<PlanPart>(clusters.Count);
         var bySource = new Dictionary<EndpointSource, int>();
         _partOfCluster = new int[clusters.Count];
         for (int i = 0; i < clusters.Count; i++)
@@ -33,7 +44,7 @@ public sealed class PlannedProxy
             if (source is not null && bySource.TryGetValue(source, out _partOfCluster[i]))
                 continue;
             _partOfCluster[i] = parts.Count;
-            parts.Add(source is null ? new Part(null, [], EndpointSet.Of(clusters[i].Endpoints)) : Part.Of(source, root));
+            parts.Add(source is null ? new PlanPart(EndpointSet.Of(clusters[i].Endpoints)) : PlanPart.Of(source, root));
             if (source is not null)
                 bySource.Add(source, _partOfCluster[i]);
         }
@@ -98,7 +109,7 @@ public sealed class PlannedProxy
     public long IndexOf(StateRoot root)
     {
         long index = PlanAnswer.IndexOf(_answers, root);
-        foreach (Part part in _parts)
+        foreach (PlanPart part in _parts)
             index = Math.Max(index, PlanAnswer.IndexOf(part.Answers, root));
         return index;
     }
@@ -108,12 +119,13 @@ public sealed class PlannedProxy
     {
         // Most changes are those of instances.
         bool hasSameEntries = ReferenceEquals(root.ConfigEntries.Version, _entries);
-        if (!PlanAnswer.Hold(_answers, root, hasSameEntries))
+        if (!PlanAnswer.Hold(hasSameEntries ? _answers.AsSpan(0, _firstAboutEntries) : _answers, root, hasSameEntries))
             return ProxyPlanner.Make(root, _request);
         PlannedProxy next = this;
         for (int i = 0; i < _parts.Length; i++)
         {
-            if (PlanAnswer.Hold(_parts[i].Answers, root, hasSameEntries))
+            PlanPart part = _parts[i].At(root, hasSameEntries);
+            if (part == _parts[i])
                 continue;
             if (next == this)
             {
@@ -121,8 +133,8 @@ public sealed class PlannedProxy
                 (next._parts, next._plan, next._contentHash) = ([.. _parts], null, null);
             }
 
-            next._parts[i] = Part.Of(_parts[i].Source!, root);
-            if (!PlanAnswer.TopicsOf(next._parts[i].Answers).SetEquals(PlanAnswer.TopicsOf(_parts[i].Answers)))
+            next._parts[i] = part;
+            if (!part.HasTopicsOf(_parts[i]))
                 next.TopicsVersion = new object();
         }
 
@@ -130,22 +142,27 @@ public sealed class PlannedProxy
         return next;
     }
 
+    /// <summary>Returns the clusters with other endpoints than in an earlier plan. Null if the layout was made anew since.</summary>
+    public IReadOnlyList<(string Cluster, EndpointSet Set)>? SetsChangedSince(PlannedProxy before)
+    {
+        if (_answers != before._answers)
+            return null;
+        List<(string, EndpointSet)> changed = [];
+        for (int i = 0; i < ClusterNames.Length; i++)
+        {
+            EndpointSet set = SetAt(i), old = before.SetAt(i);
+            if (set != old && set.Hash != old.Hash)
+                changed.Add((ClusterNames[i], set));
+        }
+
+        return changed;
+    }
+
     internal EndpointSet SetAt(int cluster) => _parts[_partOfCluster[cluster]].Set;
 
     /// <summary>Returns the endpoints of a cluster; null if there is none of this name.</summary>
-    internal EndpointSet? SetOf(string cluster, int likelyAt) =>
+    public EndpointSet? SetOf(string cluster, int likelyAt) =>
         likelyAt < ClusterNames.Length && ClusterNames[likelyAt] == cluster ? SetAt(likelyAt)
         : Array.BinarySearch(ClusterNames, cluster, StringComparer.Ordinal) is >= 0 and int at ? SetAt(at)
         : null;
-
-    /// <summary>An endpoint set with what it was made from. One without a source follows from the layout's answers.</summary>
-    private sealed record Part(EndpointSource? Source, PlanAnswer[] Answers, EndpointSet Set)
-    {
-        public static Part Of(EndpointSource source, StateRoot root)
-        {
-            var reads = new PlanReads(root);
-            EndpointSet set = source.Find(reads);
-            return new Part(source, reads.Answers, set);
-        }
-    }
 }

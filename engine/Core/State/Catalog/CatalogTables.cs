@@ -204,7 +204,10 @@ public sealed class CatalogTables
     /// Returns the mesh endpoints of a service: its proxies and native instances. Without any, the view is empty. Its index is then that of
     /// the last time any service lost its last endpoint.
     /// </summary>
-    public ServiceView EndpointsOf(string service) => Endpoints.TryGetView(CatalogKey.Of(service), Complete, out ServiceView? view)
+    public ServiceView EndpointsOf(string service) => EndpointsOf(CatalogKey.Of(service));
+
+    /// <summary>The same by the lower-case UTF-8 name.</summary>
+    internal ServiceView EndpointsOf(ReadOnlySpan<byte> lowerName) => Endpoints.TryGetView(lowerName, Complete, out ServiceView? view)
         ? _viewer?.Of(view) ?? view
         : new ServiceView(Indexes.EndpointsVanished, Indexes.EndpointsVanished, []);
 

@@ -11,6 +11,7 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
 
     private readonly PlanEndpoint[] _endpoints;
     private volatile Tuple<string, byte[]>? _edits;
+    private volatile Func<PlanEndpoint, bool>? _failedByAll;
 
     private EndpointSet(PlanEndpoint[] endpoints) => _endpoints = endpoints;
 
@@ -20,11 +21,25 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
     /// <inheritdoc/>
     public int Count => _endpoints.Length;
 
+    /// <summary>The part that last found this set, for other plans to share. Optional.</summary>
+    internal PlanPart? Part { get; set; }
+
     /// <inheritdoc/>
     public PlanEndpoint this[int index] => _endpoints[index];
 
     /// <summary>Returns the set of some endpoints.</summary>
     public static EndpointSet Of(IEnumerable<PlanEndpoint> endpoints) => endpoints.ToArray() is { Length: > 0 } all ? new(all) : Empty;
+
+    /// <summary>True if an endpoint passes a pure test. All callers of a service ask the same, so the last no is remembered.</summary>
+    public bool Has(Func<PlanEndpoint, bool> test)
+    {
+        if (ReferenceEquals(_failedByAll, test))
+            return false;
+        if (_endpoints.Any(test))
+            return true;
+        _failedByAll = test;
+        return false;
+    }
 
     /// <summary>Returns the endpoints of several sets. If only one has any, it stays shared.</summary>
     internal static EndpointSet Join(IEnumerable<EndpointSet> sets)
