@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Praetor.Api.Proxy.Observing;
 using Praetor.Core.State.Catalog;
 using static Praetor.Api.Grpc.Xds.Messages;
 
@@ -8,13 +9,6 @@ namespace Praetor.Api.Grpc.Xds;
 /// <summary>Translates the settings of access logs (dataplane 5.7).</summary>
 internal static class AccessLoggers
 {
-    /// <summary>The keys of the default format. An operator follows where it is not the key in capitals.</summary>
-    private const string DefaultFormat = "start_time route_name method=REQ(:METHOD) path=REQ(X-ENVOY-ORIGINAL-PATH?:PATH) protocol "
-        + "response_code response_flags response_code_details connection_termination_details bytes_received bytes_sent duration "
-        + "upstream_service_time=RESP(X-ENVOY-UPSTREAM-SERVICE-TIME) x_forwarded_for=REQ(X-FORWARDED-FOR) user_agent=REQ(USER-AGENT) "
-        + "request_id=REQ(X-REQUEST-ID) authority=REQ(:AUTHORITY) upstream_host upstream_cluster upstream_local_address "
-        + "downstream_local_address downstream_remote_address requested_server_name upstream_transport_failure_reason";
-
     /// <summary>For each request or connection that a filter handles.</summary>
     public static JsonArray? OfFilter(Translation work) => Repeated(Logger(work, "Consul Listener Filter Log"));
 
@@ -41,15 +35,7 @@ internal static class AccessLoggers
     {
         if (logs.TextFormat.Length > 0)
             return Message(("textFormatSource", Message(("inlineString", logs.TextFormat.TrimEnd('\n') + "\n"))));
-        return IfFilled(Message(("jsonFormat", logs.JsonFormat.Length > 0 ? Parse(logs.JsonFormat) : Default())));
-    }
-
-    private static JsonObject Default()
-    {
-        var format = new JsonObject();
-        foreach (string[] key in DefaultFormat.Split(' ').Select(static each => each.Split('=')))
-            format[key[0]] = $"%{key[^1].ToUpperInvariant()}%";
-        return format;
+        return IfFilled(Message(("jsonFormat", Parse(logs.JsonFormat.Length > 0 ? logs.JsonFormat : AccessLog.DefaultFormat))));
     }
 
     private static JsonObject? Parse(string format)

@@ -11,7 +11,8 @@ namespace Praetor.Api.Proxy.Observing;
 /// <summary>Writes one line for each request or TCP session (dataplane 5.7). A slow destination loses lines and holds up no traffic. Thread-safe.</summary>
 internal sealed partial class AccessLog : IDisposable
 {
-    private const string DefaultFormat = """
+    /// <summary>The format without a setting. An Envoy gets it, too.</summary>
+    internal const string DefaultFormat = """
         {"start_time":"%START_TIME%","route_name":"%ROUTE_NAME%","method":"%REQ(:METHOD)%","path":"%REQ(X-ENVOY-ORIGINAL-PATH?:PATH)%","protocol":"%PROTOCOL%",
         "response_code":"%RESPONSE_CODE%","response_flags":"%RESPONSE_FLAGS%","response_code_details":"%RESPONSE_CODE_DETAILS%",
         "connection_termination_details":"%CONNECTION_TERMINATION_DETAILS%","bytes_received":"%BYTES_RECEIVED%","bytes_sent":"%BYTES_SENT%","duration":"%DURATION%",
