@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Praetor.Load.Datacenters;
+using Praetor.Load.Envoys;
 using Praetor.Load.Growth;
 using Praetor.Load.Scenarios;
 
@@ -15,6 +16,8 @@ public static class LoadProgram
         {
             if (arguments is ["datacenters", var binary])
                 return new DatacenterSession(Path.GetFullPath(binary), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
+            if (arguments is ["envoys", var server, .. var sizes])
+                return new EnvoySession(Path.GetFullPath(server), EnvoyOptions.Parse(sizes), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
             var options = LoadOptions.Parse(arguments);
             if (options.IsGrowth)
                 return new GrowthSession(options, Console.Out).Run() ? 0 : 1;
@@ -40,6 +43,7 @@ public static class LoadProgram
         output.WriteLine("       load compare SCENARIO[,SCENARIO...] --target NAME=[etcd:][TOKEN@]ADDRESS[:PORT] --target ... [--rounds N] [--seconds S] [--connections N]");
         output.WriteLine("       load growth [keys,instances,waits] [--address IP] [--pid N] [--pictures DIRECTORY] [--seconds S] [--connections N]");
         output.WriteLine("       load datacenters BINARY");
+        output.WriteLine($"       load envoys BINARY {EnvoyOptions.Synopsis}");
         foreach (var (name, description) in LoadSession.Scenarios)
             output.WriteLine($"  {name,-16}  {description}");
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Praetor.Load.Measuring;
 using Praetor.Load.Relaying;
 
 namespace Praetor.Load.Datacenters;
@@ -14,18 +15,16 @@ public sealed class DatacenterSession(string binary, TextWriter output)
     private const int Services = 1000;
     private const int Instances = 20_000;
 
-    private bool _isMet = true;
+    private readonly GoalTable _table = new(output);
 
     /// <summary>Returns true if all goals are met.</summary>
     public async Task<bool> RunAsync()
     {
-        if (!File.Exists(binary))
-            throw new FileNotFoundException($"{binary} is not there");
         await using var relay = new Relay(TimeSpan.FromMilliseconds(RoundTripMs / 2));
-        output.WriteLine($"| with a round trip of {RoundTripMs} ms | measured | | goal |\n|---|---|---|---|");
+        _table.Begin($"with a round trip of {RoundTripMs} ms");
         await FederateAsync(relay);
         await PeerAsync(relay);
-        return _isMet;
+        return _table.IsMet;
     }
 
     private async Task FederateAsync(Relay relay)
@@ -42,18 +41,18 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         var watch = Stopwatch.StartNew();
         await primary.SendAsync("PUT", $"agent/join/{secondary.Advertised}?wan=1");
         await secondary.UntilAsync("GET", "acl/replication", $"\"ReplicatedTokenIndex\":{index},");
-        Row($"{Tokens:N0} tokens: from the join to the last copy", watch.Elapsed.TotalSeconds, "s", 5);
+        _table.Row($"{Tokens:N0} tokens: from the join to the last copy", watch.Elapsed.TotalSeconds, "s", 5);
         if ((await secondary.SendAsync("GET", "acl/tokens")).Body.AsSpan().Count("\"token ") != Tokens)
             throw new IOException("tokens are missing in the copy");
 
         var value = new string('v', 128);
-        Row("KV PUT in the other datacenter, durable, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("PUT", "kv/far?dc=dc1", value))), "ms", RoundTripMs + 2);
-        Row("KV GET in the other datacenter, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("GET", "kv/far?dc=dc1"))), "ms", RoundTripMs + 2);
-        Row("the same GET sent there directly, through the relay", await MedianAsync(101, _ => TimeAsync(() => primary.SendAsync("GET", $"http://{primary.Advertised}:8500/v1/kv/far"))), "ms");
+        _table.Row("KV PUT in the other datacenter, durable, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("PUT", "kv/far?dc=dc1", value))), "ms", RoundTripMs + 2);
+        _table.Row("KV GET in the other datacenter, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("GET", "kv/far?dc=dc1"))), "ms", RoundTripMs + 2);
+        _table.Row("the same GET sent there directly, through the relay", await MedianAsync(101, _ => TimeAsync(() => primary.SendAsync("GET", $"http://{primary.Advertised}:8500/v1/kv/far"))), "ms");
 
         var idle = await IdleAsync(primary, secondary);
-        Row("nothing changes: both servers together", idle, "% of a core");
-        Row("of that, more than before the join", idle - alone, "% of a core", 1);
+        _table.Row("nothing changes: both servers together", idle, "% of a core");
+        _table.Row("of that, more than before the join", idle - alone, "% of a core", 1);
     }
 
     /// <summary>Percent of a core that servers take without requests, once they have cleaned up after the last ones.</summary>
@@ -78,9 +77,9 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         for (var service = 0; service < Services; service++)
             await west.UntilAsync("GET", Imported(service), $"\"instance-{Instances - Services + service}\"");
         var whole = Sent();
-        Row($"{Services:N0} services with {Instances:N0} instances: from establish until all are read at the peer", watch.Elapsed.TotalSeconds, "s");
-        Row("sent for that, both ways", whole / 1000.0, "KB");
-        Row("a changed instance: from the write to a blocking query at the peer, p50", await MedianAsync(41, i => ChangeAsync(east, west, i)), "ms", RoundTripMs + 100);
+        _table.Row($"{Services:N0} services with {Instances:N0} instances: from establish until all are read at the peer", watch.Elapsed.TotalSeconds, "s");
+        _table.Row("sent for that, both ways", whole / 1000.0, "KB");
+        _table.Row("a changed instance: from the write to a blocking query at the peer, p50", await MedianAsync(41, i => ChangeAsync(east, west, i)), "ms", RoundTripMs + 100);
 
         relay.CutOff("east");
         relay.Reset();
@@ -90,10 +89,10 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         watch.Restart();
         relay.Heal();
         await west.UntilAsync("GET", Imported(0), "during-the-cut");
-        Row("after a cut in which one instance changed: until the peer has it", watch.Elapsed.TotalSeconds, "s");
+        _table.Row("after a cut in which one instance changed: until the peer has it", watch.Elapsed.TotalSeconds, "s");
         // Whatever else the new stream sends must count, too.
         await Task.Delay(TimeSpan.FromSeconds(3));
-        Row("sent for that, both ways; the goal is a digest for each service, and no instances", (Sent() - sent) / 1000.0, "KB", Services * 50 / 1000);
+        _table.Row("sent for that, both ways; the goal is a digest for each service, and no instances", (Sent() - sent) / 1000.0, "KB", Services * 50 / 1000);
     }
 
     private static string Imported(int service) => $"health/service/service-{service}?peer=east";
@@ -123,11 +122,5 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         for (var i = 0; i < count; i++)
             values[i] = await measure(i);
         return values.Order().ElementAt(count / 2);
-    }
-
-    private void Row(string what, double value, string unit, int? goal = null)
-    {
-        _isMet &= !(value > goal);
-        output.WriteLine($"| {what} | {value:N2} {unit} | {(goal is null ? "|" : $"{(value > goal ? "MISSED" : "met")} | {goal} {unit}")} |");
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using Praetor.Load.Relaying;
 
@@ -9,13 +10,16 @@ internal sealed class Site : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
 
-    private readonly DirectoryInfo _data = Directory.CreateDirectory($"/var/tmp/praetor-site-{Guid.NewGuid():N}");
+    private readonly DirectoryInfo _data;
     private readonly Process _process;
     private readonly HttpClient _http;
 
     /// <summary>Starts the server, with more settings in HCL, and does not wait.</summary>
     public Site(string binary, Relay? relay, string name, string settings = "")
     {
+        if (!File.Exists(binary))
+            throw new FileNotFoundException($"{binary} is not there");
+        _data = Directory.CreateDirectory($"/var/tmp/praetor-site-{Guid.NewGuid():N}");
         var prefix = $"127.{Random.Shared.Next(20, 220)}.{Random.Shared.Next(256)}";
         Advertised = $"{prefix}.2";
         Address = IPAddress.Parse($"{prefix}.1");
@@ -38,6 +42,11 @@ internal sealed class Site : IDisposable
 
     /// <summary>The processor time that the server has taken.</summary>
     public TimeSpan ProcessorTime => _process.TotalProcessorTime;
+
+    /// <summary>The server's resident memory that is not mapped from files.</summary>
+    public long OwnMemoryBytes => 1024 * long.Parse(
+        File.ReadLines($"/proc/{_process.Id}/status").First(static line => line.StartsWith("RssAnon:", StringComparison.Ordinal))[8..^2],
+        CultureInfo.InvariantCulture);
 
     /// <summary>Sends a request to a path below /v1/, and returns body and index of the answer.</summary>
     /// <exception cref="IOException">The status is not 200.</exception>
