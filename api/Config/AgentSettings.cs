@@ -64,6 +64,10 @@ public sealed class MeshSettings(ConfigReader keys)
     public IReadOnlyList<ConfigEntry> Entries { get; } = BootstrapEntries.Of(keys);
     /// <summary>Settings of the certificate authority, as clients of the HTTP API know them. Secret.</summary>
     public byte[] CaSettings { get; } = AuthoritySettings.FromFile(keys.Root.FindPath("connect.ca_config") is { } given ? ConfigBlockValues.ToJson(given) as SortedList<string, object?> : null);
+    /// <summary>Most updates that all streams of xDS send in a second.</summary>
+    public double XdsMaxPerSecond { get; } = keys.Number("xds.update_max_per_second", 250);
+    /// <summary>True if servers share the streams of xDS evenly.</summary>
+    public bool BalancesXds { get; } = keys.Flag("performance.enable_xds_load_balancing", true);
     public bool PeeringEnabled { get; } = keys.Flag("peering.enabled", true);
     /// <summary>Imported instances turn critical this long after the last contact with their peer; zero for never.</summary>
     public TimeSpan PeerCriticalAfter { get; } = keys.Duration("peering.critical_after");

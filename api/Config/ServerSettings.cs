@@ -45,6 +45,10 @@ public sealed class LimitSettings(ConfigReader keys)
     private const int DefaultBodyLimitBytes = 524_288;
 
     public int HttpMaxConnsPerClient { get; } = keys.Integer("limits.http_max_conns_per_client", 200);
+
+    /// <summary>All proxies of a host come from one address, each with a connection of its own.</summary>
+    public int GrpcMaxConnsPerClient { get; } = keys.Integer("limits.grpc_max_conns_per_client", 2000);
+
     public TimeSpan HttpsHandshakeTimeout { get; } = keys.Duration("limits.https_handshake_timeout", TimeSpan.FromSeconds(5));
     public TimeSpan RpcHandshakeTimeout { get; } = keys.Duration("limits.rpc_handshake_timeout", TimeSpan.FromSeconds(5));
     public TimeSpan RpcClientTimeout { get; } = keys.Duration("limits.rpc_client_timeout", TimeSpan.FromSeconds(60));

@@ -3,6 +3,7 @@ using Praetor.Api.Dns;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Hosting.GrpcPorts;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http;
@@ -83,6 +84,7 @@ public sealed class AgentHost : IAsyncDisposable
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
             http = HttpApi.Start(context, certificates, datacenter, agent, events);
             proxies?.Start(services.Agent, datacenter.AskAsync);
+            GrpcApi.Start(new GrpcParts(context, datacenter, agent, http.Services, proxies));
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 
             await context.Keep(watches).StartAsync().ConfigureAwait(false);

@@ -27,11 +27,17 @@ internal sealed class HttpApi
     private readonly AgentContext _context;
     private readonly HttpServer _server;
 
-    private HttpApi(AgentContext context, HttpServer server, HttpBudgets budgets) =>
-        (_context, _server, Budgets) = (context, server, budgets);
+    private HttpApi(AgentContext context, HttpServer server, ApiServices services, RouteTable routes) =>
+        (_context, _server, Services, Routes) = (context, server, services, routes);
+
+    /// <summary>What the endpoints use.</summary>
+    public ApiServices Services { get; }
+
+    /// <summary>All routes.</summary>
+    public RouteTable Routes { get; }
 
     /// <summary>The limits of the process.</summary>
-    public HttpBudgets Budgets { get; }
+    public HttpBudgets Budgets => Services.Budgets;
 
     /// <summary>Maps all routes, binds the addresses and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
@@ -67,7 +73,7 @@ internal sealed class HttpApi
         foreach (ListenAddress listener in config.Addresses.Https)
             HostLog.StartingServer(context.Log, listener.ToString(), listener.Network, "https");
         context.OnReload(changed => server.Connections.MaxPerAddress = changed.Limits.HttpMaxConnsPerClient);
-        return new HttpApi(context, server, services.Budgets);
+        return new HttpApi(context, server, services, routes);
     }
 
     /// <summary>Returns the HTTP settings of a configuration.</summary>
@@ -164,5 +170,7 @@ internal sealed class HttpApi
 
     private static MetricsProxyOptions MetricsProxyOf(MetricsProxySettings proxy) => new(proxy.BaseUrl, proxy.AddHeaders, proxy.PathAllowlist);
 
-    private static EndPoint EndPointOf(ListenAddress address) => address.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : address.EndPoint!;
+    /// <summary>Returns the end point of a configured address.</summary>
+    public static EndPoint EndPointOf(ListenAddress address) =>
+        address.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : address.EndPoint!;
 }

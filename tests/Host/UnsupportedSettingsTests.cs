@@ -8,20 +8,22 @@ namespace Praetor.Tests.Host;
 /// <summary>What an agent says about settings whose feature this version lacks.</summary>
 public sealed class UnsupportedSettingsTests
 {
+    private const string Circonus = "telemetry.circonus_* is set: this version does not send metrics to Circonus";
+
     [Theory]
-    [InlineData("""{"xds": {"update_max_per_second": 10}}""", "xds: this version of Praetor has no configuration of Envoy; the setting has no effect")]
-    [InlineData("""{"ports": {"grpc": 8502}}""", "ports.grpc: this version of Praetor has no gRPC API and no xDS for Envoy (its proxy is built in: connect.proxy); the setting has no effect")]
+    [InlineData("""{"telemetry": {"circonus_api_token": "t"}}""", Circonus)]
     public void A_setting_without_effect_causes_a_warning(string config, string warning) => Assert.Equal([warning], UnsupportedSettings.Warnings(ConfigHarness.Good(config)));
 
     [Theory]
     [InlineData("{}")]
+    [InlineData("""{"ports": {"grpc": 8502}, "xds": {"update_max_per_second": 10}}""")]
     [InlineData("""{"server": true, "connect": {"enabled": true}, "ports": {"grpc": -1}, "peering": {"enabled": false}}""")]
     [InlineData("""{"ui_config": {"dir": "/srv/ui"}}""")]
     [InlineData("""{"ui_config": {"enabled": true}}""")]
     public void Disabled_and_supported_settings_cause_no_warning(string config) => Assert.Empty(UnsupportedSettings.Warnings(ConfigHarness.Good(config)));
 
     [Theory]
-    [InlineData("""{"data_dir": "d", "bind_addr": "127.0.0.1", "ports": {"grpc": 8502}}""", 0, "ports.grpc: this version of Praetor has no gRPC API and no xDS for Envoy (its proxy is built in: connect.proxy); the setting has no effect\n")]
+    [InlineData("""{"data_dir": "d", "bind_addr": "127.0.0.1", "telemetry": {"circonus_api_token": "t"}}""", 0, Circonus + "\n")]
     [InlineData("""{"data_dir": "d", "bind_addr": "127.0.0.1", "acl": {"default_policy": "x"}}""", 1,
         "Config validation failed: Failed to start Consul server: Unsupported default ACL policy: x\n")]
     [InlineData("""{"data_dir": "d", "bind_addr": "127.0.0.1", "default_intention_policy": "x"}""", 1,

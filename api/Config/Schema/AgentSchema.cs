@@ -70,6 +70,7 @@ internal static partial class AgentSchema
         .. Block("autopilot", Bools("cleanup_dead_servers", "disable_upgrade_migration"), Ints("max_trailing_logs"), Uints("min_quorum"),
             Strings("last_contact_threshold", "server_stabilization_time", "redundancy_zone_tag", "upgrade_version_tag")),
         .. Block("limits", Ints("http_max_conns_per_client", "rpc_max_burst", "rpc_max_conns_per_client"), Floats("rpc_rate"),
+            Ints("grpc_max_conns_per_client"),
             Uints("kv_max_value_size", "txn_max_req_len", "txn_max_ops"), Strings("https_handshake_timeout", "rpc_handshake_timeout", "rpc_client_timeout"),
             Bools("fairness"), Block("request_limits", Strings("mode"), Floats("read_rate", "write_rate")),
             Block("state", Uints(["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)]))),

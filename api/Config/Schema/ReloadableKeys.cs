@@ -8,6 +8,7 @@ internal static class ReloadableKeys
     [
         "log_level", "services", "checks", "node_meta", "acl.tokens", "tls", "watches", "limits.http_max_conns_per_client", "limits.rpc_rate", "limits.rpc_max_burst", "limits.rpc_client_timeout",
         "limits.rpc_max_conns_per_client", "limits.request_limits", "limits.fairness", "dns_config", "recursors", "config_entries.bootstrap", "raft_snapshot_threshold", "raft_snapshot_interval", "raft_trailing_logs",
+        "limits.grpc_max_conns_per_client",
         "performance.raft_multiplier", "cache", "telemetry.prefix_filter", "discard_check_output", "enable_debug", "xds.update_max_per_second", "ui_config", "kv_replication",
         "limits.state",
     ];

@@ -1,14 +1,17 @@
 using System.IO.Pipelines;
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Praetor.Api.Http.Pipeline;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Connections;
 
 /// <summary>A connection of HTTP/2, which Kestrel speaks. Thread-safe.</summary>
-internal sealed class Http2Connection(AcceptedSocket socket, ApiApplication application, KestrelHost kestrel)
+/// <param name="socket">The connection.</param>
+/// <param name="answer">Answers one request of a client.</param>
+/// <param name="kestrel">Speaks the protocol.</param>
+internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollection, IPEndPoint?, Task> answer, KestrelHost kestrel)
     : IClientConnection, IHttp2Connection
 {
     /// <summary>
@@ -28,6 +31,9 @@ internal sealed class Http2Connection(AcceptedSocket socket, ApiApplication appl
     private readonly Pipe _input = new(new PipeOptions(useSynchronizationContext: false));
     private volatile Action? _requestClose;
     private int _running;
+
+    /// <summary>With a clock, requests are carried out although the client has closed its side. Without one they end at once.</summary>
+    public TimeProvider? OutlivesInput { get; init; }
 
     public PipeReader Input => _input.Reader;
 
@@ -66,16 +72,12 @@ internal sealed class Http2Connection(AcceptedSocket socket, ApiApplication appl
     public async Task AnswerAsync(IFeatureCollection stream)
     {
         Interlocked.Increment(ref _running);
-        var request = new ApiRequest(application.Services);
-        request.Begin(new Http2Exchange(stream, socket.Client));
         try
         {
-            await application.ServeAsync(request).ConfigureAwait(false);
-            request.StartUnlessStarted();
+            await answer(stream, socket.Client).ConfigureAwait(false);
         }
         finally
         {
-            request.End();
             Interlocked.Decrement(ref _running);
         }
     }
@@ -92,10 +94,10 @@ internal sealed class Http2Connection(AcceptedSocket socket, ApiApplication appl
             isRead = !(await _input.Writer.FlushAsync().ConfigureAwait(false)).IsCompleted;
         }
 
-        if (isRead)
+        if (isRead && OutlivesInput is { } time)
         {
             do
-                await Task.Delay(s_interval, application.Services.Time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_interval, time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             while (Volatile.Read(ref _running) > 0 && !Gone.IsCancellationRequested);
         }
 

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Connections;
@@ -43,6 +44,22 @@ internal sealed class Http2Exchange : IExchange
     public CancellationToken ClientGone => _life.RequestAborted;
 
     public bool HasStarted { get; private set; }
+
+    /// <summary>Takes this request through the pipeline.</summary>
+    public async Task AnswerAsync(ApiApplication application)
+    {
+        var request = new ApiRequest(application.Services);
+        request.Begin(this);
+        try
+        {
+            await application.ServeAsync(request).ConfigureAwait(false);
+            request.StartUnlessStarted();
+        }
+        finally
+        {
+            request.End();
+        }
+    }
 
     public PipeWriter Start(AnswerHead head)
     {

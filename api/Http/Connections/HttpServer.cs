@@ -9,9 +9,6 @@ namespace Praetor.Api.Http.Connections;
 /// <summary>The listeners of the HTTP API. Complete the route table before the start, and start it once. Otherwise thread-safe.</summary>
 public sealed class HttpServer : IAsyncDisposable
 {
-    /// <summary>How long a stop waits for the handlers of connections that it has aborted.</summary>
-    private static readonly TimeSpan s_abortLimit = TimeSpan.FromSeconds(1);
-
     private readonly ApiServices _services;
     private readonly ApiApplication _application;
     private readonly ExchangePools _exchanges;
@@ -69,14 +66,10 @@ public sealed class HttpServer : IAsyncDisposable
     }
 
     /// <summary>Stops listening and waits for running requests. Resets their connections when the token is cancelled.</summary>
-    public async Task StopAsync(CancellationToken cancellation = default)
+    public Task StopAsync(CancellationToken cancellation = default)
     {
         CloseListeners();
-        Task drained = _open.DrainAsync();
-        await drained.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _open.Abort();
-        await drained.WaitAsync(s_abortLimit, TimeProvider.System, CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _open.EndAsync(cancellation);
     }
 
     /// <summary>Stops at once.</summary>
@@ -104,7 +97,10 @@ public sealed class HttpServer : IAsyncDisposable
             if (socket is null)
                 return;
             IClientConnection connection = socket is TlsSocket { IsHttp2: true }
-                ? new Http2Connection(socket, _application, _kestrel)
+                ? new Http2Connection(socket, (stream, client) => new Http2Exchange(stream, client).AnswerAsync(_application), _kestrel)
+                {
+                    OutlivesInput = _services.Time,
+                }
                 : new Http1Connection(socket, _application, _exchanges);
             if (_open.TrySet(plain, connection))
                 await connection.RunAsync().ConfigureAwait(false);

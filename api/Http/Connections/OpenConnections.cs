@@ -15,6 +15,9 @@ internal interface IClientConnection
 /// <summary>The connections of a server, for its stop. Thread-safe.</summary>
 internal sealed class OpenConnections
 {
+    /// <summary>How long a stop waits for the handlers of connections that it has aborted.</summary>
+    private static readonly TimeSpan s_abortLimit = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<AcceptedSocket, IClientConnection?> _open = [];
     private readonly TaskCompletionSource _emptied = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,8 +44,8 @@ internal sealed class OpenConnections
         }
     }
 
-    /// <summary>Lets running requests finish, and completes when all connections have ended.</summary>
-    public Task DrainAsync()
+    /// <summary>Lets running requests finish until the token is cancelled, and then resets their connections.</summary>
+    public async Task EndAsync(CancellationToken patience)
     {
         foreach ((AcceptedSocket socket, IClientConnection? connection) in Close())
         {
@@ -51,14 +54,11 @@ internal sealed class OpenConnections
             connection?.Drain();
         }
 
-        return _emptied.Task;
-    }
-
-    /// <summary>Resets all connections.</summary>
-    public void Abort()
-    {
+        await _emptied.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach ((AcceptedSocket socket, _) in Close())
             socket.Abort();
+        await _emptied.Task.WaitAsync(s_abortLimit, TimeProvider.System, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private KeyValuePair<AcceptedSocket, IClientConnection?>[] Close()

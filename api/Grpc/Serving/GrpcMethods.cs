@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Net;
+using Grpc.Core;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Praetor.Api.Grpc.Serving;
+
+/// <summary>
+/// Takes calls to the library's handlers. Paths are fixed, so a dictionary replaces the routing of ASP.NET. The library logs nothing: what
+/// matters is logged by <see cref="GuardedMethods"/>. Thread-safe.
+/// </summary>
+internal sealed class GrpcMethods : IEndpointRouteBuilder
+{
+    private const string ContentType = "application/grpc";
+
+    private readonly Dictionary<string, RequestDelegate> _byPath = new(StringComparer.Ordinal);
+    private readonly ArrivingMessages _arriving;
+
+    /// <summary>Creates the services, and maps their methods.</summary>
+    public GrpcMethods(IEnumerable<Func<ServerServiceDefinition>> services, GrpcOptions options, GrpcLog log)
+    {
+        _arriving = new ArrivingMessages(options.MaxArrivingBytes);
+        var parts = new ServiceCollection();
+        parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
+        parts.AddGrpc(library =>
+        {
+            library.MaxReceiveMessageSize = options.MaxMessageBytes;
+            library.IgnoreUnknownServices = true;
+            library.SuppressCreatingService = true;
+            // A short compressed message could unfold beyond the bound on arriving ones.
+            library.CompressionProviders.Clear();
+        });
+        ServiceProvider = parts.BuildServiceProvider();
+        var guarded = new GuardedMethods(log);
+        foreach (Func<ServerServiceDefinition> create in services)
+            create().BindService(guarded);
+        this.MapGrpcService(guarded.Build());
+        foreach (RouteEndpoint method in DataSources.SelectMany(static source => source.Endpoints).Cast<RouteEndpoint>())
+            _byPath.Add(method.RoutePattern.RawText!, method.RequestDelegate!);
+    }
+
+    public IServiceProvider ServiceProvider { get; }
+
+    public ICollection<EndpointDataSource> DataSources { get; } = [];
+
+    /// <summary>True if a request is a call of gRPC.</summary>
+    public static bool IsCall(IHttpRequestFeature request) =>
+        request.Method == "POST" && request.Headers.ContentType.ToString().StartsWith(ContentType, StringComparison.OrdinalIgnoreCase);
+
+    public IApplicationBuilder CreateApplicationBuilder() => throw new NotSupportedException("there is no middleware");
+
+    /// <summary>Answers a call.</summary>
+    public async Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client)
+    {
+        var context = new DefaultHttpContext(stream) { RequestServices = ServiceProvider };
+        if (!_byPath.TryGetValue(context.Request.Path.Value ?? "", out RequestDelegate? method))
+        {
+            context.Response.ContentType = ContentType;
+            context.Response.Headers.GrpcStatus = ((int)StatusCode.Unimplemented).ToString(CultureInfo.InvariantCulture);
+            context.Response.Headers.GrpcMessage = $"unknown service or method {context.Request.Path.ToUriComponent()}";
+            return;
+        }
+
+        (context.Connection.RemoteIpAddress, context.Connection.RemotePort) = (client?.Address, client?.Port ?? 0);
+        ArrivingMessages.Body body = _arriving.Count(context.Request.BodyReader);
+        stream.Set<IRequestBodyPipeFeature>(body);
+        try
+        {
+            await method(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            body.End();
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Praetor.Api.Http.Connections;
+using Praetor.Transport.Sockets;
+
+namespace Praetor.Api.Grpc.Serving;
+
+/// <summary>Settings and limits of the gRPC ports (dataplane 1).</summary>
+internal sealed record GrpcOptions
+{
+    private const int MaxStreams = 2048;
+    private const int MaxHeaderBytes = 32 * 1024;
+
+    /// <summary>Longest message that is received.</summary>
+    public int MaxMessageBytes { get; init; } = 50 << 20;
+
+    /// <summary>Most bytes that all long messages may hold while they arrive.</summary>
+    public int MaxArrivingBytes { get; init; } = 128 << 20;
+
+    /// <summary>A connection without traffic is pinged after this time.</summary>
+    public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>It is closed if the answer takes longer than this.</summary>
+    public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>Time for TLS and the first bytes of HTTP/2.</summary>
+    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>False for the sockets of the runtime also where there are event loops.</summary>
+    public bool UseEventLoops { get; init; } = true;
+
+    /// <summary>Owner and mode of Unix sockets.</summary>
+    public UnixSocketFile UnixSockets { get; init; } = UnixSocketFile.Unchanged;
+
+    /// <summary>Sets Kestrel's limits.</summary>
+    public void Limit(KestrelServerLimits limits)
+    {
+        Http2Connection.Limit(limits, MaxHeaderBytes);
+        limits.Http2.MaxStreamsPerConnection = MaxStreams;
+        limits.Http2.KeepAlivePingDelay = KeepAliveInterval;
+        limits.Http2.KeepAlivePingTimeout = KeepAliveTimeout;
+    }
+}

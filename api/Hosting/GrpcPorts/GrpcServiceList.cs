@@ -1,0 +1,18 @@
+using Praetor.Api.Grpc.Serving;
+
+namespace Praetor.Api.Hosting.GrpcPorts;
+
+/// <summary>The services on the gRPC ports (dataplane 1).</summary>
+internal static class GrpcServiceList
+{
+    /// <summary>Adds them, one in each line.</summary>
+    public static void Add(GrpcServer server, GrpcParts parts)
+    {
+        // Services of all agents.
+
+        if (!parts.Context.Config.Server)
+            return;
+
+        // Services of servers.
+    }
+}

@@ -1,0 +1,244 @@
+using System.Net.Sockets;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Praetor.Api.Grpc.Serving;
+using Praetor.Core.Acl;
+using Praetor.Tests.Support;
+using static Praetor.Tests.Grpc.Serving.EchoService;
+
+namespace Praetor.Tests.Grpc.Serving;
+
+/// <summary>Calls and connections on a plain gRPC port (dataplane 1).</summary>
+public sealed class GrpcServerTests
+{
+    private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+    private const string EmptySettings = "\0\0\0\u0004\0\0\0\0\0";
+
+    private readonly EchoService _echo = new();
+    private readonly RecordedLog _log = new();
+
+    [Fact]
+    public async Task A_stream_carries_messages_both_ways_and_ends_with_OK()
+    {
+        await using GrpcRig rig = Start();
+        await using GrpcCall call = await OpenStreamAsync(rig);
+
+        await call.SendAsync(Text("peer"));
+        Assert.StartsWith("ipv4:127.0.0.1:", (await call.NextAsync(StringValue.Parser)).Value, StringComparison.Ordinal);
+        await call.CompleteAsync();
+        Assert.Equal(StatusCode.OK, (await call.EndAsync()).Code);
+    }
+
+    [Theory]
+    [InlineData("rights", "", StatusCode.OK, AclBuiltIn.AnonymousAccessor)]
+    [InlineData("rights", "other", StatusCode.Unauthenticated, "ACL not found")]
+    [InlineData("any valid", "known", StatusCode.OK, "accessor-of-known")]
+    [InlineData("any valid", "", StatusCode.Unauthenticated,
+        "An ACL token must be provided (via the `x-consul-token` metadata field) to call this endpoint")]
+    [InlineData("deny", "", StatusCode.PermissionDenied, "Permission denied")]
+    [InlineData("no leader", "", StatusCode.Unavailable, "No cluster leader")]
+    [InlineData("overload", "", StatusCode.ResourceExhausted, "rate limit exceeded, try again later or against a different server")]
+    public async Task Tokens_and_failures_decide_the_status(string request, string token, StatusCode code, string text)
+    {
+        await using GrpcRig rig = Start();
+
+        GrpcReply reply = await GrpcCall.UnaryAsync(rig.Address, Once, Text(request), token);
+
+        Assert.Equal((code, text), (reply.Code, code == StatusCode.OK ? reply.As(StringValue.Parser).Value : reply.Text));
+        Assert.Empty(_log.Lines);
+    }
+
+    [Theory]
+    [InlineData(Once)]
+    [InlineData(Each)]
+    public async Task A_handler_that_throws_gives_Internal_and_only_the_log_has_the_cause(string method)
+    {
+        await using GrpcRig rig = Start();
+
+        GrpcReply reply = await GrpcCall.UnaryAsync(rig.Address, method, Text("bug"));
+
+        Assert.Equal((StatusCode.Internal, "internal error; the agent's log has the cause"), (reply.Code, reply.Text));
+        Assert.True(_log.Contains($"Failed to serve gRPC: {method} inner detail"));
+        await AssertAnswersAsync(rig);
+    }
+
+    [Theory]
+    [InlineData("/test.Echo/Other")]
+    [InlineData("/grpc.health.v1.Health/Check")]
+    public async Task An_unknown_method_is_Unimplemented(string method)
+    {
+        await using GrpcRig rig = Start();
+
+        GrpcReply reply = await GrpcCall.UnaryAsync(rig.Address, method, Text(""));
+
+        Assert.Equal((StatusCode.Unimplemented, $"unknown service or method {method}"), (reply.Code, reply.Text));
+    }
+
+    [Theory]
+    [InlineData(Once, "00000000020AFF", StatusCode.Internal, "the request cannot be decoded")]
+    [InlineData(Each, "00000000020AFF", StatusCode.Internal, "the request cannot be decoded")]
+    [InlineData(Once, "00000000090A", StatusCode.Internal, "Incomplete message")]
+    [InlineData(Once, "0100000000", StatusCode.Internal, "grpc-encoding")]
+    [InlineData(Once, "0003200001", StatusCode.ResourceExhausted, "exceeds the maximum")]
+    [InlineData(Each, "0003200001", StatusCode.ResourceExhausted, "exceeds the maximum")]
+    public async Task A_bad_message_ends_only_its_call(string method, string bytes, StatusCode code, string text)
+    {
+        await using GrpcRig rig = Start();
+        await using GrpcCall call = GrpcCall.Open(rig.Address, method);
+
+        await call.SendRawAsync(Convert.FromHexString(bytes));
+        await call.CompleteAsync();
+
+        GrpcReply reply = await call.EndAsync();
+        Assert.Equal(code, reply.Code);
+        Assert.Contains(text, reply.Text, StringComparison.Ordinal);
+        await AssertAnswersAsync(rig);
+    }
+
+    [Fact]
+    public async Task Messages_that_arrive_share_a_bound_and_give_it_back()
+    {
+        await using GrpcRig rig = Start(new GrpcOptions { MaxArrivingBytes = 3 << 20 });
+        StringValue fitting = Text(new string('x', 2 << 20));
+
+        GrpcReply refused = await GrpcCall.UnaryAsync(rig.Address, Once, Text(new string('x', 6 << 20)));
+
+        Assert.Equal((StatusCode.ResourceExhausted, "too many long messages are arriving at once, try again later"), (refused.Code, refused.Text));
+        await using GrpcCall call = GrpcCall.Open(rig.Address, Each);
+        for (int i = 0; i < 3; i++)
+        {
+            await call.SendAsync(fitting);
+            Assert.Equal(fitting, await call.NextAsync(StringValue.Parser));
+        }
+    }
+
+    [Theory]
+    [InlineData("GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n", "it does not speak HTTP/2")]
+    [InlineData("PRI * HTTP/2.0\r\n\r\nXX", "it does not speak HTTP/2")]
+    [InlineData("\u0016\u0003\u0001\0\0", "it speaks TLS, which needs ports.grpc_tls")]
+    public async Task A_client_without_HTTP_2_is_told_so_and_starts_no_service(string sent, string logged)
+    {
+        bool isCreated = false;
+        await using GrpcRig rig = GrpcRig.Start(Create, log: _log);
+        using RawConnection client = await ConnectAsync(rig);
+
+        await client.SendAsync(sent);
+
+        Assert.Matches("(?s)^HTTP/1.1 400 .*It speaks only HTTP/2", (await client.ReadRestAsync()).Text);
+        Assert.True(_log.Contains(logged));
+        Assert.False(isCreated);
+        await AssertAnswersAsync(rig);
+
+        ServerServiceDefinition Create()
+        {
+            isCreated = true;
+            return _echo.Bind();
+        }
+    }
+
+    [Fact]
+    public async Task Garbage_after_the_preface_ends_the_connection()
+    {
+        await using GrpcRig rig = Start();
+        using RawConnection client = await ConnectAsync(rig);
+
+        await client.SendAsync(Preface + new string('\u00ff', 100));
+
+        await client.ReadRestAsync();
+        await AssertAnswersAsync(rig);
+    }
+
+    [Fact]
+    public async Task A_client_that_does_not_finish_the_preface_is_dropped()
+    {
+        var time = new ManualTime();
+        await using GrpcRig rig = GrpcRig.Start(_echo.Bind(), time: time);
+        using RawConnection client = await ConnectAsync(rig);
+        await client.SendAsync("PRI");
+
+        while (!time.TimesLeft.Contains(new GrpcOptions().HandshakeTimeout))
+            await Task.Delay(1, TestContext.Current.CancellationToken);
+        time.Advance(new GrpcOptions().HandshakeTimeout);
+
+        Assert.Equal("", (await client.ReadRestAsync()).Text);
+    }
+
+    [Fact]
+    public async Task A_silent_client_is_pinged_and_dropped_without_an_answer()
+    {
+        TimeSpan second = TimeSpan.FromSeconds(1);
+        await using GrpcRig rig = Start(new GrpcOptions { KeepAliveInterval = second, KeepAliveTimeout = second });
+        using RawConnection client = await ConnectAsync(rig);
+
+        await client.SendAsync(Preface + EmptySettings);
+
+        Assert.Contains("\0\0\b\u0006\0\0\0\0\0", (await client.ReadRestAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Connections_beyond_the_limit_of_an_address_are_closed()
+    {
+        await using GrpcRig rig = Start();
+        rig.Server.Connections.MaxPerAddress = 1;
+        await using GrpcCall first = await OpenStreamAsync(rig);
+
+        Assert.Equal(StatusCode.Unavailable, (await GrpcCall.UnaryAsync(rig.Address, Once, Text("a"))).Code);
+        Assert.True(_log.Contains("limits.grpc_max_conns_per_client"));
+    }
+
+    [Fact]
+    public async Task A_stream_ends_when_its_client_closes_the_connection()
+    {
+        await using GrpcRig rig = Start();
+        Socket? socket = null;
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = async (_, cancellation) =>
+            {
+                socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+                await socket.ConnectAsync(rig.EndPoint, cancellation);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        };
+        await using GrpcCall call = await OpenStreamAsync(rig, handler);
+
+        socket!.Shutdown(SocketShutdown.Send);
+
+        await _echo.StreamEnded.Task.WaitAsync(TimeSpan.FromSeconds(25), TestContext.Current.CancellationToken);
+        Assert.Empty(_log.Lines);
+    }
+
+    [Fact]
+    public async Task A_stop_ends_open_streams_while_the_clock_stands_still()
+    {
+        await using GrpcRig rig = GrpcRig.Start(_echo.Bind(), time: new ManualTime(), log: _log);
+        await using GrpcCall call = await OpenStreamAsync(rig);
+
+        await rig.Server.DisposeAsync();
+
+        await _echo.StreamEnded.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+        Assert.Equal(StatusCode.Unavailable, (await call.EndAsync()).Code);
+        Assert.Empty(_log.Lines);
+    }
+
+    private static async Task<GrpcCall> OpenStreamAsync(GrpcRig rig, SocketsHttpHandler? handler = null)
+    {
+        GrpcCall call = GrpcCall.Open(rig.Address, Each, handler: handler);
+        await call.SendAsync(Text("first"));
+        Assert.Equal("first", (await call.NextAsync(StringValue.Parser)).Value);
+        return call;
+    }
+
+    private static async Task AssertAnswersAsync(GrpcRig rig) =>
+        Assert.Equal("alive", (await GrpcCall.UnaryAsync(rig.Address, Once, Text("alive"))).As(StringValue.Parser).Value);
+
+    private static async Task<RawConnection> ConnectAsync(GrpcRig rig)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(rig.EndPoint);
+        return new RawConnection(socket);
+    }
+
+    private GrpcRig Start(GrpcOptions? options = null) => GrpcRig.Start(_echo.Bind(), options, log: _log);
+}
