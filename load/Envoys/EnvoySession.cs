@@ -24,7 +24,7 @@ public sealed class EnvoySession(string binary, EnvoyOptions options, TextWriter
         // The two rates would only stretch the start by a known time.
         using var server = new Site(binary, null, "dc1", $$"""
             acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Site.Token}}" } }
-            ports { grpc = {{EnvoyFleet.GrpcPort}} } limits { http_max_conns_per_client = 100000 }
+            ports { grpc = {{EnvoyFleet.GrpcPort}} } limits { grpc_max_conns_per_client = 0 }
             connect { enabled = true ca_config { csr_max_per_second = 0 } } xds { update_max_per_second = -1 }
             """);
         await server.UntilAsync("GET", "connect/ca/roots", "BEGIN CERTIFICATE");
