@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.State.Catalog;
+using static Praetor.Api.Grpc.Xds.HeaderOptions;
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;
@@ -34,15 +35,27 @@ internal static class AccessLoggers
     private static JsonObject? Format(AccessLogs logs)
     {
         if (logs.TextFormat.Length > 0)
-            return Message(("textFormatSource", Message(("inlineString", logs.TextFormat.TrimEnd('\n') + "\n"))));
+            return Message(("textFormatSource", Message(("inlineString", AsFormat(logs.TextFormat).TrimEnd('\n') + "\n"))));
         return IfFilled(Message(("jsonFormat", Parse(logs.JsonFormat.Length > 0 ? logs.JsonFormat : AccessLog.DefaultFormat))));
+    }
+
+    private static JsonNode? Escaped(JsonNode? format)
+    {
+        if (format is JsonArray items)
+            return new JsonArray([.. items.Select(Escaped)]);
+        if (format is not JsonObject members)
+            return format?.GetValueKind() == JsonValueKind.String ? AsFormat((string)format!) : format?.DeepClone();
+        var escaped = new JsonObject();
+        foreach ((string name, JsonNode? value) in members)
+            escaped[name] = Escaped(value);
+        return escaped;
     }
 
     private static JsonObject? Parse(string format)
     {
         try
         {
-            return JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false }) as JsonObject;
+            return Escaped(JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false })) as JsonObject;
         }
         catch (JsonException)
         {

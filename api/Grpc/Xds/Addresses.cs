@@ -34,5 +34,7 @@ internal static class Addresses
 
     public static bool IsPath(string path) => Encoding.UTF8.GetByteCount(path) is > 0 and <= MaxPathLength;
 
-    public static JsonObject Pipe(string path, int mode = 0) => Message(("pipe", Message(("path", path), ("mode", Positive(mode)))));
+    /// <summary>An abstract socket has no file, and Envoy refuses a mode for it.</summary>
+    public static JsonObject Pipe(string path, int mode = 0) =>
+        Message(("pipe", Message(("path", path), ("mode", path.StartsWith('@') ? null : Positive(mode)))));
 }

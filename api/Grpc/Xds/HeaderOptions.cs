@@ -19,12 +19,15 @@ internal static partial class HeaderOptions
         ("responseHeadersToAdd", Added(work, response)),
         ("responseHeadersToRemove", Strings(response?.Remove?.Where(name => IsAllowed(work, name, "")))));
 
+    /// <summary>Escapes each percent sign that begins no operator. Envoy would refuse the text, as a header and as a log format.</summary>
+    public static string AsFormat(string text) => Percent().Replace(text, static found => found.Length == 1 ? "%%" : found.Value);
+
     private static JsonArray? Added(Translation work, HeaderChanges? changes) =>
         Repeated([.. Options(work, changes?.Add, null), .. Options(work, changes?.Set, "OVERWRITE_IF_EXISTS_OR_ADD")]);
 
     private static IEnumerable<JsonObject> Options(Translation work, IReadOnlyDictionary<string, string>? values, string? action) =>
         from name in (values?.Keys ?? []).Order(StringComparer.Ordinal)
-        let value = Percent().Replace(values![name], static found => found.Length == 1 ? "%%" : found.Value)
+        let value = AsFormat(values![name])
         where IsAllowed(work, name, value)
         select Message(("header", Message(("key", name), ("value", value))), ("appendAction", action));
 
@@ -38,6 +41,6 @@ internal static partial class HeaderOptions
     }
 
     /// <summary>An escaped percent sign, an operator, or a percent sign that is neither.</summary>
-    [GeneratedRegex(@"%%|%[A-Z][A-Z_]{2}[A-Z0-9_]*(?:\([^)]*\))?(?::[0-9]+)?%|%")]
+    [GeneratedRegex(@"%%|%[A-Z][A-Z_]{2}[A-Z0-9_]*(?:\(.*?\))?(?::[0-9]+)?%|%")]
     private static partial Regex Percent();
 }

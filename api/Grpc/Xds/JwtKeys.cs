@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -24,7 +25,7 @@ internal static class JwtKeys
         else if (Decode(local?.Jwks ?? "") is { } keys)
             made["localJwks"] = Message(("inlineString", keys));
         else
-            return "its JWKS has no keys";
+            return "its JWKS has no keys that Envoy can use";
         return null;
     }
 
@@ -34,7 +35,7 @@ internal static class JwtKeys
         {
             byte[] bytes = Convert.FromBase64String(base64);
             using var json = JsonDocument.Parse(bytes);
-            return json.RootElement.Field("keys") is { ValueKind: JsonValueKind.Array } keys && keys.GetArrayLength() > 0
+            return json.RootElement.Field("keys") is { ValueKind: JsonValueKind.Array } keys && keys.Elements().Any(IsUsable)
                 ? Encoding.UTF8.GetString(bytes)
                 : null;
         }
@@ -42,6 +43,21 @@ internal static class JwtKeys
         {
             return null;
         }
+    }
+
+    /// <summary>Envoy skips other keys, and refuses the whole listener if none is left.</summary>
+    private static bool IsUsable(JsonElement key)
+    {
+        bool Has(string name) => key.Text(name) is { Length: > 0 } number && Base64Url.IsValid(number);
+        return (key.Text("kty"), key.Text("alg"), key.Text("crv")) switch
+        {
+            ("RSA", "" or ['R' or 'P', 'S', ..], _) => Has("n") && Has("e"),
+            ("EC", "" or "ES256", "" or "P-256") or ("EC", "" or "ES384", "" or "P-384") or ("EC", "" or "ES512", "" or "P-521") =>
+                Has("x") && Has("y"),
+            ("OKP", "" or "EdDSA", "Ed25519") => Has("x"),
+            ("oct", "" or "HS256" or "HS384" or "HS512", _) => Has("k"),
+            _ => false,
+        };
     }
 
     private static string? AddRemote(string cluster, RemoteJwtKeySet remote, JsonObject made, EnvoyResources resources)

@@ -9,6 +9,9 @@ internal static class Messages
     public const long NanosecondsPerMillisecond = 1_000_000;
     public const long NanosecondsPerSecond = 1_000_000_000;
 
+    /// <summary>Envoy refuses a longer time, and the greatest number is a common way to say "never".</summary>
+    private const long LongestNs = 9_223_372_035 * NanosecondsPerSecond;
+
     public static JsonObject Message(params ReadOnlySpan<(string Name, JsonNode? Value)> fields) => new JsonObject().With(fields);
 
     public static JsonObject With(this JsonObject message, params ReadOnlySpan<(string Name, JsonNode? Value)> fields)
@@ -50,7 +53,7 @@ internal static class Messages
     {
         if (nanoseconds is not > 0)
             return null;
-        (long seconds, long rest) = Math.DivRem(nanoseconds.Value, NanosecondsPerSecond);
+        (long seconds, long rest) = Math.DivRem(Math.Min(nanoseconds.Value, LongestNs), NanosecondsPerSecond);
         return string.Create(CultureInfo.InvariantCulture, $"{seconds}.{rest:D9}").TrimEnd('0').TrimEnd('.') + "s";
     }
 }

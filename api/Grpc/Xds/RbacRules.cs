@@ -78,8 +78,8 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
         return Repeated(found);
     }
 
-    private bool Compiles(IntentionPermission permission) =>
-        work.Compiles(permission.Http?.PathRegex ?? "") && (permission.Http?.Header ?? []).All(header => work.Compiles(header.Regex));
+    private bool Compiles(IntentionPermission permission) => work.Compiles(permission.Http?.PathRegex ?? "")
+        && (permission.Http?.Header ?? []).All(header => work.Compiles(header.Regex) && work.IsHeader(header.Name));
 
     private JsonObject Request(IntentionPermission permission)
     {

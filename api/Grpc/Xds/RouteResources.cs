@@ -65,7 +65,7 @@ internal sealed class RouteResources(Translation work)
         IReadOnlyList<RouteHeaderMatch> headers = match.Header ?? [];
         IReadOnlyList<RouteQueryMatch> parameters = match.QueryParam ?? [];
         string[] regexes = [match.PathRegex, .. headers.Select(static each => each.Regex), .. parameters.Select(static each => each.Regex)];
-        if (!regexes.All(work.Compiles))
+        if (!regexes.All(work.Compiles) || !headers.All(header => work.IsHeader(header.Name)))
             return null;
         JsonObject made = match.PathRegex.Length > 0 ? Message(("safeRegex", Matchers.Expression(match.PathRegex, match.CaseInsensitive)))
             : match.PathExact.Length > 0 ? Message(("path", match.PathExact))
@@ -117,11 +117,11 @@ internal sealed class RouteResources(Translation work)
             ("retriableStatusCodes", codes.Count > 0 ? codes : null)));
     }
 
-    private static JsonObject? Hash(HashPolicy policy) => (policy switch
+    private JsonObject? Hash(HashPolicy policy) => (policy switch
     {
         { SourceIp: true } => Message(("connectionProperties", Message(("sourceIp", true)))),
         { FieldValue: "" } => null,
-        { Field: "header" } => Message(("header", Message(("headerName", policy.FieldValue)))),
+        { Field: "header" } when work.IsHeader(policy.FieldValue) => Message(("header", Message(("headerName", policy.FieldValue)))),
         { Field: "query_parameter" } => Message(("queryParameter", Message(("name", policy.FieldValue)))),
         { Field: "cookie" } => Message(("cookie", Message(
             ("name", policy.FieldValue),

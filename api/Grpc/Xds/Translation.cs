@@ -50,6 +50,15 @@ internal sealed class Translation(ProxySetup setup)
         return compiles;
     }
 
+    /// <summary>True if Envoy takes the name of a header to look for. No request has a header with another name.</summary>
+    public bool IsHeader(string name)
+    {
+        bool isValid = name.Length > 0 && !name.AsSpan().ContainsAny('\0', '\r', '\n');
+        if (!isValid)
+            Report($"{GoQuote.Quote(name)} is no name of a header: its route or hash is left out, its permission denies all");
+        return isValid;
+    }
+
     /// <summary>Adds routes for discovery, and returns their name. It gets a number if other routes have it already.</summary>
     public string AddRoutes(JsonObject routes)
     {

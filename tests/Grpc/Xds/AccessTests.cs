@@ -127,6 +127,8 @@ public sealed class AccessTests
     [InlineData("'Remote':{'URI':'https://keys.example'}", "TrustedCA")]
     [InlineData("'Remote':{'URI':'/keys'}", "its URI")]
     [InlineData("'Local':{'JWKS':'W10='}", "no keys")]
+    [InlineData("'Local':{'JWKS':'eyJrZXlzIjpbe31dfQ=='}", "no keys")]
+    [InlineData("'Local':{'JWKS':'eyJrZXlzIjpbMSx7Imt0eSI6IlJTQSIsIm4iOjUsImUiOiJBUUFCIn1dfQ=='}", "no keys")]
     public void A_provider_without_trustworthy_keys_verifies_no_token(string keys, string problem)
     {
         EnvoyResources made = SidecarScenes.WithToken($"'Issuer':'i','Forwarding':{{'HeaderName':'x-claims'}},'JSONWebKeySet':{{{keys}}}")

@@ -12,7 +12,7 @@ internal static class SidecarScenes
         "'CipherSuites':['TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256','TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256']";
 
     /// <summary>A key set with one key, in Base64.</summary>
-    public const string LocalKeys = "'JSONWebKeySet':{'Local':{'JWKS':'eyJrZXlzIjpbe31dfQ=='}}";
+    public const string LocalKeys = "'JSONWebKeySet':{'Local':{'JWKS':'eyJrZXlzIjpbeyJrdHkiOiJvY3QiLCJrIjoiYTJWNSJ9XX0='}}";
 
     private const string Slow = "'ConnectTimeout':'33s','RequestTimeout':'33s'";
     private const string WebAllowed = "{'Name':'web','Action':'allow'}";

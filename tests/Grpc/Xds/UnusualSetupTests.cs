@@ -104,6 +104,38 @@ public sealed class UnusualSetupTests
             Checked(scene.Speaks("http").Resolver("db", "'RequestTimeout':'1s'").Setup()).Listeners.All("routeConfigName").Texts());
     }
 
+    [Fact]
+    public void An_abstract_socket_gets_no_mode()
+    {
+        var upstream = new ServiceUpstream { DestinationName = "db", LocalBindSocketPath = "@db", LocalBindSocketMode = "600" };
+
+        Assert.Equal("""{"path":"@db"}""", Checked(SidecarScenes.Calling(upstream).Setup()).Listeners.All("pipe").Single().ToJsonString());
+    }
+
+    [Fact]
+    public void The_longest_time_is_cut_to_what_Envoy_takes() => Assert.Equal("9223372035s", (string?)Messages.Duration(long.MaxValue));
+
+    [Theory]
+    [InlineData("100% of %CEL(size(a))%", "", "inlineString", "100%% of %CEL(size(a))%\n")]
+    [InlineData("", """{"a":[{"share":"%DURATION% 5%"}]}""", "share", "%DURATION% 5%%")]
+    public void A_percent_sign_in_a_log_format_is_escaped(string text, string json, string field, string sent)
+    {
+        Scene scene = Scene.Sidecar().Proxy(proxy => proxy with { AccessLogs = new(true, false, "", "", json, text) });
+        IEnumerable<JsonNode> formats = Checked(scene.Setup()).Listeners.All("logFormat");
+
+        Assert.Equal([sent], formats.SelectMany(each => each.All(field)).Texts().Distinct());
+    }
+
+    [Fact]
+    public void A_line_break_in_the_name_of_a_header_does_not_make_Envoy_keep_its_old_intentions()
+    {
+        EnvoyResources made = Checked(Scene.Sidecar().Speaks("http")
+            .Intentions(@"{'Name':'a','Permissions':[{'Action':'allow','HTTP':{'Header':[{'Name':'x\ny','Present':true}]}}]}").Setup());
+
+        Assert.Empty(made.Listeners.All("policies"));
+        Assert.Contains("is no name of a header", Assert.Single(made.Problems), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("localhost", 1, "", "")]
     [InlineData("0.0.0.0", 9999, "", "")]
