@@ -6,6 +6,8 @@ namespace Praetor.Tests.Mesh.Xds;
 /// <summary>What follows from a NACK, and what a stream tells for diagnosis.</summary>
 public sealed class RefusalTests
 {
+    private const string Broken = "Proto constraint validation failed (caused by field: \"specifier\", reason: is required)";
+
     [Fact]
     public void Row_9_a_refused_listener_is_offered_again_with_the_next_change() => Running("""
         change L:m1 => L m1
@@ -127,6 +129,18 @@ public sealed class RefusalTests
     [InlineData("", "no cause was given")]
     [InlineData("invalid: \"-----BEGIN EC PRIVATE KEY-----\\nMHcCAQ", "invalid: \"-----BEGIN EC PRIVATE KEY-----...")]
     public void The_words_of_a_refusal_are_one_line_without_keys(string error, string kept) => Assert.Equal(kept, WordsKeptOf(error));
+
+    [Theory]
+    [InlineData("db: goo.gle/debugonly \nname: \"secret\"\ntls {\n}\n: " + Broken + "\n", "db: [...]: " + Broken)]
+    [InlineData("db: code: \"secret\"\n: " + Broken, "db: code [...]: " + Broken)]
+    [InlineData("db: " + Broken + ": config {\n  value: \"secret\"\n}\n", "db: " + Broken + ": config [...]")]
+    [InlineData("Unable to parse JSON as proto: {\"a\":\"secret\"}", "Unable to parse JSON as proto: [...]")]
+    [InlineData("invalid regex a{2,1}", "invalid regex a{2,1}")]
+    public void A_quoted_resource_is_left_out_and_the_cause_stays(string error, string kept) => Assert.Equal(kept, WordsKeptOf(error));
+
+    [Fact]
+    public void The_cause_after_a_long_quotation_stays() =>
+        Assert.Equal($"a [...]: {Broken}", WordsKeptOf($"a {{\n key: \"PRIVATE KEY-----{new string('k', 5000)}\"\n}}\n: {Broken}"));
 
     [Fact]
     public void Long_words_are_cut_between_characters() =>

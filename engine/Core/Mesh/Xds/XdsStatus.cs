@@ -19,10 +19,12 @@ public sealed record XdsRefusal(string Name, string Words)
     internal const int MaxLength = 1024;
 
     private const string KeyMark = "PRIVATE KEY-----";
+    private const string LateCause = "\n: Proto constraint validation failed (";
 
-    /// <summary>Makes a proxy's text one short line. It ends before any private key, since Envoy may quote the whole resource.</summary>
-    internal static string Clean(string text)
+    /// <summary>Makes a proxy's text one short line. A resource that it quotes is left out, and it ends before any private key.</summary>
+    public static string Clean(string text)
     {
+        text = WithoutQuotation(text);
         ReadOnlySpan<char> kept = text.AsSpan(0, Math.Min(text.Length, MaxLength));
         if (kept.IndexOf(KeyMark, StringComparison.Ordinal) is >= 0 and int key)
             kept = kept[..(key + KeyMark.Length)];
@@ -32,5 +34,24 @@ public sealed record XdsRefusal(string Name, string Words)
         for (int i = 0; i < line.Length; i++)
             line[i] = char.IsControl(line[i]) ? ' ' : line[i];
         return text.Length == 0 ? "no cause was given" : new string(line) + (line.Length < text.Length ? "..." : "");
+    }
+
+    /// <summary>A resource can hold secrets in any field. Some versions of Envoy name the broken rule before it, and some after.</summary>
+    private static string WithoutQuotation(string text)
+    {
+        int start = text.Length;
+        // The marks of protobuf's debug form, of its nested messages, and of JSON.
+        foreach (string mark in (ReadOnlySpan<string>)["goo.gle/", "{\n", "{\""])
+            start = text.AsSpan(0, start).IndexOf(mark, StringComparison.Ordinal) is >= 0 and int found ? found : start;
+        if (text.AsSpan(0, start).IndexOf("\"\n", StringComparison.Ordinal) is >= 0 and int end
+            && text.AsSpan(0, end).IndexOf(": \"", StringComparison.Ordinal) is >= 0 and int value)
+        {
+            start = value;
+        }
+
+        if (start == text.Length)
+            return text;
+        ReadOnlySpan<char> cause = text.IndexOf(LateCause, start, StringComparison.Ordinal) is >= 0 and int at ? text.AsSpan(at + 1) : "";
+        return $"{text.AsSpan(0, start).TrimEnd()} [...]{(cause.IndexOf('\n') is >= 0 and int next ? cause[..next] : cause)}";
     }
 }
