@@ -7,6 +7,9 @@ public sealed class CliOutput(Stream stream)
 {
     private bool _closed;
 
+    /// <summary>Returns a text that others have written without the characters that would control the terminal.</summary>
+    public static string Plain(string text) => string.Concat(text.Where(static each => !char.IsControl(each)));
+
     /// <summary>Writes text without a line end.</summary>
     public void Write(string text) => Write(Encoding.UTF8.GetBytes(text));
 

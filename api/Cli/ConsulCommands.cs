@@ -15,6 +15,7 @@ using Praetor.Api.Cli.Commands.Peering;
 using Praetor.Api.Cli.Commands.Services;
 using Praetor.Api.Cli.Commands.Snapshot;
 using Praetor.Api.Cli.Commands.Tls;
+using Praetor.Api.Cli.Commands.Troubleshoot;
 
 namespace Praetor.Api.Cli;
 
@@ -99,6 +100,8 @@ public static class ConsulCommands
         new("top", "Shows which clients ask for what, and what it costs", () => new TopCommand()),
         new("troubleshoot", "Provides tools to troubleshoot", TroubleshootPortsCommand.Group),
         new("troubleshoot ports", "Prints open and closed ports on a host", () => new TroubleshootPortsCommand()),
+        new("troubleshoot proxy", "Checks an Envoy's way to one upstream", () => new TroubleshootProxyCommand()),
+        new("troubleshoot upstreams", "Lists the upstreams that an Envoy has", () => new TroubleshootUpstreamsCommand()),
         new("validate", "Validate config files/directories", () => new ValidateCommand()),
         new("version", "Prints the Consul version", () => new VersionCommand()),
         new("watch", "Watch for changes in Consul", () => new WatchCommand()),

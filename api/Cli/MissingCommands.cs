@@ -5,7 +5,7 @@ internal static class MissingCommands
 {
     private static readonly string[] s_paths =
     [
-        "connect envoy", "resource", "troubleshoot proxy", "troubleshoot upstreams",
+        "connect envoy", "resource",
     ];
 
     /// <summary>The line that a missing command prints.</summary>

@@ -15,7 +15,6 @@ public class DispatchOutputTests
     }
 
     [Theory]
-    [InlineData("troubleshoot proxy -upstream-ip 1", "troubleshoot proxy")]
     [InlineData("resource -h", "resource")]
     public async Task A_command_that_this_version_lacks_is_named(string words, string command)
     {

@@ -155,6 +155,8 @@ public sealed class ReferenceTests
         { "top", "C S", "limit local views" },
         { "troubleshoot", "group", "" },
         { "troubleshoot ports", "", "host ports" },
+        { "troubleshoot proxy", "C S", "envoy-admin-endpoint upstream-envoy-id upstream-ip" },
+        { "troubleshoot upstreams", "C S", "envoy-admin-endpoint" },
         { "validate", "", "config-format quiet" },
         { "version", "", "format" },
         { "watch", "C S", "filter key name passingonly prefix service shell state tag type" },

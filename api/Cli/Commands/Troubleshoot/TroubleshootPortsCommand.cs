@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Praetor.Api.Cli.Flags;
 
-namespace Praetor.Api.Cli.Commands.Cluster;
+namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
 /// <summary>troubleshoot ports (cli 8.22).</summary>
 internal sealed class TroubleshootPortsCommand : CliCommand
@@ -22,9 +22,11 @@ internal sealed class TroubleshootPortsCommand : CliCommand
 
     /// <summary>The group's help.</summary>
     public static GroupCommand Group() => new("troubleshoot <subcommand> [options]", """
-        Finds out why agents cannot reach each other.
+        Finds out why agents cannot reach each other, or an Envoy cannot reach an upstream.
 
             $ consul troubleshoot ports -host=10.0.0.1
+            $ consul troubleshoot upstreams
+            $ consul troubleshoot proxy -upstream-envoy-id=db
         """);
 
     /// <inheritdoc/>

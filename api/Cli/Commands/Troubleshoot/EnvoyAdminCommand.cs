@@ -1,0 +1,54 @@
+using System.Globalization;
+using Praetor.Api.Cli.Flags;
+using Praetor.Api.Client;
+
+namespace Praetor.Api.Cli.Commands.Troubleshoot;
+
+/// <summary>A command that reads the admin address of an Envoy (cli 8.22). It has the flags for an agent because Consul's has.</summary>
+internal abstract class EnvoyAdminCommand : ClientCommand
+{
+    private readonly StringFlag _endpoint;
+
+    /// <summary>Declares the flags.</summary>
+    protected EnvoyAdminCommand() : base(ClientFlagGroups.Client | ClientFlagGroups.Server) =>
+        _endpoint = Declare(new StringFlag("envoy-admin-endpoint", "Host and port of Envoy's admin interface. "
+            + "The ENVOY_ADMIN_ENDPOINT environment variable sets it too. The default is localhost:19000."));
+
+    /// <inheritdoc/>
+    public override string? FlagErrorTrailer(string error) => $"Failed to parse args: {error}";
+
+    /// <summary>Returns the value of a flag, or else that of its environment variable.</summary>
+    protected static string? Given(CliCall call, StringFlag flag, string variable) =>
+        flag.Get(call.Flags) is { Length: > 0 } value ? value : call.Io.Environment(variable);
+
+    /// <summary>Prints what is made of Envoy's answers, and returns the exit code.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="errorPrefix">Stands before the text if Envoy cannot be read.</param>
+    /// <param name="read">Asks Envoy, and returns the output.</param>
+    protected async Task<int> PrintAsync(CliCall call, string errorPrefix, Func<EnvoyAdmin, Task<string>> read)
+    {
+        if (call.TooMany(0) is { } surplus)
+            return call.Io.Fail(surplus);
+        string address = Given(call, _endpoint, "ENVOY_ADMIN_ENDPOINT") ?? "localhost:19000";
+        if (!IsHostAndPort(address) || ConsulClient.Create(new ClientSettings { Address = address }, out ConsulClient client) is not null)
+            return call.Io.Fail($"Invalid Envoy Admin endpoint: address {address}: it must be a host and a port");
+        using (client)
+        {
+            foreach (CliFlag flag in Client.All.Where(flag => flag.IsSet(call.Flags)))
+                call.Io.Error.WriteLine($"-{flag.Name} has no effect: this command asks only Envoy");
+            try
+            {
+                call.Io.Out.Write(await read(new EnvoyAdmin(client, call.Io)).ConfigureAwait(false));
+                return ExitCode.Success;
+            }
+            catch (IOException unreadable)
+            {
+                return call.Io.Fail(errorPrefix + CliOutput.Plain(unreadable.Message));
+            }
+        }
+    }
+
+    private static bool IsHostAndPort(string address) => address.LastIndexOf(':') is > 0 and int colon
+        && !address.AsSpan().ContainsAny("/@?#")
+        && ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
+}
