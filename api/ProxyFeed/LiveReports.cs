@@ -25,6 +25,10 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
     /// <summary>How the problem of a closed listener begins, given its name or only its id. <c>connect explain</c> looks for it.</summary>
     public static string ProblemOf(string listener) => $"listener {listener}:";
 
+    /// <summary>Returns the service in the name of a cluster: [subset.]service.default... (dataplane 4). Null if it names none.</summary>
+    public static string? ServiceOf(string cluster) =>
+        cluster.Split(".default.") is [string target, _, ..] ? target.Split('.', '~')[^1] : null;
+
     public async Task RunAsync(CancellationToken stopping)
     {
         string? reported = null;
@@ -68,13 +72,13 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
 
     private void Write(GoJsonWriter json, ClusterStatus cluster, PlanCluster planned, string ownService)
     {
-        // Names in the mesh have the form [subset.]service.default.datacenter.internal.domain (dataplane 4). A member of a failover has its own only as server name.
+        // A member of a failover has the name of its service only as server name.
         string name = (cluster.Name.Contains('~', StringComparison.Ordinal) && planned.Tls is { } tls ? tls.ServerName : cluster.Name).Split(".internal.")[0];
         ClusterStatus? before = _before.GetValueOrDefault(cluster.Name);
         double Rate(long now, long? then) => Math.Round(Math.Max(0, now - (then ?? 0)) / time.GetElapsedTime(_beforeAt).TotalSeconds, 2);
         json.BeginObject();
         json.Member("Name"u8, name);
-        json.Member("Service"u8, name.Split(".default.") is [string target, _, ..] ? target.Split('.', '~')[^1] : ownService);
+        json.Member("Service"u8, ServiceOf(name) ?? ownService);
         json.Member("Protocol"u8, planned.Protocol);
         json.Member("Instances"u8, cluster.Instances.Count);
         json.Member("Healthy"u8, cluster.Instances.Count(IsInUse));

@@ -48,6 +48,26 @@ public sealed class MeshTests(Chromium chromium, MeshTests.Mesh agent) : IClassF
     }
 
     [Fact]
+    public async Task The_page_of_a_service_shows_the_words_of_its_Envoy_as_text()
+    {
+        await agent.PutAsync("catalog/register", """
+            {"Node": "e1", "Address": "10.0.0.9",
+             "Service": {"Kind": "connect-proxy", "Service": "cart-proxy", "Port": 99, "Proxy": {"DestinationServiceName": "cart"}}}
+            """);
+        await agent.PutAsync("catalog/register", """{"Node": "e1", "Address": "10.0.0.9", "Service": {"Service": "cart"}}""");
+        await agent.PutAsync("internal/mesh/envoy/cart-proxy?node=e1", """
+            {"Connected": false, "Version": "1.35.2", "Counts": [{"Type": "listeners", "Accepted": 1, "Refused": 1}],
+             "Details": {"Refused": [{"Type": "listeners", "Name": "db:127.0.0.1:80", "Words": "cannot bind <b>80</b>"}]}}
+            """);
+        await chromium.WalkAsync(agent.Ui, static async person =>
+        {
+            await person.OpenAsync("dc1/services/cart/proxies");
+            await person.SeeAsync("Envoy 1.35.2 is not connected");
+            await person.SeeAsync("cannot bind <b>80</b>");
+        });
+    }
+
+    [Fact]
     public Task A_new_intention_joins_those_of_a_destination_that_was_typed() => chromium.WalkAsync(agent.Ui, static async person =>
     {
         await person.OpenAsync("dc1/intentions/create");

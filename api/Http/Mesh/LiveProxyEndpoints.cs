@@ -14,19 +14,28 @@ internal sealed class LiveProxyEndpoints
 {
     private const int MaxReportBytes = 256 * 1024;
 
-    private readonly ProxyReports _reports = new();
+    private readonly ProxyReports _reports = new(ProxyReports.Lifetime);
+    private readonly ProxyReports _envoys = new(EnvoyReportRules.Lifetime);
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
         // Reports write no state, and must not use up the limit of real writes.
-        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, ReportAsync), RouteRules.State with { IsLimited = false });
+        RouteRules free = RouteRules.State with { IsLimited = false };
+        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, OfBuiltInAsync), free);
+        // A route of its own, because a leader of an older release would show these reports without their rules.
+        routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, OfEnvoyAsync), free);
         routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);
     }
 
     private static ServiceRecord? Find(ApiRequest request, string node, string id) => request.Services.Runtime.Root.Catalog.FindService(node, id) is { Kind.Length: > 0 } proxy ? proxy : null;
 
-    private async ValueTask ReportAsync(ApiRequest request)
+    private ValueTask OfBuiltInAsync(ApiRequest request) => ReportAsync(request, _reports.TryPut);
+
+    private ValueTask OfEnvoyAsync(ApiRequest request) =>
+        ReportAsync(request, report => !EnvoyReportRules.Replaces(report, _envoys.Before(report)) || _envoys.TryPut(report));
+
+    private static async ValueTask ReportAsync(ApiRequest request, Func<ProxyReport, bool> keep)
     {
         string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
         if (ProxyRights.Known(Find(request, node, request.Tail), request.Caller.Authorizer) is not { } proxy)
@@ -38,46 +47,50 @@ internal sealed class LiveProxyEndpoints
 
         string service = ProxyRights.ServiceOf(proxy);
         request.Require(ProxyRights.Needed(service));
-        if (await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) is not { } body || ObjectOf(body) is null)
+        byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
+        var report = new ProxyReport(proxy.Node, proxy.Id, service, request.Caller.AccessorId, body, request.Services.Time.GetUtcNow());
+        if (body.Length == 0 || report.Read() is null)
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
         else
-            await request.RespondStatusAsync(_reports.TryPut(new ProxyReport(proxy.Node, proxy.Id, service, request.Caller.AccessorId, body, request.Services.Time.GetUtcNow())) ? 200 : 429).ConfigureAwait(false);
+            await request.RespondStatusAsync(keep(report) ? 200 : 429).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)
     {
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, request.Tail));
         Authorizer rights = request.Caller.Authorizer;
-        IEnumerable<ProxyReport> reports = _reports.Of(request.Tail, request.Services.Time.GetUtcNow())
-            .Where(report => rights.NodeRead(report.Node) && Find(request, report.Node, report.Id) is not null).OrderBy(static report => $"{report.Node} {report.Id}", StringComparer.Ordinal);
+        DateTimeOffset now = request.Services.Time.GetUtcNow();
+        void Write(GoJsonWriter json, ProxyReports reports, Func<ProxyReport, SortedList<string, object?>> show)
+        {
+            foreach (ProxyReport report in reports.Of(request.Tail, now)
+                .Where(report => rights.NodeRead(report.Node) && Find(request, report.Node, report.Id) is not null)
+                .OrderBy(static report => $"{report.Node} {report.Id}", StringComparer.Ordinal))
+            {
+                SortedList<string, object?> shown = show(report);
+                (shown["Node"], shown["ID"], shown["ReportedAt"]) = (report.Node, report.Id, GoTime.Format(report.Arrived));
+                json.Any(shown);
+            }
+        }
+
         return request.RespondJsonAsync(json =>
         {
             json.BeginArray();
-            foreach (ProxyReport report in reports)
-            {
-                SortedList<string, object?> shown = ObjectOf(report.Json)!;
-                (shown["Node"], shown["ID"], shown["ReportedAt"]) = (report.Node, report.Id, GoTime.Format(report.Arrived));
-                // The proxy's token may read services that the caller may not.
-                (shown.GetValueOrDefault("Upstreams") as List<object?>)?.RemoveAll(upstream =>
-                    !((upstream as SortedList<string, object?>)?.GetValueOrDefault("Service") is string { Length: > 0 } called ? rights.ServiceRead(called) : rights.ServiceReadAll));
-                if (shown.GetValueOrDefault("Problems") is List<object?> problems)
-                    shown["Problems"] = problems.ConvertAll(each => each is string text ? ProxyRights.Shown(text, rights) : each);
-                json.Any(shown);
-            }
-
+            Write(json, _reports, report => Shown(report, rights));
+            Write(json, _envoys, report => new(StringComparer.Ordinal) { ["Envoy"] = EnvoyReportRules.Shown(report, rights, now) });
             json.EndArray();
         });
     }
 
-    private static SortedList<string, object?>? ObjectOf(byte[] body)
+    private static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights)
     {
-        try
-        {
-            return new GoJsonReader(body).ReadAny() as SortedList<string, object?>;
-        }
-        catch (GoJsonException)
-        {
-            return null;
-        }
+        SortedList<string, object?> shown = report.Read()!;
+        // The proxy's token may read services that the caller may not.
+        (shown.GetValueOrDefault("Upstreams") as List<object?>)?.RemoveAll(upstream =>
+            !((upstream as SortedList<string, object?>)?.GetValueOrDefault("Service") is string { Length: > 0 } called
+                ? rights.ServiceRead(called)
+                : rights.ServiceReadAll));
+        if (shown.GetValueOrDefault("Problems") is List<object?> problems)
+            shown["Problems"] = problems.ConvertAll(each => each is string text ? ProxyRights.Shown(text, rights) : each);
+        return shown;
     }
 }

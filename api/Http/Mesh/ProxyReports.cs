@@ -1,3 +1,5 @@
+using Praetor.Core.Json;
+
 namespace Praetor.Api.Http.Mesh;
 
 /// <summary>What a proxy last said about itself.</summary>
@@ -11,15 +13,29 @@ internal sealed record ProxyReport(string Node, string Id, string Service, strin
 {
     /// <summary>About the memory that it takes.</summary>
     public int SizeBytes => Json.Length + (2 * (Node.Length + Id.Length)) + 256;
+
+    /// <summary>Parses the report. Null if it is no object.</summary>
+    public SortedList<string, object?>? Read()
+    {
+        try
+        {
+            return new GoJsonReader(Json).ReadAny() as SortedList<string, object?>;
+        }
+        catch (GoJsonException)
+        {
+            return null;
+        }
+    }
 }
 
 /// <summary>The recent reports of all proxies, in the leader's memory. They never enter the log. Thread-safe.</summary>
-internal sealed class ProxyReports
+/// <param name="lifetime">How long a report counts.</param>
+internal sealed class ProxyReports(TimeSpan lifetime)
 {
     /// <summary>Room for tens of thousands of ordinary proxies.</summary>
     public const int MaxBytes = 32 * 1024 * 1024;
 
-    /// <summary>A proxy may miss two reports.</summary>
+    /// <summary>A built-in proxy may miss two reports.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(35);
 
     private readonly Lock _gate = new();
@@ -33,9 +49,9 @@ internal sealed class ProxyReports
     {
         lock (_gate)
         {
-            if (report.Arrived - _swept > Lifetime)
+            if (report.Arrived - _swept > lifetime)
                 Sweep(report.Arrived);
-            string key = $"{report.Node}\0{report.Id}";
+            string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
             long growthBytes = report.SizeBytes - (old?.Sender == report.Sender ? old.SizeBytes : 0);
             if (growthBytes > 0 && _bytesBySender.GetValueOrDefault(report.Sender) + growthBytes > MaxBytes - _sizeBytes - growthBytes)
@@ -52,8 +68,20 @@ internal sealed class ProxyReports
     public ProxyReport[] Of(string service, DateTimeOffset now)
     {
         lock (_gate)
-            return [.. _reports.Values.Where(report => report.Service.Equals(service, StringComparison.OrdinalIgnoreCase) && now - report.Arrived <= Lifetime)];
+        {
+            return [.. _reports.Values.Where(report =>
+                report.Service.Equals(service, StringComparison.OrdinalIgnoreCase) && now - report.Arrived <= lifetime)];
+        }
     }
+
+    /// <summary>Returns the report that another one would replace, if there is any.</summary>
+    public ProxyReport? Before(ProxyReport report)
+    {
+        lock (_gate)
+            return _reports.GetValueOrDefault(KeyOf(report));
+    }
+
+    private static string KeyOf(ProxyReport report) => $"{report.Node}\0{report.Id}";
 
     private void Count(string sender, long bytes)
     {
@@ -67,7 +95,7 @@ internal sealed class ProxyReports
         _swept = now;
         foreach ((string key, ProxyReport report) in _reports)
         {
-            if (now - report.Arrived > Lifetime && _reports.Remove(key))
+            if (now - report.Arrived > lifetime && _reports.Remove(key))
                 Count(report.Sender, -report.SizeBytes);
         }
     }

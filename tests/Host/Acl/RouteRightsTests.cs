@@ -130,6 +130,7 @@ public sealed class RouteRightsTests
         GET /v1/internal/mesh/explain|?source=named&destination=x||service:read named
         GET /v1/internal/mesh/live/{rest}|named||service:read named
         GET /v1/internal/mesh/node/{rest}|named||200 {"Address":*
+        PUT /v1/internal/mesh/envoy/{rest}|proxy?node=named|{}|service:write any service
         PUT /v1/internal/mesh/report/{rest}|proxy?node=named|{}|service:write any service
         GET /v1/internal/mesh/plan/{rest}|proxy?node=named||service:write any service
         PUT /v1/internal/service-virtual-ip||{"Service":"named","ManualVIPs":["10.0.0.1"]}|mesh:write

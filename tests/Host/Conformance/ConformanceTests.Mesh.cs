@@ -36,6 +36,7 @@ public sealed partial class ConformanceTests
         GET /v1/internal/mesh/explain?source=a&destination=b||200|{
         GET /v1/internal/mesh/live/none||200|[]
         GET /v1/internal/mesh/node/none||200|{"Address":
+        PUT /v1/internal/mesh/envoy/none|{}|404|
         PUT /v1/internal/mesh/report/none|{}|404|
         GET /v1/internal/mesh/plan/none||404|
         # the web UI

@@ -28,7 +28,8 @@ internal sealed class ConnectExplainCommand : ClientCommand
         Tells whether a service reaches another one now: by which config entries, which
         intention, which route and which instances. If it does not, tells what stands in the way.
         Then shows what the proxies at both ends report: errors, ejected instances, certificates.
-        The exit code is 0 if it does and 2 if it does not.
+        For an Envoy, it shows whether it is connected, and what it has accepted and refused.
+        The exit code is 0 if the call arrives and 2 if it does not.
 
             $ consul connect explain web api
             $ consul connect explain -path=/admin web api

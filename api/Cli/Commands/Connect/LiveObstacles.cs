@@ -32,6 +32,7 @@ internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement>
     {
         _obstacles.AddRange(call.Field("Obstacles").Elements().Select(static obstacle => obstacle.AsText()));
         bool canCall = CanCall(source, destination);
+        _obstacles.AddRange(proxies.FindAll(EnvoyText.IsEnvoy).ConvertAll(ObstacleOf).OfType<string>());
         string parts = $"[{string.Join(',', call.Field("Parts").Elements().Select(Judged))}]";
         return JsonDocument.Parse(Replaced(call, name => name switch
         {
@@ -45,13 +46,25 @@ internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement>
     private bool CanCall(string source, string destination)
     {
         string upstream = destination.Split(':', '/') is ["peer", string peer, string service] ? $"{service}?peer={peer}" : destination;
-        if (callers.Count > 0 && callers.TrueForAll(proxy => HasProblem(proxy, LiveReports.ProblemOf(upstream))))
+        List<JsonElement> live = callers.FindAll(static proxy => !EnvoyText.IsEnvoy(proxy) || IsSet(proxy.Field("Envoy"), "Connected"));
+        if (live.Count > 0 && live.TrueForAll(proxy => HasProblem(proxy, LiveReports.ProblemOf(upstream))))
             _obstacles.Add("the caller's proxies report that they cannot listen for this upstream");
-        else if (callers.Count > 0 && callers.TrueForAll(proxy => LacksCertificate(proxy, source)))
+        else if (live.Count > 0 && live.TrueForAll(proxy => LacksCertificate(proxy, source)))
             _obstacles.Add($"the caller's proxies report that they have no certificate for {source}");
         else
             return true;
         return false;
+    }
+
+    /// <summary>It never decides whether the call arrives: an Envoy goes on with what it has accepted before.</summary>
+    private string? ObstacleOf(JsonElement proxy)
+    {
+        JsonElement envoy = proxy.Field("Envoy");
+        string name = CliOutput.Plain(NameOf(proxy));
+        if (IsSet(envoy, "Connected"))
+            return EnvoyText.HasRefused(envoy) ? $"the Envoy of {name} has refused a part of its configuration" : null;
+        bool isReplaced = proxies.Exists(other => !EnvoyText.IsEnvoy(other) && NameOf(other) == NameOf(proxy));
+        return isReplaced ? null : $"the Envoy of {name} is not connected, so it learns of no change";
     }
 
     /// <summary>A part does not arrive if none of its healthy instances has the certificate of the service.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Acl;
 using Praetor.Api.Client;
+using static Praetor.Api.Cli.CliOutput;
 
 namespace Praetor.Api.Cli.Commands.Connect;
 
@@ -17,6 +18,8 @@ internal static class LiveProxyText
     /// <summary>Adds a section for one proxy, with its upstreams to the services that the call concerns.</summary>
     public static void Add(AclPage page, JsonElement proxy, Func<string, bool> isConcerned) => page.Section(Plain($"Proxy {proxy.Text("Node")}/{proxy.Text("ID")}"), () =>
     {
+        if (EnvoyText.IsEnvoy(proxy))
+            EnvoyText.Add(page, proxy);
         foreach (JsonElement problem in proxy.Field("Problems").Elements())
             page.Line(Plain($"problem: {problem.AsText()}"));
         foreach (JsonElement upstream in proxy.Field("Upstreams").Elements())
@@ -33,7 +36,4 @@ internal static class LiveProxyText
         foreach (JsonMember certificate in proxy.Field("Certificates").Members())
             page.Line(Plain($"certificate {certificate.Name} expires at {certificate.Value.AsText()}"));
     });
-
-    /// <summary>Owners of services write the reports, and must not control the terminal.</summary>
-    private static string Plain(string text) => string.Concat(text.Where(static each => !char.IsControl(each)));
 }

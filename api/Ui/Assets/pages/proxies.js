@@ -1,8 +1,9 @@
-// What do the built-in proxies of a service report: errors, ejected instances, certificates, traffic?
+// What do the proxies of a service report: errors, ejected instances, certificates, traffic? What have its Envoys accepted?
 import { get } from '../core/api.js';
 import { count, span } from '../core/format.js';
 import { html } from '../core/html.js';
 import { ago, toNode } from '../core/parts.js';
+import { envoyCard, envoyTroubles } from './envoys.js';
 
 const most = 50;
 
@@ -38,9 +39,13 @@ const card = proxy => html`<section class="card"><h2>${proxy.ID}</h2>
   <div class="scroll"><table class="plain-table"><thead><tr><th>Upstream</th><th>In use</th><th>Calls a second</th><th>Ejected</th><th>Last error</th></tr></thead><tbody>${(proxy.Upstreams ?? []).map(upstream)}</tbody></table></div>
   ${Object.entries(proxy.Certificates ?? {}).map(([name, end]) => secondsUntil(end) ? html`<p class="dim">Certificate ${name} expires in ${span(secondsUntil(end))}.</p>` : html`<p class="bad">Certificate ${name} has expired.</p>`)}</section>`;
 
-const troubles = proxy => (proxy.Problems?.length ?? 0) + (proxy.Upstreams ?? []).filter(each => each.LastError).length;
+const troubles = proxy => proxy.Envoy ? envoyTroubles(proxy.Envoy)
+  : (proxy.Problems?.length ?? 0) + (proxy.Upstreams ?? []).filter(each => each.LastError).length;
+
+const anyCard = proxy => proxy.Envoy ? envoyCard(proxy) : card(proxy);
 
 /** The part of the service page. */
 export const proxyCards = reports => reports.length
-  ? html`${reports.toSorted((a, b) => troubles(b) - troubles(a)).slice(0, most).map(card)}${reports.length > most ? html`<p class="dim">The worst ${most} of ${reports.length}.</p>` : ''}`
-  : html`<p class="empty">No built-in proxy of this service has reported. An agent runs them with connect { proxy = "built-in" }.</p>`;
+  ? html`${reports.toSorted((a, b) => troubles(b) - troubles(a)).slice(0, most).map(anyCard)}${reports.length > most ? html`<p class="dim">The worst ${most} of ${reports.length}.</p>` : ''}`
+  : html`<p class="empty">No Envoy of this service is connected, and no built-in proxy has reported.
+    An agent runs these with connect { proxy = "built-in" }.</p>`;

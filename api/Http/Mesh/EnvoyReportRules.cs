@@ -1,0 +1,51 @@
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
+
+namespace Praetor.Api.Http.Mesh;
+
+/// <summary>What the leader makes of an <see cref="EnvoyReport"/> (mesh 14). Owners of services can send any object. Pure.</summary>
+internal static class EnvoyReportRules
+{
+    /// <summary>Long, so that someone who looks for a lost Envoy still finds how it ended.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(15);
+
+    /// <summary>An agent may miss one report.</summary>
+    private static readonly TimeSpan s_silence = EnvoyReports.Interval * 2.5;
+
+    /// <summary>When an Envoy moves to another agent, the one before may notice it late. Its reports then do not count.</summary>
+    public static bool Replaces(ProxyReport report, ProxyReport? before)
+    {
+        if (before?.Read() is not { } held || !IsConnected(before, held, report.Arrived))
+            return true;
+        SortedList<string, object?> given = report.Read()!;
+        return Equals(given.GetValueOrDefault("Agent"), held.GetValueOrDefault("Agent"))
+            || (given.GetValueOrDefault("Connected") is true && SinceOf(given) >= SinceOf(held));
+    }
+
+    /// <summary>Returns what a reader of the proxy's service and node may see.</summary>
+    public static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights, DateTimeOffset now)
+    {
+        SortedList<string, object?> shown = report.Read()!;
+        shown["Connected"] = IsConnected(report, shown, now);
+        if (shown.GetValueOrDefault("Agent") is not string agent || !rights.NodeRead(agent))
+            shown.Remove("Agent");
+        // Any name or text may mention any service that the proxy calls.
+        bool seesAll = rights.ServiceReadAll || (shown.GetValueOrDefault("Services") is List<object?> { Count: > 0 } services
+            ? services.TrueForAll(each => each is string { Length: > 0 } service && rights.ServiceRead(service))
+            : rights.Allows(ProxyRights.Needed(report.Service)));
+        shown.Remove("Services");
+        if (!seesAll || shown.GetValueOrDefault("Details") is not SortedList<string, object?> details)
+            shown.Remove("Details");
+        else if (details.GetValueOrDefault("Problems") is List<object?> problems)
+            details["Problems"] = problems.ConvertAll(each => each is string text ? ProxyRights.Shown(text, rights) : each);
+        return shown;
+    }
+
+    private static bool IsConnected(ProxyReport report, SortedList<string, object?> content, DateTimeOffset now) =>
+        content.GetValueOrDefault("Connected") is true && now - report.Arrived <= s_silence;
+
+    private static DateTimeOffset SinceOf(SortedList<string, object?> content) =>
+        content.GetValueOrDefault("Since") is string text && GoTime.TryParse(text, out DateTimeOffset since) ? since : default;
+}

@@ -1,0 +1,132 @@
+using System.Security.Cryptography;
+using Praetor.Core;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>
+/// Tells the leader about all Envoys of an agent (mesh 14). It sends one report at a time, and only the newest state of a proxy, so
+/// nothing piles up behind a slow leader. A lost report changes nothing for the traffic. Thread-safe.
+/// </summary>
+/// <param name="agent">The name of this agent.</param>
+/// <param name="ask">Sends a request to the servers, with the token in it.</param>
+/// <param name="time">The clock.</param>
+internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvider time)
+{
+    /// <summary>An unchanged report is repeated within this time, for a new leader and to show that the agent lives.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Changes within this time make one report.</summary>
+    public static readonly TimeSpan Look = TimeSpan.FromSeconds(2);
+
+    /// <summary>The end of a stream is given up after this many attempts. Its proxy or token may be gone.</summary>
+    private const int MaxFailuresOfEnd = 4;
+
+    private static readonly Backoff s_backoff = new(Look, Interval) { Jitter = (0.75, 1) };
+
+    private readonly Followers _calls = new(ask, time);
+    private readonly long _start = time.GetTimestamp();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private TaskCompletionSource? _firstStream;
+
+    /// <summary>Begins to report a stream, up to its end. Of several streams of one proxy, the newest that is open counts.</summary>
+    public void Add(IEnvoyStream stream)
+    {
+        string target = $"{EnvoyReport.Path}{Uri.EscapeDataString(stream.Id)}?node={Uri.EscapeDataString(stream.Node)}";
+        lock (_gate)
+        {
+            Entry entry = _entries.GetValueOrDefault(target) ?? (_entries[target] = new Entry(target));
+            entry.Streams.RemoveAll(static each => each.EndCause is not null);
+            entry.Streams.Add(stream);
+            _firstStream?.TrySetResult();
+        }
+    }
+
+    /// <summary>Reports until the agent stops. Without an Envoy, it has no timer.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            Task any = Task.CompletedTask;
+            lock (_gate)
+            {
+                if (_entries.Count == 0)
+                    any = (_firstStream = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            }
+
+            await any.WaitAsync(stopping).ConfigureAwait(false);
+            await Task.Delay(Look, time, stopping).ConfigureAwait(false);
+            await LookAsync(stopping).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends the reports that are due. Calls must not overlap.</summary>
+    internal async Task LookAsync(CancellationToken stopping)
+    {
+        Entry[] entries;
+        lock (_gate)
+            entries = [.. _entries.Values];
+        foreach (Entry entry in entries)
+        {
+            IEnvoyStream stream;
+            lock (_gate)
+                stream = entry.Current;
+            bool hasEnded = stream.EndCause is not null;
+            await ReportAsync(entry, stream, hasEnded, stopping).ConfigureAwait(false);
+            if (!hasEnded || entry.Failures is > 0 and < MaxFailuresOfEnd)
+                continue;
+            lock (_gate)
+            {
+                if (entry.Current == stream)
+                    _entries.Remove(entry.Target);
+            }
+        }
+    }
+
+    private async ValueTask ReportAsync(Entry entry, IEnvoyStream stream, bool hasEnded, CancellationToken stopping)
+    {
+        int revision = stream.Revision;
+        bool isDue = time.GetElapsedTime(_start) >= entry.Due;
+        if (!isDue && entry.Seen == stream && (entry.Failures > 0 || (entry.Revision == revision && !hasEnded)))
+            return;
+        IReadOnlyList<XdsStatus> status = stream.Status();
+        // No revision tells when pending endpoints are accepted.
+        (entry.Seen, entry.Revision) = (stream, status.Any(static each => each.Pending.Count > 0) ? null : revision);
+        byte[] report = EnvoyReport.Of(stream, status, agent);
+        byte[] hash = SHA256.HashData(report);
+        if (!isDue && hash.AsSpan().SequenceEqual(entry.Hash))
+            return;
+        var request = new DatacenterRequest("PUT", entry.Target) { Body = report, Token = stream.Token };
+        Task<DatacenterAnswer> sent = _calls.AskAsync(request, stopping).AsTask();
+        await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.ThrowIfCancellationRequested();
+        bool isKept = sent.IsCompletedSuccessfully && (await sent.ConfigureAwait(false)).Status == 200;
+        (entry.Hash, entry.Failures) = (hash, isKept ? 0 : entry.Failures + 1);
+        // Envoys that have connected together do not stay in step.
+        double chance = Random.Shared.NextDouble();
+        TimeSpan pause = isKept ? (Interval - Look) * (1 - (chance / 5)) : s_backoff.After(entry.Failures, chance);
+        entry.Due = time.GetElapsedTime(_start) + pause;
+    }
+
+    /// <summary>One proxy. Its streams are guarded by the gate; the rest belongs to the look.</summary>
+    private sealed class Entry(string target)
+    {
+        public string Target => target;
+
+        public List<IEnvoyStream> Streams { get; } = new(1);
+
+        public IEnvoyStream Current => Streams.FindLast(static each => each.EndCause is null) ?? Streams[^1];
+
+        public IEnvoyStream? Seen { get; set; }
+
+        public int? Revision { get; set; }
+
+        public byte[] Hash { get; set; } = [];
+
+        public TimeSpan Due { get; set; }
+
+        public int Failures { get; set; }
+    }
+}
