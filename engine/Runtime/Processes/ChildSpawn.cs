@@ -72,7 +72,7 @@ internal static unsafe class ChildSpawn
     }
 
     /// <summary>A null-terminated array of C strings, as argv and envp are.</summary>
-    private sealed class NativeStrings : IDisposable
+    internal sealed class NativeStrings : IDisposable
     {
         private readonly int _count;
 

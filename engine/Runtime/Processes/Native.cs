@@ -25,6 +25,7 @@ internal static unsafe partial class Native
     public const int SignalInfoBytes = 128;
 
     public const int CloseOnExec = 0x80000;
+    public const int SetPipeSize = 1031;
     public const int ReadOnly = 0;
     public const int Executable = 1;
 
@@ -43,6 +44,12 @@ internal static unsafe partial class Native
 
     [LibraryImport("libc", EntryPoint = "pipe2", SetLastError = true)]
     public static partial int Pipe2(int* ends, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    public static partial int Control(int fd, int command, int argument);
+
+    [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Exec(string path, byte** argv);
 
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     public static partial int Poll(PollDescriptor* descriptors, nuint count, int timeoutMs);
