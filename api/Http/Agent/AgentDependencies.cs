@@ -73,6 +73,12 @@ public sealed record AgentDependencies
     /// <summary>Coordinates are not disabled.</summary>
     public bool HasCoordinates { get; init; } = true;
 
+    /// <summary>The gRPC port without TLS; -1 for none, also after it could not be bound.</summary>
+    public int GrpcPort { get; set; } = -1;
+
+    /// <summary>The same with TLS.</summary>
+    public int GrpcTlsPort { get; set; } = -1;
+
     /// <summary>Writes the runtime configuration as one object, secrets hidden.</summary>
     public Action<GoJsonWriter> DebugConfig { get; init; } = static json =>
     {

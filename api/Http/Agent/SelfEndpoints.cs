@@ -31,6 +31,8 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         _stats.Write(json, consensus);
         json.Name("Meta"u8);
         json.StringMapOrEmpty(parts.Agent.Node.Meta);
+        if (parts.GrpcPort > 0 || parts.GrpcTlsPort > 0)
+            WriteXds(json);
         json.EndObject();
         return request.RespondJsonAsync();
     }
@@ -57,6 +59,27 @@ internal sealed class SelfEndpoints(AgentDependencies parts)
         json.Member("Server"u8, parts.Consensus is not null);
         json.Member("Version"u8, ProductVersion.ConsulLevel);
         json.Member("BuildDate"u8, BuildStamp.Current.Date);
+        json.EndObject();
+    }
+
+    private void WriteXds(GoJsonWriter json)
+    {
+        json.Name("xDS"u8);
+        json.BeginObject();
+        json.Name("SupportedProxies"u8);
+        json.BeginObject();
+        json.Name("envoy"u8);
+        json.BeginArray();
+        foreach (string version in EnvoyVersions.Supported)
+            json.String(version);
+        json.EndArray();
+        json.EndObject();
+        json.Member("Port"u8, parts.GrpcTlsPort > 0 ? parts.GrpcTlsPort : parts.GrpcPort);
+        json.Name("Ports"u8);
+        json.BeginObject();
+        json.Member("Plaintext"u8, parts.GrpcPort);
+        json.Member("TLS"u8, parts.GrpcTlsPort);
+        json.EndObject();
         json.EndObject();
     }
 
