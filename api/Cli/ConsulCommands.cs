@@ -5,6 +5,7 @@ using Praetor.Api.Cli.Commands.Acl.Logins;
 using Praetor.Api.Cli.Commands.Catalog;
 using Praetor.Api.Cli.Commands.Cluster;
 using Praetor.Api.Cli.Commands.Connect;
+using Praetor.Api.Cli.Commands.Connect.Envoy;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
 using Praetor.Api.Cli.Commands.Connect.Redirect;
 using Praetor.Api.Cli.Commands.Entries;
@@ -40,6 +41,7 @@ public static class ConsulCommands
         new("connect ca", "Interact with the Consul Connect Certificate Authority (CA)", ConnectGroups.Authority),
         new("connect ca get-config", "Display the current Connect Certificate Authority (CA) configuration", () => new CaGetConfigCommand()),
         new("connect ca set-config", "Modify the current Connect CA configuration", () => new CaSetConfigCommand()),
+        new("connect envoy", "Runs Envoy as a sidecar or a gateway, or prints its bootstrap", () => new EnvoyCommand()),
         new("connect explain", "Tells whether a service reaches another one, and why", () => new ConnectExplainCommand()),
         new("connect expose", "Expose a Connect-enabled service through an Ingress gateway", () => new ExposeCommand()),
         new("connect proxy", "Runs a sidecar or a gateway of the mesh", () => new ProxyCommand()),

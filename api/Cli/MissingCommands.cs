@@ -3,15 +3,10 @@ namespace Praetor.Api.Cli;
 /// <summary>Consul's commands that this version lacks. Calling one gives an error that says so, not the list of commands that follows a typing error.</summary>
 internal static class MissingCommands
 {
-    private static readonly string[] s_paths =
-    [
-        "connect envoy", "resource",
-    ];
+    private static readonly string[] s_paths = ["resource"];
 
     /// <summary>The line that a missing command prints.</summary>
-    public static string Refusal(string path) => path == "connect envoy"
-        ? "connect envoy: this version of Praetor cannot configure Envoy (no xDS); \"connect proxy\" takes -sidecar-for, -proxy-id and -gateway, and carries the traffic itself"
-        : $"{path}: not in this version of Praetor (see README, What is supported)";
+    public static string Refusal(string path) => $"{path}: not in this version of Praetor (see README, What is supported)";
 
     /// <summary>The missing command that the words call; null if they call none.</summary>
     public static string? Find(IReadOnlyList<string> words)

@@ -80,6 +80,13 @@ public sealed class ReferenceTests
         { "connect ca", "group", "" },
         { "connect ca get-config", "C S", "" },
         { "connect ca set-config", "C S", "config-file force-without-cross-signing" },
+        {
+            "connect envoy", "C N", "address admin-access-log-path admin-bind bind-address bootstrap deregister-after-critical "
+            + "enable-config-gen-logging envoy-binary envoy-ready-bind-address envoy-ready-bind-port envoy-version expose-servers gateway "
+            + "grpc-addr grpc-ca-file grpc-ca-path ignore-envoy-compatibility mesh-gateway no-central-config node-name "
+            + "omit-deprecated-tags prometheus-backend-port prometheus-ca-file prometheus-ca-path prometheus-cert-file "
+            + "prometheus-key-file prometheus-scrape-path proxy-id register service sidecar-for wan-address"
+        },
         { "connect explain", "C S", "format method path" },
         { "connect expose", "C S", "host ingress-gateway port protocol service" },
         { "connect proxy", "C S", "address bind-address deregister-after-critical drain-time expose-servers gateway listen log-json log-level pprof-addr proxy-id register register-id service service-addr sidecar-for upstream wan-address" },

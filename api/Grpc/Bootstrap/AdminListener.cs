@@ -17,4 +17,6 @@ internal sealed record AdminListener(string Name, IPEndPoint Address, string Pat
     public int? BackendPort { get; init; }
 
     public bool UsesTls { get; init; }
+
+    public string Cluster => BackendPort is null ? AdminCluster : BackendCluster;
 }

@@ -23,7 +23,7 @@ internal static class ProtoJson
     public static JsonObject Parse(string typeName, string json)
     {
         ProtoMessage type = TypeNamed(typeName);
-        JsonObject message = ReadObject(json);
+        JsonObject message = Read(json) as JsonObject ?? throw new FormatException("must be a JSON object");
         ProtoEncoder.Encode(type, message);
         message.Remove(TypeKey);
         return Normal(type, message);
@@ -52,15 +52,15 @@ internal static class ProtoJson
     private static ProtoMessage TypeNamed(string typeName) =>
         EnvoySchema.Find(typeName) ?? throw new ArgumentException($"our schema lacks {typeName}", nameof(typeName));
 
-    private static JsonObject ReadObject(string json)
+    /// <summary>Reads a user's text as any JSON. No error quotes it.</summary>
+    public static JsonNode? Read(string json)
     {
         try
         {
-            JsonObject message = JsonNode.Parse(json, documentOptions: s_strict) as JsonObject
-                ?? throw new FormatException("must be a JSON object");
+            var node = JsonNode.Parse(json, documentOptions: s_strict);
             // Strings are unescaped only when they are used.
-            message.ToJsonString();
-            return message;
+            node?.ToJsonString();
+            return node;
         }
         catch (JsonException error)
         {

@@ -10,20 +10,21 @@ namespace Praetor.Api.Grpc.Xds;
 /// <summary>Translates the settings of access logs (dataplane 5.7).</summary>
 internal static class AccessLoggers
 {
+    public const string FilterLog = "Consul Listener Filter Log";
+
     /// <summary>For each request or connection that a filter handles.</summary>
-    public static JsonArray? OfFilter(Translation work) => Repeated(Logger(work, "Consul Listener Filter Log"));
+    public static JsonArray? OfFilter(Translation work) => Repeated(Logger(work, FilterLog));
 
     /// <summary>For connections that no filter chain matches.</summary>
     public static JsonArray? OfListener(Translation work) => work.Plan.AccessLogs is not { DisableListenerLogs: false } ? null : Repeated(
         Logger(work, "Consul Listener Log")?.With(("filter", Message(("responseFlagFilter", Message(("flags", Strings(["NR"]))))))));
 
-    private static JsonObject? Logger(Translation work, string name)
+    /// <summary>Returns one logger; null, after a report, if the settings are wrong.</summary>
+    public static JsonObject? Of(AccessLogs logs, string name, Action<string> report)
     {
-        if (work.Plan.AccessLogs is not { } logs)
-            return null;
         if (Format(logs) is not { } format || logs is { Type: "file", Path: "" })
         {
-            work.Report("there are no access logs: JSONFormat must be a JSON object, and a file must have a path");
+            report("there are no access logs: JSONFormat must be a JSON object, and a file must have a path");
             return null;
         }
 
@@ -31,6 +32,9 @@ internal static class AccessLoggers
             : Typed($"access_loggers.stream.v3.{(logs.Type == "stderr" ? "Stderr" : "Stdout")}AccessLog");
         return Named(name, config.With(("logFormat", format)));
     }
+
+    private static JsonObject? Logger(Translation work, string name) =>
+        work.Plan.AccessLogs is { } logs ? Of(logs, name, work.Report) : null;
 
     private static JsonObject? Format(AccessLogs logs)
     {

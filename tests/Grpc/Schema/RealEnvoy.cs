@@ -8,7 +8,10 @@ namespace Praetor.Tests.Grpc.Schema;
 internal static class RealEnvoy
 {
     /// <summary>The deprecated fields and values of enums that we may send: full name, and reason.</summary>
-    private static readonly Dictionary<string, string> s_deprecatedButSent = [];
+    private static readonly Dictionary<string, string> s_deprecatedButSent = new()
+    {
+        ["envoy.config.bootstrap.v3.Bootstrap.tracing"] = "only for envoy_tracing_json, which is defined as this field (dataplane 3)",
+    };
 
     /// <summary>
     /// Asserts that Envoy's schema knows every field, that none is deprecated, that all validation rules hold, and that the bytes mean
@@ -19,6 +22,15 @@ internal static class RealEnvoy
         List<string> faults = Faults(typeName, message, ProtoJson.Encode(typeName, message), allowTypedStruct);
         if (faults.Count > 0)
             Assert.Fail($"{typeName} {message["name"] ?? message["clusterName"]}:\n{string.Join('\n', faults)}");
+    }
+
+    /// <summary>Asserts the same of JSON that Envoy reads by itself, such as a bootstrap. Returns it in one spelling.</summary>
+    public static JsonNode CheckText(string typeName, string json)
+    {
+        List<string> faults = [];
+        JsonNode read = new RealJson(RealSchema.Installed, s_deprecatedButSent, faults).Message("." + typeName, JsonNode.Parse(json)!, "$");
+        Assert.True(faults.Count == 0, string.Join('\n', faults));
+        return read;
     }
 
     /// <summary>What is wrong with these bytes as the encoding of that message.</summary>

@@ -8,6 +8,7 @@ internal static class ConnectGroups
         Works with the service mesh.
 
             $ consul connect ca get-config
+            $ consul connect envoy -sidecar-for=web
             $ consul connect expose -service=web -ingress-gateway=ingress -port=8888
 
         Every sub-command explains itself with -h.

@@ -11,8 +11,9 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
 
-/// <summary>The flags for gateways, which Consul has at <c>connect envoy</c> (mesh 7.2).</summary>
-internal sealed class GatewayFlags
+/// <summary>The flags for gateways, of <c>connect envoy</c> and <c>connect proxy</c> (mesh 7.2).</summary>
+/// <param name="hasOldFlag">Whether there is also <c>-mesh-gateway</c>.</param>
+internal sealed class GatewayFlags(bool hasOldFlag = false)
 {
     private const int DefaultPort = 8443;
 
@@ -22,14 +23,25 @@ internal sealed class GatewayFlags
     private readonly MapFlag _bindAddress = new("bind-address", "With -gateway and -register: name=ip:port to listen on instead of -address. May be given several times.");
     private readonly BoolFlag _exposeServers = new("expose-servers", "With -gateway=mesh and -register: other datacenters reach the servers through this gateway.");
     private readonly StringFlag _deregisterAfter = new("deregister-after-critical", "With -gateway and -register: the agent removes a gateway that has been away for this long.", unset: "6h");
+    private readonly BoolFlag[] _meshGateway = hasOldFlag ? [new("mesh-gateway", "Deprecated: the same as -gateway=mesh.")] : [];
 
-    public IEnumerable<CliFlag> All => [_gateway, _address, _wanAddress, _bindAddress, _exposeServers, _deregisterAfter];
+    public IEnumerable<CliFlag> All => [_gateway, _address, _wanAddress, _bindAddress, _exposeServers, _deregisterAfter, .. _meshGateway];
+
+    public CliFlag Address => _address;
+
+    public CliFlag[] OnlyForRegistration => [_wanAddress, _bindAddress, _deregisterAfter];
+
+    /// <summary>The kind of service; empty without <c>-gateway</c>.</summary>
+    public string Kind(CliCall call) => Given(call) is { Length: > 0 } given ? $"{given}-gateway" : "";
+
+    /// <summary>What <c>-address</c> says. Its host may be empty.</summary>
+    public ServiceAddress LanAddress(CliCall call) => AddressOf(_address.Get(call.Flags), call);
 
     /// <summary>Returns the gateway; null without <c>-gateway</c>. Id and name may be empty.</summary>
     /// <exception cref="FormatException">The flags are wrong; the message is for the user.</exception>
     public async Task<ProxyChoice?> ChooseAsync(CliCall call, ConsulClient client, string id, string name, bool registers, CancellationToken cancellation)
     {
-        string given = _gateway.Get(call.Flags), kind = $"{given}-gateway";
+        string given = Given(call), kind = Kind(call);
         if (_exposeServers.Get(call.Flags) && !(registers && given == "mesh"))
             throw new FormatException("-expose-servers requires -gateway=mesh and -register");
         if (given.Length == 0)
@@ -49,9 +61,13 @@ internal sealed class GatewayFlags
         };
     }
 
+    private string Given(CliCall call) => !_meshGateway.Any(flag => flag.Get(call.Flags)) ? _gateway.Get(call.Flags)
+        : _gateway.Get(call.Flags).Length == 0 ? "mesh"
+        : throw new FormatException("-mesh-gateway is the old form of -gateway=mesh, and cannot be used beside -gateway");
+
     private ServiceRecord RecordOf(CliCall call)
     {
-        ServiceAddress lan = AddressOf(_address.Get(call.Flags), call);
+        ServiceAddress lan = LanAddress(call);
         Dictionary<string, ServiceAddress> tagged = [], bound = [];
         if (lan.Address.Length > 0)
             tagged["lan"] = lan;

@@ -9,11 +9,19 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
 
 /// <summary>The registration that <c>connect proxy -register</c> keeps up while it runs, with a TTL check (mesh 7.1).</summary>
-/// <param name="service">The sidecar or gateway.</param>
-/// <param name="deregisterAfter">The agent removes it when its check has been critical for this duration; empty for never.</param>
-internal sealed class OwnRegistration(ServiceRecord service, string deregisterAfter)
+/// <param name="Service">The sidecar or gateway.</param>
+/// <param name="DeregisterAfter">The agent removes it when its check has been critical for this duration; empty for never.</param>
+internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterAfter)
 {
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
+
+    /// <summary>Writes the members of the check; null for no check. Only the default fits <see cref="KeepAsync"/>.</summary>
+    public Action<GoJsonWriter>? Check { get; init; } = json =>
+    {
+        json.Member("CheckID"u8, $"{Service.Id}-ttl");
+        json.Member("Name"u8, "proxy heartbeat");
+        json.Member("TTL"u8, "30s");
+    };
 
     /// <summary>Returns null or the error.</summary>
     public async Task<string?> RegisterAsync(ConsulClient client, CancellationToken cancellation) =>
@@ -22,7 +30,7 @@ internal sealed class OwnRegistration(ServiceRecord service, string deregisterAf
     /// <summary>Passes the check while the proxy serves, registers again with an agent that has forgotten it, and deregisters at the end.</summary>
     public async Task KeepAsync(ConsulClient client, Func<bool> isServing, TimeProvider time, ILogger log, CancellationToken stopping)
     {
-        string id = Uri.EscapeDataString(service.Id);
+        string id = Uri.EscapeDataString(Service.Id);
         await BeatAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using var limit = new CancellationTokenSource(s_heartbeat, time);
         await DeregisterAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -44,35 +52,37 @@ internal sealed class OwnRegistration(ServiceRecord service, string deregisterAf
         void Log(string? error)
         {
             if (error is not null)
-                FeedLog.NotRegistered(log, service.Id, error);
+                FeedLog.NotRegistered(log, Service.Id, error);
         }
     }
 
     private void Write(GoJsonWriter json)
     {
         json.BeginObject();
-        json.Member("Kind"u8, service.Kind);
-        json.Member("ID"u8, service.Id);
-        json.Member("Name"u8, service.Name);
-        json.Member("Address"u8, service.Address);
-        json.Member("Port"u8, service.Port);
+        json.Member("Kind"u8, Service.Kind);
+        json.Member("ID"u8, Service.Id);
+        json.Member("Name"u8, Service.Name);
+        json.Member("Address"u8, Service.Address);
+        json.Member("Port"u8, Service.Port);
         json.Name("TaggedAddresses"u8);
-        CatalogJson.TaggedAddresses(json, service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
+        CatalogJson.TaggedAddresses(json, Service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
         json.Name("Meta"u8);
-        json.StringMap(new Dictionary<string, string>(service.Meta ?? new Dictionary<string, string>()) { [ProxySource.MetaKey] = ProxySource.External });
+        json.StringMap(new Dictionary<string, string>(Service.Meta ?? new Dictionary<string, string>()) { [ProxySource.MetaKey] = ProxySource.External });
         json.Name("Proxy"u8);
         json.BeginObject();
-        json.MemberIfNotEmpty("DestinationServiceName"u8, service.MeshDestination ?? "");
+        json.MemberIfNotEmpty("DestinationServiceName"u8, Service.MeshDestination ?? "");
         json.Name("Config"u8);
-        json.Raw(Encoding.UTF8.GetBytes(service.Proxy?.ConfigJson ?? "null"));
+        json.Raw(Encoding.UTF8.GetBytes(Service.Proxy?.ConfigJson ?? "null"));
         json.EndObject();
-        json.Name("Check"u8);
-        json.BeginObject();
-        json.Member("CheckID"u8, $"{service.Id}-ttl");
-        json.Member("Name"u8, "proxy heartbeat");
-        json.Member("TTL"u8, "30s");
-        json.MemberIfNotEmpty("DeregisterCriticalServiceAfter"u8, deregisterAfter);
-        json.EndObject();
+        if (Check is not null)
+        {
+            json.Name("Check"u8);
+            json.BeginObject();
+            Check(json);
+            json.MemberIfNotEmpty("DeregisterCriticalServiceAfter"u8, DeregisterAfter);
+            json.EndObject();
+        }
+
         json.EndObject();
     }
 }

@@ -17,6 +17,11 @@ internal sealed record ProxyChoice(string Id, IReadOnlyList<string> Banner)
     /// <summary>A proxy whose registration says what it does.</summary>
     public static ProxyChoice Registered(string id, params string[] lines) => new(id, ["Configuration mode: Agent API", .. lines, $"Proxy ID: {id}"]);
 
+    /// <summary>Returns the id of the only sidecar of a service, or throws as <see cref="FindAsync"/> does.</summary>
+    public static Task<string> FindSidecarAsync(ConsulClient client, string owner, CancellationToken cancellation) => FindAsync(client,
+        each => owner.Equals(each.Field("Proxy").Text("DestinationServiceID"), StringComparison.OrdinalIgnoreCase),
+        $"No sidecar proxy registered for {owner}", $"More than one sidecar proxy registered for {owner}", cancellation);
+
     /// <summary>Returns the id of the only such service of the agent.</summary>
     /// <exception cref="FormatException">There is none, or several; the message is for the user.</exception>
     public static async Task<string> FindAsync(ConsulClient client, Func<JsonElement, bool> isWanted, string none, string several, CancellationToken cancellation)

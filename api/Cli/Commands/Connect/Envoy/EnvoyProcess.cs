@@ -1,0 +1,79 @@
+using System.Text;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime.Processes;
+
+namespace Praetor.Api.Cli.Commands.Connect.Envoy;
+
+/// <summary>Runs Envoy in the place of this process, so that signals and the exit code are Envoy's (mesh 7.2).</summary>
+internal static class EnvoyProcess
+{
+    private const string Skip = "-ignore-envoy-compatibility skips this check";
+
+    private static readonly TimeSpan s_versionTime = TimeSpan.FromSeconds(30);
+    private static readonly string[] s_hotRestart =
+        ["--restart-epoch", "--hot-restart-version", "--drain-time-s", "--parent-shutdown-time-s"];
+
+    /// <summary>Asks the program for its version.</summary>
+    /// <exception cref="FormatException">It is missing or not supported; the message is for the user.</exception>
+    public static async Task CheckAsync(string binary, TimeProvider time, CancellationToken cancellation)
+    {
+        using var limit = new CancellationTokenSource(s_versionTime, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
+        byte[] printed = new byte[4096];
+        int length;
+        try
+        {
+            ChildProcess child = ChildProcess.Start(new ChildCommand([binary, "--version"]));
+            await using (child.ConfigureAwait(false))
+                length = await child.Output.ReadAtLeastAsync(printed, printed.Length, false, either.Token).ConfigureAwait(false);
+        }
+        catch (ChildStartException error)
+        {
+            throw new FormatException($"Couldn't find envoy binary: {error.Message}");
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            throw new FormatException($"{binary} --version did not end; {Skip}");
+        }
+
+        if (Refusal(Encoding.UTF8.GetString(printed, 0, length)) is { } refusal)
+            throw new FormatException($"{refusal}; {Skip}");
+    }
+
+    /// <summary>Judges what <c>--version</c> has printed, such as <c>envoy  version: HASH/1.36.2/Clean/RELEASE/BoringSSL</c>.</summary>
+    public static string? Refusal(string printed)
+    {
+        // The built-in proxy can be called in Envoy's place.
+        if (printed.Contains("Praetor", StringComparison.Ordinal))
+            return null;
+        if (printed.Split("version:", 2) is not [_, string build] || build.Split('/') is not [_, string version, ..]
+            || version.Split('.') is not [string major, string minor, _, ..]
+            || !Version.TryParse($"{major}.{minor}", out Version? release))
+        {
+            return "Couldn't get envoy version: --version has printed none";
+        }
+
+        return release >= XdsNode.OldestEnvoy && release <= XdsNode.NewestEnvoy ? null
+            : $"Envoy version {version.Trim()} is not supported, only {XdsNode.OldestEnvoy} to {XdsNode.NewestEnvoy}";
+    }
+
+    /// <summary>Hot restart is off unless the user's arguments are about it, since two Envoys on a host would share its memory.</summary>
+    public static string[] Arguments(string binary, string configPath, IReadOnlyList<string> own) =>
+        own.Any(static word => word == "--disable-hot-restart" || s_hotRestart.Contains(word.Split('=')[0]))
+            ? [binary, "--config-path", configPath, .. own]
+            : [binary, "--config-path", configPath, "--disable-hot-restart", .. own];
+
+    /// <summary>Does not return. The bootstrap holds the token, so it travels in a pipe.</summary>
+    /// <exception cref="FormatException">The message is for the user.</exception>
+    public static void Become(string binary, string bootstrap, IReadOnlyList<string> arguments)
+    {
+        try
+        {
+            ProcessReplacement.Become(Arguments(binary, ProcessReplacement.Bequeath(Encoding.UTF8.GetBytes(bootstrap)), arguments));
+        }
+        catch (ChildStartException error)
+        {
+            throw new FormatException($"Failed to exec envoy: {error.Message}");
+        }
+    }
+}

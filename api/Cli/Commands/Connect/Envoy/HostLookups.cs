@@ -1,0 +1,77 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Praetor.Api.Config;
+using Praetor.Core.Codec;
+using Praetor.Transport.Tls;
+
+namespace Praetor.Api.Cli.Commands.Connect.Envoy;
+
+/// <summary>What <c>connect envoy</c> asks of its host, because Envoy would not. Failures throw a text for the user.</summary>
+internal static class HostLookups
+{
+    private static readonly TimeSpan s_dialTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the certificates of a file and a directory, and nothing else that these hold. Both are optional.</summary>
+    public static string Authorities(CliIo io, string? file, string? path)
+    {
+        var all = new X509Certificate2Collection();
+        try
+        {
+            if (!string.IsNullOrEmpty(file))
+                all.AddRange(AuthorityFiles.ReadFile(io.PathOf(file)));
+            if (!string.IsNullOrEmpty(path))
+                all.AddRange(AuthorityFiles.ReadPath(io.PathOf(path), skipsOthers: true));
+        }
+        catch (IOException error)
+        {
+            throw new FormatException($"Error loading CA: {error.Message}");
+        }
+
+        var pem = new StringBuilder();
+        foreach (X509Certificate2 authority in all)
+        {
+            using (authority)
+                pem.Append(authority.ExportCertificatePem()).Append('\n');
+        }
+
+        return pem.Length > 0 ? pem.ToString() : throw new FormatException($"Error loading CA: {path}: no certificates in it");
+    }
+
+    /// <summary>Prefers IPv4, on which agents listen by default.</summary>
+    public static async Task<IPEndPoint> ResolveAsync(string what, string host, int port, CancellationToken cancellation)
+    {
+        // Small images may have no file of hosts.
+        if (IPAddress.TryParse(host == "localhost" ? "127.0.0.1" : host, out IPAddress? ip))
+            return new IPEndPoint(ip, port);
+        try
+        {
+            IPAddress[] found = await System.Net.Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
+            ip = Array.Find(found, static each => each.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
+        }
+        catch (Exception error) when (error is SocketException or ArgumentException)
+        {
+            ip = null;
+        }
+
+        return new IPEndPoint(ip ?? throw new FormatException($"Failed to resolve {what}: no such host {GoQuote.Quote(host)}"), port);
+    }
+
+    /// <summary>Returns why nothing accepts a connection there; null if something does.</summary>
+    public static async Task<string?> DialAsync(ListenAddress address, TimeProvider time)
+    {
+        EndPoint target = address.EndPoint ?? (EndPoint)new UnixDomainSocketEndPoint(address.SocketPath!);
+        using var limit = new CancellationTokenSource(s_dialTime, time);
+        try
+        {
+            using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+            await socket.ConnectAsync(target, limit.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception error) when (error is SocketException or OperationCanceledException)
+        {
+            return error is SocketException ? error.Message : "no answer";
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using System.Text.Json.Nodes;
+using static Praetor.Api.Grpc.Xds.Messages;
+
+namespace Praetor.Api.Grpc.Bootstrap;
+
+/// <summary>
+/// The tags of Envoy's metrics (dataplane 3). Envoy cuts the first group of an expression out of a metric's name, and takes the second as
+/// the tag's value. The expressions keep to what ECMAScript and RE2 have in common.
+/// </summary>
+internal static class StatsTags
+{
+    private const string Key = "envoy_stats_tags";
+    private const string Word = "[^.]+";
+
+    // The names of dataplane 4: <part> stands for a word, [...] for what may be absent, and {part ...} for several words.
+    private const string Target = "{target [<custom_hash>~][<service_subset>.]<service>.<namespace>.[<partition>.]<datacenter>}";
+    private const string Cluster = "{full_target " + Target + ".<routing_type>.<trust_domain>}.consul.";
+    private const string OwnCluster = Target + ".internal*.<trust_domain>.consul.";
+    private const string PeerCluster = "<service>.[<namespace>.]<peer>.external.<trust_domain>.consul.";
+    private const string Upstream = "<service>[.<namespace>][.<partition>].<datacenter>.";
+    private const string PeerUpstream = "<service>[.<namespace>].<peer>.";
+
+    private const string OfCluster = @"^cluster\.";
+    private const string OfAnyCluster = OfCluster + "(?:passthrough~)?";
+    private const string OfUpstream = @"^(?:tcp|http)\.upstream\.";
+    private const string OfAnyUpstream = @"^(?:tcp|http)\.upstream(?:_peered)?\.";
+
+    public static JsonObject Of(BootstrapRequest request, BootstrapSettings settings, Action<string> warn)
+    {
+        List<string> given = settings.Texts(Key);
+        if (settings.Object("envoy_stats_config_json") is { } own)
+        {
+            if (given.Count > 0 || request.OmitsDeprecatedTags)
+                warn($"{Key} and -omit-deprecated-tags have no effect beside envoy_stats_config_json");
+            return own;
+        }
+
+        var tags = new JsonArray();
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (string[] tag in given.Select(static text => text.Split('=', 2)))
+        {
+            if (tag[0].Length == 0)
+                throw BootstrapSettings.Wrong(Key, "a tag has no name");
+            if (!Add(tag[0].ToLowerInvariant(), "fixed_value", tag is [_, string value] ? value : "1"))
+                warn($"{Key} has a tag twice; the first one counts");
+        }
+
+        AddParts("consul.destination.", OfAnyCluster, Cluster, "custom_hash service_subset service namespace");
+        AddParts("consul.destination.", OfAnyCluster, OwnCluster, "partition datacenter");
+        AddParts("consul.destination.", OfCluster, PeerCluster, "peer");
+        AddParts("consul.destination.", OfAnyCluster, Cluster, "routing_type trust_domain target full_target");
+        AddParts("consul.upstream.", OfAnyUpstream, Upstream, "service");
+        AddParts("consul.upstream.", OfUpstream, Upstream, "datacenter");
+        AddParts("consul.upstream.", @"^(?:tcp|http)\.upstream_peered\.", PeerUpstream, "peer");
+        AddParts("consul.upstream.", OfAnyUpstream, Upstream, "namespace");
+        AddParts("consul.upstream.", OfUpstream, Upstream, "partition");
+        if (!request.OmitsDeprecatedTags)
+        {
+            AddParts("consul.", OfCluster, Cluster, "custom_hash service_subset service namespace");
+            AddParts("consul.", OfCluster, OwnCluster, "datacenter");
+            AddParts("consul.", OfCluster, Cluster, "routing_type trust_domain target full_target");
+        }
+
+        Add("local_cluster", "fixed_value", request.Service);
+        Add("consul.source.service", "fixed_value", request.Service);
+        Add("consul.source.namespace", "fixed_value", EnvoyBootstrap.Default);
+        Add("consul.source.partition", "fixed_value", EnvoyBootstrap.Default);
+        Add("consul.source.datacenter", "fixed_value", request.Datacenter);
+        return Message(("stats_tags", tags), ("use_all_default_tags", true));
+
+        void AddParts(string prefix, string start, string form, string parts)
+        {
+            foreach (string part in parts.Split(' '))
+                Add(prefix + part, "regex", $"{start}({Expression(form, part)})");
+        }
+
+        // Prometheus refuses a metric that has a label twice.
+        bool Add(string name, string kind, string value)
+        {
+            bool isNew = names.Add(name);
+            if (isNew)
+                tags.Add((JsonNode)Message(("tag_name", name), (kind, value)));
+            return isNew;
+        }
+    }
+
+    /// <summary>Returns the expression for a form, in which only the wanted part is a group.</summary>
+    private static string Expression(string form, string wanted)
+    {
+        string expression = "";
+        var ends = new List<string>();
+        for (int at = 0; at < form.Length; at++)
+        {
+            char sign = form[at];
+            bool isWanted = false;
+            if (sign is '<' or '{')
+            {
+                int end = form.IndexOf(sign == '<' ? '>' : ' ', at);
+                (isWanted, at) = (form[(at + 1)..end] == wanted, end);
+            }
+
+            expression += sign switch
+            {
+                '<' => isWanted ? $"({Word})" : Word,
+                '{' => isWanted ? "(" : "",
+                '}' => ends[^1],
+                '[' => "(?:",
+                ']' => ")?",
+                '.' => @"\.",
+                '*' => "[^.]*",
+                _ => sign.ToString(),
+            };
+            if (sign == '{')
+                ends.Add(isWanted ? ")" : "");
+            else if (sign == '}')
+                ends.RemoveAt(ends.Count - 1);
+        }
+
+        return expression;
+    }
+}
