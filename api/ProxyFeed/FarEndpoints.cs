@@ -10,6 +10,9 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
 {
     private static readonly TimeSpan s_queryInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>True for the clusters that are filled in here.</summary>
+    public static bool IsFar(PlanCluster cluster) => cluster.Query.Length > 0 || cluster.Remote is not null;
+
     /// <summary>Returns the clusters with their endpoints. While these are unknown, those of the plan in use stay.</summary>
     public PlanCluster[] Complete(ProxyPlan plan, ProxyPlan? inUse)
     {

@@ -12,4 +12,6 @@ internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
 
     /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
     public bool IsRefused => Failure is { Status: 403 or 404 };
+
+    public bool IsSameAs(Followed other) => ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text;
 }

@@ -6,19 +6,25 @@ namespace Praetor.Api.ProxyFeed;
 internal delegate Task Follower(Action<Followed> publish, CancellationToken stopping);
 
 /// <summary>The inputs of one proxy. An input is followed from the first round that asks for it to the first round that does not. For one caller at a time.</summary>
-internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
+/// <param name="time">Clock.</param>
+/// <param name="changed">Takes the place of <see cref="ChangeAsync"/>, and is called on any thread. Optional.</param>
+internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) : IAsyncDisposable
 {
     /// <summary>A change waits this long for new inputs, however many follow each other. A datacenter that never answers must not hold back a new intention.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, Input> _inputs = new(StringComparer.Ordinal);
-    private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<string>? _changes = changed is not null ? null
+        : Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     /// <summary>Cancelled when the current wait has lasted long enough. Null between waits.</summary>
     private CancellationTokenSource? _patience;
 
     /// <summary>True if a new input of this round may still get its first value in time.</summary>
     public bool IsWaiting => _patience is { IsCancellationRequested: false } && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true } && input.State == Followed.Pending);
+
+    /// <summary>False if another round would see the same. An input that fails in the same way again is no news.</summary>
+    public bool HasNews => _patience is not null || _inputs.Values.Any(static input => !input.Latest.IsSameAs(input.State));
 
     /// <summary>Why inputs are not current.</summary>
     public IEnumerable<string> Failures => _inputs.Values.Select(static input => input.State.Failure is { } failure ? $"{input.Subject}: {failure.Text}" : null).OfType<string>();
@@ -68,7 +74,7 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
     }
 
     /// <summary>Waits until another round may have another result.</summary>
-    public async Task ChangeAsync(CancellationToken cancellation) => await _changes.Reader.ReadAsync(cancellation).ConfigureAwait(false);
+    public async Task ChangeAsync(CancellationToken cancellation) => await _changes!.Reader.ReadAsync(cancellation).ConfigureAwait(false);
 
     public async ValueTask DisposeAsync()
     {
@@ -77,7 +83,11 @@ internal sealed class FollowedInputs(TimeProvider time) : IAsyncDisposable
         await EndRoundAsync().ConfigureAwait(false);
     }
 
-    private void Wake() => _changes.Writer.TryWrite("");
+    private void Wake()
+    {
+        _changes?.Writer.TryWrite("");
+        changed?.Invoke();
+    }
 
     private sealed class Input : IAsyncDisposable
     {

@@ -24,6 +24,13 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) =>
         Repeated((index, stopping) => AskAsync(After(target, index), stopping), read, s_shortestPause);
 
+    /// <summary>Follows the plan of a proxy.</summary>
+    public Follower Plan(ProxySource source)
+    {
+        string target = $"/v1/internal/mesh/plan/{Uri.EscapeDataString(source.Id)}{source.PlanQuery}";
+        return Plan(source.IsForEnvoy ? With(target, "envoy") : target, source.Sets);
+    }
+
     /// <summary>Follows a plan by its changes (mesh 14).</summary>
     public Follower Plan(string target, SharedSets? shared) => (publish, stopping) =>
     {
@@ -78,7 +85,7 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
         }
     };
 
-    /// <summary>Has a certificate signed, and renews it in time (mesh 1.5). Proxies share no certificates, so the servers check the token of each.</summary>
+    /// <summary>Has a certificate signed, and renews it in time (mesh 1.5).</summary>
     /// <param name="identity">The identity.</param>
     /// <param name="hosts">DNS names.</param>
     /// <param name="signingKeyId">The key that is expected to sign.</param>

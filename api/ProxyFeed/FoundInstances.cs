@@ -14,11 +14,11 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
 {
     public static readonly FoundInstances None = new([], []);
 
-    /// <summary>Reads instances of another datacenter.</summary>
-    public static FoundInstances OfHealth(ReadOnlyMemory<byte> answer, bool onlyPassing)
+    /// <summary>Reads instances. Those of another datacenter are far: their WAN addresses count.</summary>
+    public static FoundInstances OfHealth(ReadOnlyMemory<byte> answer, bool onlyPassing, bool isFar = true)
     {
         using var json = JsonDocument.Parse(answer);
-        return new([.. json.RootElement.Elements().Select(row => EndpointOf(row, isFar: true, onlyPassing))], []);
+        return new([.. json.RootElement.Elements().Select(row => EndpointOf(row, isFar, onlyPassing))], []);
     }
 
     /// <summary>Reads the result of a prepared query for a proxy in a datacenter.</summary>

@@ -4,6 +4,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core;
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
@@ -13,7 +14,7 @@ using Praetor.Runtime.Mesh.Local;
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>Finds the certificates that a plan names: leaves of the mesh, and those of config entries and files.</summary>
-internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow, ProxyFence fence, TimeSpan rootChangeSpread)
+internal sealed class NamedCertificates(ProxySource source, FollowedInputs inputs, Followers follow, ProxyFence fence)
 {
     private static readonly TimeSpan s_fileInterval = TimeSpan.FromSeconds(2);
 
@@ -24,7 +25,7 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
     /// <param name="roots">Says which key signs.</param>
     /// <param name="hosts">DNS names for the proxy's leaf.</param>
     /// <param name="inUse">The setup in use. Optional.</param>
-    /// <param name="isPending">True if one is missing only because the first answer has not come yet.</param>
+    /// <param name="isPending">True if one is missing only because the first answer has not come yet; for an Envoy, a good one.</param>
     public SortedList<string, ProxyCertificate> Of(ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
     {
         bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
@@ -32,6 +33,8 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
         var found = new SortedList<string, ProxyCertificate>(StringComparer.Ordinal);
         foreach (string name in NamesOf(plan))
         {
+            if (source.IsForEnvoy && name.Split('/', 2) is ["sds" or "file-system-certificate", _])
+                continue;
             ProxyCertificate? held = inUse?.Certificates.GetValueOrDefault(name);
             Followed input = name.Split('/', 2) switch
             {
@@ -44,7 +47,8 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
             if (((ProxyCertificate?)input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
                 found[name] = certificate;
             else
-                isPending |= input == Followed.Pending;
+                // An Envoy that reconnects has certificates at work, which a configuration without them would take away.
+                isPending |= input == Followed.Pending || (source.IsForEnvoy && !input.IsRefused);
         }
 
         return found;
@@ -54,8 +58,15 @@ internal sealed class NamedCertificates(FollowedInputs inputs, Followers follow,
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
             .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
-    private Followed Leaf(string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held) =>
-        inputs.Get(name, $"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", follow.Leaf(identity, hosts, roots.SigningKeyId, held, rootChangeSpread));
+    private Followed Leaf(string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held)
+    {
+        (string key, TimeSpan spread) = ($"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", source.RootChangeSpread);
+        AclRight needed = identity.Kind == IdentityKind.MeshGateway
+            ? new AclRight(AclResource.Mesh, AclLevel.Write)
+            : new AclRight(AclResource.Service, AclLevel.Write, identity.Name);
+        Follower Sign(Followers by) => by.Leaf(identity, hosts, roots.SigningKeyId, held, spread);
+        return inputs.Get(name, key, source.Share?.Guarded(key, needed, Sign) ?? Sign(follow));
+    }
 
     /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
     private Followed Entry(string name) => inputs.Get(name, name, follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>

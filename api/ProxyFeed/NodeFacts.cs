@@ -4,6 +4,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -15,6 +16,17 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
 {
     /// <summary>The id of the proxy follows.</summary>
     public const string Path = "/v1/internal/mesh/node/";
+
+    /// <summary>Returns how a proxy that an agent feeds asks the API: with its token, and for the facts without a server.</summary>
+    /// <param name="ask">Asks the datacenter.</param>
+    /// <param name="token">Of the proxy.</param>
+    /// <param name="agent">The agent.</param>
+    /// <param name="domains">Its DNS domains.</param>
+    /// <param name="id">Of the proxy; empty if it is on another node.</param>
+    public static DatacenterCall InAgent(DatacenterCall ask, string token, LocalAgent agent, IReadOnlyList<string> domains, string id) =>
+        (request, cancellation) => request.Target.StartsWith(Path, StringComparison.Ordinal)
+            ? new(new DatacenterAnswer(200, 0, CompactJson.BytesOf(json => Write(json, agent, domains, id))))
+            : ask(request with { Token = token }, cancellation);
 
     /// <summary>Writes the facts for one proxy.</summary>
     public static void Write(GoJsonWriter json, LocalAgent agent, IReadOnlyList<string> domains, string id)

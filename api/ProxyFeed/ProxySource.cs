@@ -37,6 +37,12 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>The endpoint sets of all proxies in this process. Optional.</summary>
     public SharedSets? Sets { get; init; }
 
+    /// <summary>True if the setups are for an Envoy, which reads certificates from files and from SDS by itself.</summary>
+    public bool IsForEnvoy { get; init; }
+
+    /// <summary>Follows roots and leaves together with other proxies. Optional.</summary>
+    public FollowerShare? Share { get; init; }
+
     /// <summary>After a change of the root, certificates are renewed at a random moment within this time.</summary>
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;
 }

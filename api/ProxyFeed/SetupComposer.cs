@@ -13,16 +13,21 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private static readonly TimeSpan s_factsInterval = TimeSpan.FromSeconds(1);
 
     private readonly FarEndpoints _endpoints = new(inputs, follow);
-    private readonly NamedCertificates _certificates = new(inputs, follow, fence, source.RootChangeSpread);
+    private readonly NamedCertificates _certificates = new(source, inputs, follow, fence);
     private readonly string _id = Uri.EscapeDataString(source.Id);
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
-    public ProxySetup? Compose(ProxySetup? inUse)
+    public ProxySetup? Compose(ProxySetup? inUse) => Complete((ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source)).Value, inUse);
+
+    /// <summary>The same for a plan that the caller follows by itself.</summary>
+    /// <param name="plan">Null while there is none.</param>
+    /// <param name="inUse">Only its certificates and its far clusters count. Optional.</param>
+    public ProxySetup? Complete(ProxyPlan? plan, ProxySetup? inUse)
     {
-        Followed planned = inputs.Get("plan", "plan", follow.Plan($"/v1/internal/mesh/plan/{_id}{source.PlanQuery}", source.Sets));
-        Followed trusted = inputs.Get("roots", "roots", follow.Blocking(TrustedRoots.Path, ReadRoots));
-        if (planned.Value is not ProxyPlan plan || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
+        // Roots are public, and a query without a token outlasts the proxy that has started it.
+        Followed trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
+        if (plan is null || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
             return null;
         IReadOnlyList<string> hosts = [];
         if (plan.ExposesChecks || plan.Kind == ServiceKinds.IngressGateway)
@@ -51,6 +56,8 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
             _exposed = (plan.Listeners, facts, exposed.Listeners);
         return exposed with { Listeners = _exposed.All };
     }
+
+    private static Follower FollowRoots(Followers follow) => follow.Blocking(TrustedRoots.Path, ReadRoots);
 
     private static Roots ReadRoots(ReadOnlyMemory<byte> answer)
     {

@@ -31,7 +31,11 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         if (request.Tail.Length == 0)
             return request.RespondErrorAsync(400, "Missing proxy ID");
         string node = request.Query.Get("node");
-        var plan = new PlanRequest(node.Length > 0 ? node : request.AgentNode, request.Tail, request.Options.Datacenter, otherwise.IsAllowed, domain);
+        node = node.Length > 0 ? node : request.AgentNode;
+        var plan = new PlanRequest(node, request.Tail, request.Options.Datacenter, otherwise.IsAllowed, domain)
+        {
+            IsForEnvoy = request.Query.TryGet("envoy", out _),
+        };
         if (request.Query.Get("service") is { Length: > 0 } service)
         {
             request.Require(new AclRight(AclResource.Service, AclLevel.Write, service));
@@ -53,7 +57,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
     {
         if (!request.Query.TryGet("since", out string? since))
             return null;
-        string[] names = [plan.Datacenter, plan.Node, plan.Id, .. s_proxyParameters.Select(request.Query.Get)];
+        string[] names = [plan.Datacenter, plan.Node, plan.Id, $"{plan.IsForEnvoy}", .. s_proxyParameters.Select(request.Query.Get)];
         byte[] proxy = SHA256.HashData(CompactJson.BytesOf(json => json.StringList(names)));
         return new PlanSubscription(Convert.ToHexString(proxy), since, _recent, request.Services.Time);
     }

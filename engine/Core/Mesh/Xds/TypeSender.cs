@@ -60,6 +60,8 @@ internal sealed class TypeSender(XdsType type, bool isDelta, TypeSender? childre
         return new(type, _nonce, isDelta ? "" : Ledger.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), resources, removed);
     }
 
+    public bool Awaits(string nonce) => _offers is not null && nonce == _nonce;
+
     /// <summary>Enters an ACK or a NACK. Returns the proxy's words if they are news.</summary>
     public string? Answer(string nonce, string? error)
     {

@@ -17,6 +17,9 @@ public sealed class XdsPacing
     private double _gapUs = 1e6 / DefaultMaxPerSecond;
     private double _freeUs = double.MinValue;
 
+    /// <summary>Rises with each new rate. The turns of earlier epochs are void.</summary>
+    public int Epoch { get; private set; }
+
     /// <summary>When changed endpoints may leave. They are encoded once for all proxies, so the shared rate does not apply.</summary>
     /// <param name="nowUs">When they have changed.</param>
     /// <param name="lastUs">When the last change of endpoints left for this proxy, if one has.</param>
@@ -28,9 +31,10 @@ public sealed class XdsPacing
         double gapUs = maxPerSecond > 0 ? Math.Min(1e6 / maxPerSecond, LongestGapUs) : 0;
         lock (_gate)
         {
-            if (gapUs != _gapUs)
-                _freeUs = double.MinValue;
-            _gapUs = gapUs;
+            if (gapUs == _gapUs)
+                return;
+            (_gapUs, _freeUs) = (gapUs, double.MinValue);
+            Epoch++;
         }
     }
 

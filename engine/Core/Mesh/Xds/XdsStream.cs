@@ -71,6 +71,12 @@ public abstract class XdsStream
         return new(Round());
     }
 
+    /// <summary>True if a resource is a part of the present configuration.</summary>
+    public bool Has(XdsType type, string name) => _senders[(int)type].Ledger.Find(name) is { Wanted: not null, IsRetired: false };
+
+    /// <summary>True if this is the nonce of the response that has no answer yet.</summary>
+    public bool Awaits(XdsType type, string nonce) => _senders[(int)type].Awaits(nonce);
+
     /// <summary>For each type that the proxy has asked for.</summary>
     public IReadOnlyList<XdsStatus> Status() =>
         [.. _senders.Where(static sender => sender.Ledger.IsOpen).Select(static sender => sender.Ledger.Status())];
