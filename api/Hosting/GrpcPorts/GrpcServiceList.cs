@@ -1,4 +1,5 @@
 using Praetor.Api.Grpc.Serving;
+using Praetor.Api.Hosting.Proxies;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
@@ -9,6 +10,7 @@ internal static class GrpcServiceList
     public static void Add(GrpcServer server, GrpcParts parts)
     {
         // Services of all agents.
+        server.Add(EnvoyServing.Start(parts).Bind);
 
         if (!parts.Context.Config.Server)
             return;

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Praetor.Api.Config;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Api.ProxyFeed;
-using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
@@ -10,7 +10,7 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.Hosting.Proxies;
 
 /// <summary>Runs the sidecars and gateways that are registered with this agent, inside the agent (mesh 14).</summary>
-internal sealed class AgentProxies : IAsyncDisposable
+internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
 {
     private readonly AgentContext _context;
     private readonly KeptSetups _kept;
@@ -22,6 +22,12 @@ internal sealed class AgentProxies : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly Channel<string> _changes = Channel.CreateBounded<string>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
+    /// <summary>For each proxy, the streams of Envoys that take its place.</summary>
+    private readonly Dictionary<string, int> _envoys = new(StringComparer.Ordinal);
+
+    /// <summary>Completes when the next match is over. Null while nobody waits for that.</summary>
+    private TaskCompletionSource? _matched;
+
     /// <summary>Services that have changed since the last match; null if all must be matched.</summary>
     private SortedSet<string>? _changed;
     private Task _running = Task.CompletedTask;
@@ -32,7 +38,7 @@ internal sealed class AgentProxies : IAsyncDisposable
         _context = context;
         _kept = new KeptSetups(context.Config.DataDirectory, context.LogOf("proxy"));
         PortSettings ports = context.Config.Ports;
-        int[] own = [ports.Dns, ports.Http, ports.Https, ports.GrpcTls, ports.Server, ports.SerfLan, ports.SerfWan];
+        int[] own = [ports.Dns, ports.Http, ports.Https, ports.Grpc, ports.GrpcTls, ports.Server, ports.SerfLan, ports.SerfWan];
         _fence = new ProxyFence(context.Config.Mesh.ProxyPaths, port => Array.IndexOf(own, port) >= 0) { IsForGateways = port => port == ports.Server || port == ports.GrpcTls };
     }
 
@@ -63,6 +69,31 @@ internal sealed class AgentProxies : IAsyncDisposable
         }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
     }
 
+    public Task GiveWayAsync(string id)
+    {
+        Task matched;
+        lock (_gate)
+        {
+            _envoys[id] = _envoys.GetValueOrDefault(id) + 1;
+            _changed?.Add(id);
+            matched = (_matched ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+
+        _changes.Writer.TryWrite("");
+        return matched;
+    }
+
+    public void EndGivingWay(string id)
+    {
+        lock (_gate)
+        {
+            if (--_envoys[id] == 0)
+                _envoys.Remove(id);
+        }
+
+        Wake(id);
+    }
+
     public async ValueTask DisposeAsync()
     {
         if (!_changes.Writer.TryComplete())
@@ -88,13 +119,33 @@ internal sealed class AgentProxies : IAsyncDisposable
         _changes.Writer.TryWrite("");
     }
 
-    private static bool RunsHere(LocalService? service) => service is not null && ProxySource.IsForAgent(service.Record);
+    private bool RunsHere(LocalService? service) =>
+        service is not null && ProxySource.IsForAgent(service.Record) && !HasEnvoy(service.Record.Id);
+
+    private bool HasEnvoy(string id)
+    {
+        lock (_gate)
+            return _envoys.ContainsKey(id);
+    }
 
     private async Task MatchAsync(LocalAgent agent, DatacenterCall ask)
     {
         SortedSet<string>? ids;
+        TaskCompletionSource? matched;
         lock (_gate)
-            (ids, _changed) = (_changed, new SortedSet<string>(StringComparer.Ordinal));
+            (ids, matched, _changed, _matched) = (_changed, _matched, new SortedSet<string>(StringComparer.Ordinal), null);
+        try
+        {
+            await MatchAsync(agent, ask, ids).ConfigureAwait(false);
+        }
+        finally
+        {
+            matched?.SetResult();
+        }
+    }
+
+    private async Task MatchAsync(LocalAgent agent, DatacenterCall ask, SortedSet<string>? ids)
+    {
         LocalSnapshot local = agent.Snapshot;
         ids ??= new SortedSet<string>(_proxies.Keys.Concat(local.Services.Keys), StringComparer.Ordinal);
         while (_ending.TryPeek(out Task? oldest) && oldest.IsCompleted)
@@ -106,7 +157,9 @@ internal sealed class AgentProxies : IAsyncDisposable
             _tokens.Remove(id);
             await proxy.StopFollowingAsync().ConfigureAwait(false);
             _kept.Set(id, null);
-            _ending.Enqueue(proxy.RetireAsync(_context.Config.Mesh.DrainTime));
+            TimeSpan drainTime = _context.Config.Mesh.DrainTime;
+            // The ports close before EndAsync returns its task.
+            _ending.Enqueue(HasEnvoy(id) ? proxy.EndAsync(drainTime) : proxy.RetireAsync(drainTime));
         }
 
         foreach (LocalService service in ids.Select(id => local.Services.GetValueOrDefault(id)).OfType<LocalService>().Where(RunsHere))
@@ -115,10 +168,8 @@ internal sealed class AgentProxies : IAsyncDisposable
             if (_tokens.GetValueOrDefault(id) == token)
                 continue;
             _tokens[id] = token;
-            ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) => request.Target.StartsWith(NodeFacts.Path, StringComparison.Ordinal)
-                ? new(new DatacenterAnswer(200, 0, CompactJson.BytesOf(json => NodeFacts.Write(json, agent, _context.Config.Dns.Domains, id))))
-                : ask(request with { Token = token }, cancellation);
-            var source = new ProxySource(id, AskAsync) { RootChangeSpread = _context.Config.Mesh.RootChangeSpread, Sets = _sets };
+            DatacenterCall own = NodeFacts.InAgent(ask, token, agent, _context.Config.Dns.Domains, id);
+            var source = new ProxySource(id, own) { RootChangeSpread = _context.Config.Mesh.RootChangeSpread, Sets = _sets };
             await ProxyOf(id).FollowAsync(source).ConfigureAwait(false);
         }
     }

@@ -1,0 +1,160 @@
+using System.Threading.Channels;
+using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>One stream as its feed sees it: who asks, what it is to have, and when the feed wants to run again. Thread-safe.</summary>
+internal sealed class AdsClient : IDisposable
+{
+    private readonly AdsWire _wire;
+    private readonly string _token;
+    private readonly TimeProvider _time;
+    private readonly long _openedAt;
+    private readonly ITimer _timer;
+    private readonly Lock _gate = new();
+    private readonly Queue<XdsResponse> _unsent = new();
+    private readonly Channel<string> _wakes = Channel.CreateBounded<string>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    private long _dueUs = long.MaxValue;
+    private int _revision;
+
+    /// <param name="wire">The call.</param>
+    /// <param name="token">Its token.</param>
+    /// <param name="time">Clock.</param>
+    public AdsClient(AdsWire wire, string token, TimeProvider time)
+    {
+        (_wire, _token, _time, _openedAt) = (wire, token, time, time.GetTimestamp());
+        _timer = time.CreateTimer(static client => ((AdsClient)client!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>What the first request has said. A feed is made after that.</summary>
+    public XdsNode Node => _wire.Stream.Node!;
+
+    /// <summary>The node that the client names in its metadata; empty for none.</summary>
+    public string NodeName => _wire.NodeName;
+
+    /// <summary>Empty for the anonymous one. Secret.</summary>
+    public string Token => _token.Length > 0 ? _token : _wire.NodeToken;
+
+    /// <summary>The rights of the token when it was last checked.</summary>
+    public Caller Caller { get; set; } = Caller.None;
+
+    /// <summary>Microseconds of a steady clock, which all streams share.</summary>
+    public long NowUs => _time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    public TimeSpan Age => _time.GetElapsedTime(_openedAt);
+
+    /// <summary>Rises when <see cref="Status"/> may have changed, unless by the exchange of endpoints alone.</summary>
+    public int Revision => Volatile.Read(ref _revision);
+
+    /// <summary>Why this side has ended the stream; empty if it has not. It is set before the feed is disposed.</summary>
+    public string EndCause { get; set; } = "";
+
+    /// <summary>Has the feed updated soon.</summary>
+    public void Wake() => _wakes.Writer.TryWrite("");
+
+    /// <summary>The same at a time. Only the earliest time is kept, so an update that comes too early must ask again.</summary>
+    public void WakeAt(long us)
+    {
+        long leftUs = us - NowUs;
+        if (leftUs <= 0)
+        {
+            Wake();
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (us >= _dueUs)
+                return;
+            _dueUs = us;
+            _timer.Change(TimeSpan.FromMilliseconds(Math.Min((leftUs + 999) / 1000, int.MaxValue)), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>Sets all that the client should have. Only within an update of the feed.</summary>
+    /// <exception cref="ArgumentException">Two resources have the same type and name.</exception>
+    public void Configure(IReadOnlyList<XdsResource> resources)
+    {
+        lock (_gate)
+        {
+            Queue(_wire.Stream.Configure(resources));
+            _revision++;
+        }
+    }
+
+    /// <summary>Replaces some resources. Only within an update of the feed.</summary>
+    public void Change(params IReadOnlyList<XdsResource> resources)
+    {
+        lock (_gate)
+            Queue(_wire.Stream.Change(resources));
+    }
+
+    /// <summary>True if a resource is a part of the configuration.</summary>
+    public bool Has(XdsType type, string name)
+    {
+        lock (_gate)
+            return _wire.Stream.Has(type, name);
+    }
+
+    /// <inheritdoc cref="XdsStream.Status"/>
+    public IReadOnlyList<XdsStatus> Status()
+    {
+        lock (_gate)
+            return _wire.Stream.Status();
+    }
+
+    /// <summary>For the pump: enters a request. Returns a line for the log, if the client has refused something new.</summary>
+    public string? Receive(XdsRequest request)
+    {
+        lock (_gate)
+        {
+            bool isRoutine = request is DeltaRequest { Error: null, Subscribe.Count: 0, Unsubscribe.Count: 0 }
+                && request.TypeUrl == XdsType.Endpoints.Url();
+            _revision += isRoutine ? 0 : 1;
+            return Queue(_wire.Receive(request));
+        }
+    }
+
+    /// <summary>For the pump: offers refused resources again.</summary>
+    public void Retry()
+    {
+        lock (_gate)
+            Queue(_wire.Stream.Retry());
+    }
+
+    /// <summary>For the pump: the next response to write, or null.</summary>
+    public XdsResponse? TakeResponse()
+    {
+        lock (_gate)
+            return _unsent.TryDequeue(out XdsResponse? next) ? next : null;
+    }
+
+    /// <summary>For the pump: waits for a wake. False after the end.</summary>
+    public ValueTask<bool> WaitAsync() => _wakes.Reader.WaitToReadAsync();
+
+    /// <summary>For the pump: an update begins, which covers all wakes so far.</summary>
+    public void ForgetWakes() => _wakes.Reader.TryRead(out _);
+
+    public void Dispose()
+    {
+        _wakes.Writer.TryComplete();
+        _timer.Dispose();
+    }
+
+    private string? Queue(XdsStep step)
+    {
+        for (int i = 0; i < step.Responses.Count; i++)
+            _unsent.Enqueue(step.Responses[i]);
+        return step.Refusal;
+    }
+
+    private void OnDue()
+    {
+        lock (_gate)
+            _dueUs = long.MaxValue;
+        Wake();
+    }
+}

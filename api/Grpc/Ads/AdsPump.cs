@@ -1,0 +1,162 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Praetor.Api.Grpc.Serving;
+using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>
+/// Runs one call of either method. One loop reads requests, the other updates the feed, and they take turns. A turn ends when its
+/// responses are written, so a client that reads nothing stops both, and nothing piles up.
+/// </summary>
+internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, ServerCallContext call, GrpcCaller callers, AdsLog log)
+{
+    /// <summary>No event tells of a deleted token or of changed rights. A stream at rest notices them after this time.</summary>
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest that a client may take to read one response.</summary>
+    public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
+
+    private IAdsFeed? _feed;
+    private volatile bool _isCheckDue;
+
+    /// <summary>Completes when the client has ended the call.</summary>
+    /// <exception cref="RpcException">The call ends with a status of dataplane 2.4.</exception>
+    public async Task RunAsync(TimeProvider time)
+    {
+        using var client = new AdsClient(wire, GrpcCaller.TokenOf(call), time);
+        try
+        {
+            await PumpAsync(client, time).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (!call.CancellationToken.IsCancellationRequested && StatusOf(failure) is { } status)
+        {
+            client.EndCause = status.DebugException is { } cause ? $"{status.Detail}: {cause.Message}" : status.Detail;
+            log.Ended(wire.Stream.Node?.Id ?? call.Peer, client.EndCause);
+            throw new RpcException(new Status(status.StatusCode, status.Detail));
+        }
+        catch (Exception gone) when (gone is IOException || call.CancellationToken.IsCancellationRequested || client.EndCause.Length > 0)
+        {
+            // The stream was reset. Nobody would read a status.
+        }
+        finally
+        {
+            if (_feed is not null)
+                await _feed.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private static Status? StatusOf(Exception failure) => failure switch
+    {
+        RpcException given => given.Status,
+        XdsRequestException => new Status(StatusCode.InvalidArgument, failure.Message),
+        InvalidProtocolBufferException => new Status(StatusCode.InvalidArgument, "a request is no valid message of xDS"),
+        NoLeaderException => new Status(StatusCode.Unavailable, failure.Message),
+        UnknownTokenException => new Status(StatusCode.Unauthenticated, $"unauthenticated: {failure.Message}"),
+        PermissionDeniedException => new Status(StatusCode.PermissionDenied, failure.Message),
+        _ => null,
+    };
+
+    private async Task PumpAsync(AdsClient client, TimeProvider time)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
+        using var turn = new SemaphoreSlim(1);
+        client.Caller = await callers.RightsAsync(client.Token, ending.Token).ConfigureAwait(false);
+        using ITimer checks = time.CreateTimer(_ => OnCheckDue(client), null, CheckInterval, CheckInterval);
+        Task reading = ReadAsync(client, turn, time, ending.Token), updating = UpdateAsync(client, turn, time, ending.Token);
+        Task first = await Task.WhenAny(reading, updating).ConfigureAwait(false);
+        // The server reuses the objects of a call, so neither loop may outlive it.
+        await ending.CancelAsync().ConfigureAwait(false);
+        client.Dispose();
+        await Task.WhenAll(reading, updating).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first.ConfigureAwait(false);
+    }
+
+    private void OnCheckDue(AdsClient client)
+    {
+        _isCheckDue = true;
+        client.Wake();
+    }
+
+    // A loop that fails keeps its turn, so that the other one sends nothing afterwards.
+    private async Task ReadAsync(AdsClient client, SemaphoreSlim turn, TimeProvider time, CancellationToken ending)
+    {
+        while (await wire.ReadAsync(ending).ConfigureAwait(false))
+        {
+            await turn.WaitAsync(ending).ConfigureAwait(false);
+            if (Receive(client))
+            {
+                client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
+                await _feed!.UpdateAsync(ending).ConfigureAwait(false);
+            }
+
+            await SendAsync(client, time, ending).ConfigureAwait(false);
+            turn.Release();
+        }
+    }
+
+    private async Task UpdateAsync(AdsClient client, SemaphoreSlim turn, TimeProvider time, CancellationToken ending)
+    {
+        while (await client.WaitAsync().ConfigureAwait(false))
+        {
+            await turn.WaitAsync(ending).ConfigureAwait(false);
+            client.ForgetWakes();
+            client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
+            if (_isCheckDue)
+            {
+                _isCheckDue = false;
+                _feed?.Authorize();
+                client.Retry();
+            }
+
+            if (_feed is not null)
+                await _feed.UpdateAsync(ending).ConfigureAwait(false);
+            await SendAsync(client, time, ending).ConfigureAwait(false);
+            turn.Release();
+        }
+    }
+
+    /// <summary>Returns true if the feed wants an update.</summary>
+    private bool Receive(AdsClient client)
+    {
+        XdsRequest request = wire.Request();
+        XdsType? type = XdsTypes.Of(request.TypeUrl);
+        // In the other method, clients repeat old nonces as a matter of course.
+        bool hasWrongNonce = request is DeltaRequest { Nonce.Length: > 0 } && type is { } known
+            && !wire.Stream.Awaits(known, request.Nonce);
+        if (client.Receive(request) is { } refusal)
+            log.Refused(client.Node.Id, request.TypeUrl, refusal);
+        if (type is null)
+            log.Ignored(client.Node.Id, "a request for an unknown type", request.TypeUrl);
+        else if (hasWrongNonce)
+            log.Ignored(client.Node.Id, "an answer with an unknown nonce", request.Nonce);
+        bool isFirst = _feed is null;
+        _feed ??= makeFeed(client);
+        return _feed.Receive(request) || isFirst;
+    }
+
+    private async ValueTask SendAsync(AdsClient client, TimeProvider time, CancellationToken ending)
+    {
+        XdsResponse? response = client.TakeResponse();
+        if (response is null)
+            return;
+        client.Caller = await callers.RightsAsync(client.Token, ending).ConfigureAwait(false);
+        _feed!.Authorize();
+        for (; response is not null; response = client.TakeResponse())
+        {
+            Task writing = wire.WriteAsync(response);
+            if (!writing.IsCompleted)
+                await writing.WaitAsync(WriteLimit, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!writing.IsCompleted)
+            {
+                // A status would have to wait behind the response.
+                log.Ended(client.Node.Id, client.EndCause = "the client does not read its responses");
+                call.GetHttpContext().Abort();
+            }
+
+            await writing.ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Diagnostics.Metrics;
+using Grpc.Core;
+using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.Grpc.Serving;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>The aggregated discovery service of xDS (dataplane 2). Thread-safe.</summary>
+internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscoveryServiceBase
+{
+    private readonly GrpcCaller _callers;
+    private readonly AdsLog _log;
+    private readonly TimeProvider _time;
+    private int _streams;
+    private int _streamsWithoutToken;
+
+    public AdsService(GrpcCaller callers, AdsLog log, TimeProvider time, Meter meter)
+    {
+        (_callers, _log, _time) = (callers, log, time);
+        KeyValuePair<string, object?> version = KeyValuePair.Create<string, object?>("version", "v3");
+        meter.CreateObservableGauge("xds.server.streams", () => new Measurement<long>(Volatile.Read(ref _streams), version));
+        meter.CreateObservableGauge("xds.server.streamsUnauthenticated", () => (long)Volatile.Read(ref _streamsWithoutToken));
+    }
+
+    /// <summary>Makes the feed of an Envoy.</summary>
+    public required Func<AdsClient, IAdsFeed> DeltaFeeds { get; init; }
+
+    /// <summary>Makes the feed of a client of the state-of-the-world method. Without it, that method is not served.</summary>
+    public Func<AdsClient, IAdsFeed>? WorldFeeds { get; init; }
+
+    public override Task DeltaAggregatedResources(
+        IAsyncStreamReader<DeltaDiscoveryRequest> requestStream,
+        IServerStreamWriter<DeltaDiscoveryResponse> responseStream,
+        ServerCallContext context) =>
+        RunAsync(new DeltaWire(requestStream, responseStream), DeltaFeeds, context);
+
+    public override Task StreamAggregatedResources(
+        IAsyncStreamReader<DiscoveryRequest> requestStream,
+        IServerStreamWriter<DiscoveryResponse> responseStream,
+        ServerCallContext context) =>
+        WorldFeeds is null
+            ? base.StreamAggregatedResources(requestStream, responseStream, context)
+            : RunAsync(new WorldWire(requestStream, responseStream), WorldFeeds, context);
+
+    private async Task RunAsync(AdsWire wire, Func<AdsClient, IAdsFeed> feeds, ServerCallContext context)
+    {
+        int withoutToken = GrpcCaller.TokenOf(context).Length == 0 ? 1 : 0;
+        Interlocked.Increment(ref _streams);
+        Interlocked.Add(ref _streamsWithoutToken, withoutToken);
+        try
+        {
+            await new AdsPump(wire, feeds, context, _callers, _log).RunAsync(_time).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _streams);
+            Interlocked.Add(ref _streamsWithoutToken, -withoutToken);
+        }
+    }
+}

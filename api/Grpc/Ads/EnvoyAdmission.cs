@@ -1,0 +1,155 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Agent;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>
+/// Finds the registration behind an Envoy's stream, and decides whether it may be served and whose token reads for it (dataplane 2.1).
+/// For one caller at a time.
+/// </summary>
+internal sealed class EnvoyAdmission : IDisposable
+{
+    private readonly AdsClient _client;
+    private readonly EnvoyParts _parts;
+    private readonly bool _isOwnNode;
+    private CatalogSeats.Seat? _seat;
+    private Authorizer? _allowed;
+
+    public EnvoyAdmission(AdsClient client, EnvoyParts parts)
+    {
+        (_client, _parts) = (client, parts);
+        _isOwnNode = parts.Server is null || client.NodeName.Length == 0
+            || client.NodeName.Equals(parts.Request.Node, StringComparison.OrdinalIgnoreCase);
+        Request = parts.Request with { Node = _isOwnNode ? parts.Request.Node : client.NodeName, Id = client.Node.Id };
+        if (!_isOwnNode)
+            return;
+        parts.Agent.ServiceChanged += OnServiceChanged;
+        parts.Tokens.Changed += client.Wake;
+    }
+
+    public PlanRequest Request { get; }
+
+    /// <summary>True once the proxy was registered with this agent. After a deregistration, the catalog does not take over.</summary>
+    public bool IsLocal { get; private set; }
+
+    /// <summary>Null until the proxy is known, and the stream may act for it.</summary>
+    public ConnectedEnvoy? Envoy { get; private set; }
+
+    /// <summary>Returns the token that reads the proxy's inputs, with its rights. No rights while there is nothing to follow.</summary>
+    /// <exception cref="PermissionDeniedException">The stream may not act for the proxy.</exception>
+    public async ValueTask<(string Token, Caller? Reader)> FindAsync(CancellationToken ending)
+    {
+        if (_seat is { IsDrained: true })
+            throw EnvoyStatus.Exhausted();
+        if (_isOwnNode && _parts.Agent.Snapshot.Services.GetValueOrDefault(Request.Id) is { Record.Kind.Length: > 0 } local)
+            return await OfLocalAsync(local, ending).ConfigureAwait(false);
+        if (IsLocal || _parts.Server is not { } server)
+            return ("", null);
+        if (Envoy is null)
+        {
+            await CatchUpAsync(server, ending).ConfigureAwait(false);
+            AdmitFromCatalog(server.Root.Catalog.FindService(Request.Node, Request.Id));
+        }
+
+        return (_client.Token, _client.Caller);
+    }
+
+    /// <summary>Makes the stream stand for a service. A new registration with the same id may be for another one.</summary>
+    /// <exception cref="PermissionDeniedException">The stream's token may not write it.</exception>
+    public void ActFor(string service)
+    {
+        Require(service);
+        Envoy!.Service = service;
+    }
+
+    /// <inheritdoc cref="IAdsFeed.Authorize"/>
+    public void Authorize()
+    {
+        if (Envoy is not null && !ReferenceEquals(_allowed, _client.Caller.Authorizer))
+            Require(Envoy.Service);
+    }
+
+    public void Dispose()
+    {
+        LeaveSeat();
+        if (_isOwnNode)
+        {
+            _parts.Agent.ServiceChanged -= OnServiceChanged;
+            _parts.Tokens.Changed -= _client.Wake;
+        }
+
+        if (Envoy is not null)
+            _parts.Connected.Remove(Envoy);
+    }
+
+    /// <summary>A server that has just started must not take a working configuration back to an older state.</summary>
+    private static async ValueTask CatchUpAsync(ServerRuntime server, CancellationToken ending) =>
+        await server.ReadAsync(ReadConsistency.Default, ending).ConfigureAwait(false);
+
+    private async ValueTask<(string Token, Caller? Reader)> OfLocalAsync(LocalService local, CancellationToken ending)
+    {
+        string service = ProxyRights.ServiceOf(local.Record), token = _parts.Tokens.OfRegistration(local.Token, local.Source);
+        if (Envoy is null)
+        {
+            Require(service);
+            if (_parts.Server is { } server)
+                await CatchUpAsync(server, ending).ConfigureAwait(false);
+            Admit(service);
+        }
+
+        IsLocal = true;
+        LeaveSeat();
+        try
+        {
+            Caller reader = await _parts.Callers.CallerAsync(token, ending).ConfigureAwait(false);
+            reader.RefuseIfMissing(reader.Authorizer.Missing(ProxyRights.Needed(service)));
+            return (token, reader);
+        }
+        catch (PermissionDeniedException refusal)
+        {
+            throw EnvoyStatus.Aborted(new PermissionDeniedException($"the token of the registration is refused: {refusal.Message}"));
+        }
+    }
+
+    /// <summary>A stream takes a seat only after it has shown its right, or anybody could have the others drained.</summary>
+    private void AdmitFromCatalog(ServiceRecord? record)
+    {
+        if (record is { Kind.Length: > 0 })
+        {
+            Require(ProxyRights.ServiceOf(record));
+            if (_parts.Seats is { } seats)
+                _seat = seats.Take(_client.Wake) ?? throw EnvoyStatus.Exhausted();
+            Admit(ProxyRights.ServiceOf(record));
+        }
+        else if (ProxyRights.Known(record, _client.Caller.Authorizer) is not null)
+        {
+            throw EnvoyStatus.NoProxy();
+        }
+    }
+
+    private void Admit(string service) => _parts.Connected.Add(Envoy = new(_client, Request.Node, service, _parts.Time.GetUtcNow()));
+
+    private void Require(string service)
+    {
+        Caller caller = _client.Caller;
+        caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(service)));
+        _allowed = caller.Authorizer;
+    }
+
+    private void LeaveSeat()
+    {
+        if (_seat is not null)
+            _parts.Seats!.Leave(_seat);
+        _seat = null;
+    }
+
+    private void OnServiceChanged(string id)
+    {
+        if (id == Request.Id)
+            _client.Wake();
+    }
+}

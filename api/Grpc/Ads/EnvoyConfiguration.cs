@@ -1,0 +1,50 @@
+using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Patches;
+using Praetor.Api.Grpc.Xds;
+using Praetor.Api.Proxy;
+using Praetor.Core;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>All resources of one Envoy, encoded. Immutable.</summary>
+/// <param name="Resources">Shared with other streams where they are equal.</param>
+/// <param name="Problems">What was left out.</param>
+/// <param name="IsPatched">True if the user may have changed or renamed endpoints, so that they cannot be translated alone.</param>
+internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, IReadOnlyList<string> Problems, bool IsPatched)
+{
+    /// <summary>Translates, patches and encodes a setup.</summary>
+    /// <exception cref="PatchException">An override or a required extension has failed.</exception>
+    /// <exception cref="FormatException">A resource does not fit the schema.</exception>
+    /// <exception cref="ArgumentException">A resource has no name.</exception>
+    public static EnvoyConfiguration Of(ProxySetup setup, string envoyVersion, AdsResources shared)
+    {
+        (ProxyPlan plan, PlanEnvoy envoy) = (setup.Plan, setup.Plan.Envoy!);
+        bool isPatched = envoy.Extensions.Count > 0 || envoy.Called.Any(static called => called.Extensions.Count > 0)
+            || envoy.Upstreams.Any(static upstream => new OverrideConfig(upstream.ConfigJson).Has(OverrideKey.Cluster));
+        // Endpoints that other streams have already are not translated again.
+        var apart = new Dictionary<string, PlanCluster>(StringComparer.Ordinal);
+        PlanCluster Lighten(PlanCluster cluster) =>
+            !isPatched && EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints) && apart.TryAdd(cluster.Name, cluster)
+                ? cluster with { Endpoints = [] }
+                : cluster;
+
+        EnvoyResources all = ProxyResources.Of(setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(Lighten)] } });
+        EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
+        XdsResource Endpoints(JsonObject assignment) => apart.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
+            ? shared.Endpoints(cluster.Name, cluster.Endpoints)
+            : shared.Share(XdsType.Endpoints, assignment);
+
+        XdsResource[] resources =
+        [
+            .. all.Secrets.Select(each => shared.Share(XdsType.Secret, each)),
+            .. all.Clusters.Select(each => shared.Share(XdsType.Cluster, each)),
+            .. all.Endpoints.Select(Endpoints),
+            .. all.Listeners.Select(each => shared.Share(XdsType.Listener, each)),
+            .. all.Routes.Select(each => shared.Share(XdsType.Route, each)),
+        ];
+        return new EnvoyConfiguration(resources, [.. plan.Problems, .. all.Problems], isPatched);
+    }
+}

@@ -1,0 +1,220 @@
+using Praetor.Api.Grpc.Patches;
+using Praetor.Api.Grpc.Xds;
+using Praetor.Api.Proxy;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>
+/// Supplies the stream of an Envoy. Changed endpoints leave alone and soon. For all else the configuration is built anew, when it is
+/// this proxy's turn (dataplane 2.5). Whatever is missing, Envoy keeps what it has.
+/// </summary>
+internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
+{
+    private const string LeafPrefix = "leaf/";
+
+    private readonly EnvoyAdmission _admission = new(client, parts);
+    private EnvoyInputs? _inputs;
+
+    /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
+    private ProxySetup? _inUse;
+    private IReadOnlyList<string> _leftOut = [];
+    private Caller _builtFor = Caller.None;
+    private bool _isPatched;
+    private bool _isStale;
+    private bool _hasTakenOver;
+    private long? _turnUs;
+    private int _turnEpoch;
+    private long _endpointsSentUs = long.MinValue;
+    private volatile bool _hasPlanChanged;
+    private volatile bool _haveOthersChanged;
+
+    public bool Receive(XdsRequest request) => false;
+
+    public void Authorize() => _admission.Authorize();
+
+    public async ValueTask UpdateAsync(CancellationToken ending)
+    {
+        _admission.Authorize();
+        (string token, Caller? reader) = await _admission.FindAsync(ending).ConfigureAwait(false);
+        if (_inputs is not null && (reader is null || !_inputs.AreFor(token, reader)))
+            await StopFollowingAsync().ConfigureAwait(false);
+        if (reader is null)
+            return;
+        if (_inputs is null)
+            (_inputs, _isStale) = (new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged), true);
+
+        // The inputs of a local proxy stay when the rights of its stream change, but the keys that it may have do not.
+        _isStale |= _inUse is not null && !EnvoyInputs.AreSame(_builtFor, client.Caller);
+        if (_haveOthersChanged)
+        {
+            _haveOthersChanged = false;
+            _isStale |= _inputs.HasNews;
+        }
+
+        if (_hasPlanChanged)
+            FollowPlan(_inputs.Plan);
+        if (_isStale || _turnUs is not null)
+            await BuildInTurnAsync(_inputs, ending).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        _admission.Dispose();
+        if (_hasTakenOver)
+            parts.OwnProxies!.EndGivingWay(client.Node.Id);
+    }
+
+    private async ValueTask StopFollowingAsync()
+    {
+        if (_inputs is not null)
+            await _inputs.DisposeAsync().ConfigureAwait(false);
+        _inputs = null;
+    }
+
+    private void OnPlanChanged()
+    {
+        _hasPlanChanged = true;
+        client.WakeAt(XdsPacing.EndpointsAt(client.NowUs, Volatile.Read(ref _endpointsSentUs)));
+    }
+
+    private void OnOthersChanged()
+    {
+        _haveOthersChanged = true;
+        client.Wake();
+    }
+
+    private void FollowPlan(IPlanSupply plan)
+    {
+        long nowUs = client.NowUs;
+        if (XdsPacing.EndpointsAt(nowUs, _endpointsSentUs) is var atUs && atUs > nowUs)
+        {
+            client.WakeAt(atUs);
+            return;
+        }
+
+        _hasPlanChanged = false;
+        IReadOnlyList<(string Cluster, EndpointSet Set)>? sets = plan.Changes();
+        _isStale |= sets is null;
+        // The first configuration will have the newest endpoints anyway.
+        if (sets is not { Count: > 0 } || _inUse is null)
+            return;
+        List<XdsResource> changed = new(sets.Count);
+        for (int i = 0; i < sets.Count; i++)
+        {
+            (string cluster, EndpointSet set) = sets[i];
+            if (!_isPatched && client.Has(XdsType.Endpoints, cluster) && EndpointResources.AreDiscovered(cluster, set) && !IsFar(cluster))
+                changed.Add(parts.Resources.Endpoints(cluster, set));
+            else
+                _isStale = true;
+        }
+
+        Volatile.Write(ref _endpointsSentUs, nowUs);
+        client.Change(changed);
+    }
+
+    private bool IsFar(string cluster) => _inUse!.Plan.Clusters is { Count: > 0 } far && far.Any(each => each.Name == cluster);
+
+    private async ValueTask BuildInTurnAsync(EnvoyInputs inputs, CancellationToken ending)
+    {
+        ProxySetup? setup = null;
+        // Inputs are asked for one after the other. The first configuration takes no turn before it has them all, and collects nothing.
+        if (_turnUs is null && _inUse is null && (setup = await ComposeAsync(inputs).ConfigureAwait(false)) is null)
+            return;
+        if (_turnUs is null || _turnEpoch != parts.Pacing.Epoch)
+        {
+            _turnEpoch = parts.Pacing.Epoch;
+            _turnUs = parts.Pacing.TakeTurn(client.NowUs - (_inUse is null ? XdsPacing.CollectUs : 0));
+        }
+
+        if (_turnUs > client.NowUs)
+        {
+            client.WakeAt(_turnUs.Value);
+            return;
+        }
+
+        _turnUs = null;
+        if ((setup ?? await ComposeAsync(inputs).ConfigureAwait(false)) is not { } complete)
+            return;
+        _admission.ActFor(complete.Plan.Service);
+        Configure(complete);
+        Note(inputs);
+        // The responses leave after this.
+        if (!_hasTakenOver && _admission.IsLocal && parts.OwnProxies is { } own)
+        {
+            _hasTakenOver = true;
+            await own.GiveWayAsync(client.Node.Id).WaitAsync(ending).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<ProxySetup?> ComposeAsync(EnvoyInputs inputs)
+    {
+        (_isStale, _builtFor) = (false, client.Caller);
+        ProxySetup? setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
+        if (setup is null)
+            Note(inputs);
+        // A proxy that was registered a moment ago is admitted by the next update.
+        if (setup is null || _admission.Envoy is not null)
+            return setup;
+        _isStale = true;
+        client.Wake();
+        return null;
+    }
+
+    private void Configure(ProxySetup setup)
+    {
+        // A terminating gateway has the leaves of other services, which the token of its registration has had signed.
+        string[] denied = [.. setup.Certificates.Keys.Where(name => name.StartsWith(LeafPrefix, StringComparison.Ordinal)
+            && !client.Caller.Authorizer.Allows(ProxyRights.Needed(name[LeafPrefix.Length..])))];
+        if (denied.Length > 0)
+        {
+            var allowed = new Dictionary<string, ProxyCertificate>(setup.Certificates, StringComparer.Ordinal);
+            Array.ForEach(denied, name => allowed.Remove(name));
+            setup = setup with { Certificates = allowed };
+        }
+
+        EnvoyConfiguration built;
+        try
+        {
+            built = EnvoyConfiguration.Of(setup, _admission.Envoy!.Version, parts.Resources);
+            client.Configure(built.Resources);
+        }
+        catch (Exception wrong) when (wrong is PatchException or FormatException or ArgumentException)
+        {
+            throw wrong is PatchException { IsOfExtension: true }
+                ? EnvoyStatus.OfExtension(wrong.Message)
+                : EnvoyStatus.NotBuilt(wrong.Message);
+        }
+
+        if (_inUse is null)
+            parts.StreamStart.Record(client.Age.TotalMilliseconds);
+        (_inUse, _isPatched) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched);
+        _leftOut = [.. denied.Select(static name => $"its token may not have the key of {GoQuote.Quote(name)}"), .. built.Problems];
+        _admission.Envoy.Certificates = setup.Certificates;
+    }
+
+    private static ProxyPlan FarPartOf(ProxyPlan plan) => plan with
+    {
+        Listeners = [],
+        Clusters = [.. plan.Clusters.Where(FarEndpoints.IsFar)],
+        Peers = [],
+        TokenProviders = [],
+        Envoy = null,
+    };
+
+    private void Note(EnvoyInputs inputs)
+    {
+        if (_admission.Envoy is not { } envoy)
+            return;
+        string[] problems = [.. inputs.Failures.Concat(_leftOut).Distinct(StringComparer.Ordinal)];
+        foreach (string problem in problems.Except(envoy.Problems, StringComparer.Ordinal))
+            parts.Log.Problem(envoy.Id, problem);
+        envoy.Problems = problems;
+    }
+}

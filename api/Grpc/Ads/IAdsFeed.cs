@@ -1,0 +1,18 @@
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Ads;
+
+/// <summary>
+/// Supplies one stream with resources, through its <see cref="AdsClient"/>. Calls never overlap. An exception ends the stream.
+/// </summary>
+internal interface IAdsFeed : IAsyncDisposable
+{
+    /// <summary>Sees a request after the stream has. True if <see cref="UpdateAsync"/> must run before the responses leave.</summary>
+    bool Receive(XdsRequest request);
+
+    /// <summary>Runs after the first request, after each wake, and once a minute. The caller's rights are current.</summary>
+    ValueTask UpdateAsync(CancellationToken ending);
+
+    /// <summary>Throws if the caller may not have what the stream holds. Runs before each round of sending, and once a minute.</summary>
+    void Authorize();
+}

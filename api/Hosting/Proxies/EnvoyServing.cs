@@ -1,0 +1,95 @@
+using Grpc.Core;
+using Praetor.Api.Config;
+using Praetor.Api.Grpc.Ads;
+using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.Hosting.GrpcPorts;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Hosting.Proxies;
+
+/// <summary>Serves xDS on the gRPC ports (dataplane 2). Nothing runs before the first connection.</summary>
+internal sealed class EnvoyServing : IAsyncDisposable
+{
+    private readonly GrpcParts _parts;
+    private readonly XdsPacing _pacing = new();
+    private readonly SharedFollowers _followers;
+    private CatalogSeats? _seats;
+    private (long Index, int Count) _proxies = (-1, 0);
+
+    private EnvoyServing(GrpcParts parts) => (_parts, _followers) = (parts, new(parts.Datacenter.AskAsync, parts.Context.Time));
+
+    public ConnectedEnvoys Connected { get; } = new();
+
+    /// <summary>Call it during the start of the agent.</summary>
+    public static EnvoyServing Start(GrpcParts parts)
+    {
+        EnvoyServing serving = parts.Context.Keep(new EnvoyServing(parts));
+        serving.SetRate(parts.Context.Config);
+        parts.Context.OnReload(serving.SetRate);
+        return serving;
+    }
+
+    /// <summary>Makes the service. Call it once.</summary>
+    public ServerServiceDefinition Bind()
+    {
+        (AgentContext context, AgentConfig config) = (_parts.Context, _parts.Context.Config);
+        ServerRuntime? server = config.Server ? _parts.Http.Runtime : null;
+        if (server is not null && config.Mesh.BalancesXds)
+            _seats = new CatalogSeats(() => Measure(server), context.Time, context.Meter);
+        var envoys = new EnvoyParts
+        {
+            Agent = _parts.Agent.Agent,
+            Tokens = context.Tokens,
+            Callers = _parts.Datacenter.Callers,
+            Ask = _parts.Datacenter.AskAsync,
+            Server = server,
+            Seats = _seats,
+            OwnProxies = _parts.Proxies,
+            Request = new PlanRequest(config.NodeName, "", config.Datacenter, config.DefaultIntention.IsAllowed)
+            {
+                Domain = config.Dns.Domain.Trim('.'),
+                IsForEnvoy = true,
+            },
+            Domains = config.Dns.Domains,
+            RootChangeSpread = config.Mesh.RootChangeSpread,
+            Followers = _followers,
+            Pacing = _pacing,
+            Resources = new AdsResources(),
+            Connected = Connected,
+            Log = new AdsLog(context.LogOf("agent.envoy.xds"), context.Time),
+            Time = context.Time,
+            StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
+        };
+        return AggregatedDiscoveryService.BindService(new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
+        {
+            DeltaFeeds = client => new EnvoyFeed(client, envoys),
+        });
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _seats?.Dispose();
+        return _followers.DisposeAsync();
+    }
+
+    private void SetRate(AgentConfig config)
+    {
+        _pacing.SetRate(config.Mesh.XdsMaxPerSecond);
+        // Those that wait for a turn at the old rate take a new one.
+        Array.ForEach(Connected.All(), static envoy => envoy.Wake());
+    }
+
+    /// <summary>Only the leader has autopilot's view, so a server counts as healthy while it is alive in gossip.</summary>
+    private XdsCapacity Measure(ServerRuntime server)
+    {
+        CatalogTables catalog = server.Root.Catalog;
+        if (_proxies.Index != catalog.ServicesIndex)
+            _proxies = (catalog.ServicesIndex, catalog.Services().Count(static service => service.Kind.Length > 0));
+        return new XdsCapacity(_proxies.Count, _parts.Datacenter.Pools.Servers.All.Count(static each => each.Status == MemberStatus.Alive));
+    }
+}
