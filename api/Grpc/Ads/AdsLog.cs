@@ -60,7 +60,7 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
     private static partial void WriteProblem(ILogger log, string proxy, string problem);
 
     /// <summary>Returns the end of a line that may be written, or null.</summary>
-    private string? Admit(string proxy, string kind)
+    public string? Admit(string proxy, string kind)
     {
         lock (_gate)
         {

@@ -23,7 +23,7 @@ internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, 
     private volatile bool _isCheckDue;
 
     /// <summary>Completes when the client has ended the call.</summary>
-    /// <exception cref="RpcException">The call ends with a status of dataplane 2.4.</exception>
+    /// <exception cref="RpcException">The call ends with a status (dataplane 2.4).</exception>
     public async Task RunAsync(TimeProvider time)
     {
         using var client = new AdsClient(wire, GrpcCaller.TokenOf(call), time);
