@@ -48,7 +48,7 @@ public sealed class ProxyCommandTests(ProxyDatacenters mesh)
     [InlineData("proxy -service=a -upstream=b:70000", "has no valid port")]
     [InlineData("proxy -gateway=side", "Gateway must be one of: api, terminating, mesh, or ingress")]
     [InlineData("proxy -gateway=mesh", "No mesh-gateway services registered with this agent")]
-    [InlineData("envoy -sidecar-for=web", "cannot configure Envoy (no xDS); \"connect proxy\"")]
+    [InlineData("envoy -sidecar-for=web", "No sidecar proxy registered for web")]
     public async Task A_wrong_call_is_refused_in_one_line(string words, string text)
     {
         (int code, _, string error) = await mesh.Server.RunAsync(["connect", .. words.Split(' ')]);
