@@ -1,12 +1,13 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.GrpcPorts;
 using Praetor.Core;
 using Praetor.Transport.Tls;
 using TlsSettings = Praetor.Transport.Tls.TlsSettings;
 
 namespace Praetor.Api.Hosting;
 
-/// <summary>The agent's certificates, for calls between nodes and for HTTPS.</summary>
+/// <summary>The agent's certificates, for calls between nodes, for HTTPS and for gRPC.</summary>
 internal sealed class AgentCertificates
 {
     private readonly bool _enrolls;
@@ -16,6 +17,7 @@ internal sealed class AgentCertificates
         _enrolls = config.Enrollment.Enrolls;
         Rpc = TlsContext.Load(RpcSettings(config));
         Https = TlsContext.Load(HttpsSettings(config));
+        Grpc = new GrpcCertificate(config, Settings(config, config.Tls.Grpc));
     }
 
     /// <summary>TLS between nodes. Checks may use its certificate, too.</summary>
@@ -23,6 +25,9 @@ internal sealed class AgentCertificates
 
     /// <summary>TLS of the HTTP API, for its listeners.</summary>
     public TlsContext Https { get; }
+
+    /// <summary>TLS of the gRPC port.</summary>
+    public GrpcCertificate Grpc { get; }
 
     /// <summary>Loads the configured files.</summary>
     /// <exception cref="AgentStartException">A file is missing or invalid.</exception>
@@ -45,6 +50,7 @@ internal sealed class AgentCertificates
         {
             Rpc.Reload(RpcSettings(config));
             Https.Reload(HttpsSettings(config));
+            Grpc.Reload(config, Settings(config, config.Tls.Grpc));
             return null;
         }
         catch (TlsSettingsException refused)
@@ -56,7 +62,7 @@ internal sealed class AgentCertificates
     /// <summary>Logs the loaded keys that are too short. They do not stop the agent, because it may never use them.</summary>
     public void WarnOfShortKeys(ILogger log)
     {
-        foreach (TlsContext tls in new[] { Rpc, Https }.DistinctBy(static each => each.Settings.KeyFile))
+        foreach (TlsContext tls in new[] { Rpc, Https, Grpc.Tls ?? Rpc }.DistinctBy(static each => each.Settings.KeyFile))
         {
             if (tls.Certificate is { } own && KeyPair.WarningOf(own.TargetCertificate) is { } warning)
                 HostLog.ConfigWarning(log, $"key_file {tls.Settings.KeyFile}: {warning}");

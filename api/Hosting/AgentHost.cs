@@ -68,8 +68,9 @@ public sealed class AgentHost : IAsyncDisposable
             ClientEnrollment? enrollment = await ClientEnrollment.StartAsync(context, certificates, cancellation).ConfigureAwait(false);
             config = context.Config;
             Telemetry telemetry = await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
+            var grpc = new GrpcApi(context, certificates.Grpc);
             IDatacenter datacenter = config.Server
-                ? await ServerAgent.OpenAsync(context, certificates, cancellation).ConfigureAwait(false)
+                ? await ServerAgent.OpenAsync(context, certificates, grpc, cancellation).ConfigureAwait(false)
                 : await ClientAgent.OpenAsync(context, certificates).ConfigureAwait(false);
             LocalServices services = context.Keep(new LocalServices(context, certificates, datacenter));
             var events = new UserEvents(config.NodeName, services.ForEvents, context.Time);
@@ -84,7 +85,7 @@ public sealed class AgentHost : IAsyncDisposable
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
             http = HttpApi.Start(context, certificates, datacenter, agent, events);
             proxies?.Start(services.Agent, datacenter.AskAsync);
-            GrpcApi.Start(new GrpcParts(context, datacenter, agent, http.Services, proxies));
+            grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, proxies) { Routes = http.Routes });
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 
             await context.Keep(watches).StartAsync().ConfigureAwait(false);

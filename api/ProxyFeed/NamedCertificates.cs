@@ -54,7 +54,8 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         return found;
     }
 
-    private static IEnumerable<string> NamesOf(ProxyPlan plan) =>
+    /// <summary>Returns the names of all certificates in a plan.</summary>
+    public static IEnumerable<string> NamesOf(ProxyPlan plan) =>
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
             .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 

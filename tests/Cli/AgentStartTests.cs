@@ -20,7 +20,7 @@ public class AgentStartTests
                          Node name: 'n1'
                         Datacenter: 'dc1' (Segment: '<all>')
                             Server: true (Bootstrap: false)
-                       Client Addr: [127.0.0.1] (HTTP: 8500, HTTPS: -1, gRPC: -1, gRPC-TLS: -1, DNS: 8600)
+                       Client Addr: [127.0.0.1] (HTTP: 8500, HTTPS: -1, gRPC: 8502, gRPC-TLS: 8503, DNS: 8600)
                       Cluster Addr: 127.0.0.1 (LAN: 8301, WAN: 8302)
                  Gossip Encryption: false
                   Auto-Encrypt-TLS: false

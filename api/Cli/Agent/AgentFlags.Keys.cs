@@ -65,8 +65,8 @@ internal sealed partial class AgentFlags
         Number("bootstrap-expect", "bootstrap_expect", "Number of servers that start a new cluster together, the same on each of them. A server that joins an existing cluster does not need it.");
         Number("check_output_max_size", "check_output_max_size", "Bytes kept of a check's output. The default is 4096.");
         Number("dns-port", "ports.dns", "Port of DNS. The default is 8600.");
-        Number("grpc-port", "ports.grpc", "Accepted for compatibility: this version has no gRPC API.");
-        Number("grpc-tls-port", "ports.grpc_tls", "Port at which a server accepts peered clusters.");
+        Number("grpc-port", "ports.grpc", "Port of gRPC without TLS, for Envoy and other clients of xDS.");
+        Number("grpc-tls-port", "ports.grpc_tls", "Port of gRPC with TLS. A server also accepts peered clusters there.");
         Number("http-port", "ports.http", "Port of the HTTP API. The default is 8500.");
         Number("https-port", "ports.https", "Port of the HTTPS API. Off by default.");
         Number("log-rotate-bytes", "log_rotate_bytes", "Bytes after which the log file is rotated.");

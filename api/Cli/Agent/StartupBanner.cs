@@ -11,9 +11,6 @@ internal static class StartupBanner
     private const int Margin = 4;
     private const int LabelWidth = 18;
 
-    /// <summary>How a port is shown that nothing listens on; this version has no gRPC.</summary>
-    private const int NoPort = -1;
-
     /// <summary>The whole banner, ending with the empty line before the log.</summary>
     public static string Render(AgentConfig config)
     {
@@ -33,7 +30,8 @@ internal static class StartupBanner
         yield return ("Server", $"{Bool(config.Server)} (Bootstrap: {Bool(config.Bootstrap)})");
         var ports = config.Ports;
         yield return ("Client Addr",
-            $"[{string.Join(' ', config.Addresses.Client)}] (HTTP: {ports.Http}, HTTPS: {ports.Https}, gRPC: {NoPort}, gRPC-TLS: {NoPort}, DNS: {ports.Dns})");
+            $"[{string.Join(' ', config.Addresses.Client)}] (HTTP: {ports.Http}, HTTPS: {ports.Https}, "
+            + $"gRPC: {ports.Grpc}, gRPC-TLS: {ports.GrpcTls}, DNS: {ports.Dns})");
         yield return ("Cluster Addr", $"{config.Addresses.Advertise} (LAN: {ports.SerfLan}, WAN: {ports.SerfWan})");
         yield return ("Gossip Encryption", Bool(config.EncryptKey.Length > 0));
         yield return ("Auto-Encrypt-TLS", Bool(config.Enrollment.AutoEncrypt || config.Enrollment.AllowsAutoEncrypt));

@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Connections;
+using Praetor.Api.Proxy.Links;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -15,6 +16,7 @@ namespace Praetor.Api.Grpc.Serving;
 internal sealed class GrpcServer : IAsyncDisposable
 {
     private const string OnlyHttp2 = "This is a gRPC port of Praetor. It speaks only HTTP/2; the HTTP API has a port of its own.";
+    private const string NotTheApi = "This is a gRPC port of Praetor. The HTTP API has a port of its own.\n";
 
     private readonly GrpcOptions _options;
     private readonly TimeProvider _time;
@@ -22,8 +24,9 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly KestrelHost _kestrel;
     private readonly Lazy<GrpcMethods> _methods;
     private readonly List<Func<ServerServiceDefinition>> _services = [];
-    private readonly List<SocketListener> _listeners = [];
+    private readonly List<(SocketListener Socket, GrpcTls? Tls)> _listeners = [];
     private readonly OpenConnections _open = new();
+    private readonly CancellationTokenSource _stopping = new();
     private int _isDisposed;
 
     /// <summary>Creates the server. It does not listen yet.</summary>
@@ -37,6 +40,9 @@ internal sealed class GrpcServer : IAsyncDisposable
     /// <summary>Limits the connections per client address.</summary>
     public AddressLimit Connections { get; } = new(0);
 
+    /// <summary>Answers the requests that are no calls of gRPC. Optional.</summary>
+    public ProxyRoutes? ProxyRoutes { get; set; }
+
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>Adds a service. It is created at the first call of any service.</summary>
@@ -44,17 +50,18 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     /// <summary>Binds an address, and returns it with the actual port. Clients wait until <see cref="Start"/>.</summary>
     /// <exception cref="IOException">It is in use or cannot be bound.</exception>
-    public EndPoint Listen(EndPoint endPoint)
+    public EndPoint Listen(EndPoint endPoint, GrpcTls? tls = null)
     {
-        _listeners.Add(SocketListener.Open(endPoint, _options.UnixSockets.Apply));
-        return _listeners[^1].EndPoint;
+        _listeners.Add((SocketListener.Open(endPoint, _options.UnixSockets.Apply), tls));
+        return _listeners[^1].Socket.EndPoint;
     }
 
     /// <summary>Starts to answer.</summary>
     public void Start()
     {
-        foreach (SocketListener listener in _listeners)
-            _ = listener.AcceptAllAsync(socket => _ = AcceptAsync(socket), _options.UseEventLoops, _time, _log.Logger);
+        // Peers need waits that can be cancelled, which event loops do not offer.
+        foreach ((SocketListener listener, GrpcTls? tls) in _listeners)
+            _ = listener.AcceptAllAsync(socket => _ = AcceptAsync(socket, tls), _options.UseEventLoops && tls is null, _time, _log.Logger);
     }
 
     /// <summary>Resets all connections at once, because their streams never end by themselves, and waits for the handlers.</summary>
@@ -62,48 +69,93 @@ internal sealed class GrpcServer : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
             return;
-        _listeners.ForEach(static listener => listener.Dispose());
+        _listeners.ForEach(static listener => listener.Socket.Dispose());
+        await _stopping.CancelAsync().ConfigureAwait(false);
         await _open.EndAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
         await _kestrel.StopAsync().ConfigureAwait(false);
     }
 
-    private async Task AcceptAsync(AcceptedSocket socket)
+    private async Task AcceptAsync(AcceptedSocket socket, GrpcTls? tls)
     {
-        IPAddress? source = socket.Client?.Address;
-        bool isAdmitted = source is null || Connections.TryEnter(source);
         try
         {
             // The caller accepts other connections.
             await Task.Yield();
-            if (!isAdmitted)
-                _log.Refused(socket.Client, "its address has limits.grpc_max_conns_per_client connections");
-            else if (_open.TrySet(socket, null))
-                await ServeAsync(socket).ConfigureAwait(false);
+            if (await AdmitAsync(socket, tls).ConfigureAwait(false) is not { } ofPeer)
+                return;
+            await tls!.Peers!.ServeAsync(ofPeer, socket.Client, _stopping.Token).ConfigureAwait(false);
+            await socket.LingerAsync(_time).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // A fault in one connection must not go unnoticed, and must not end the others.
         catch (Exception fault)
 #pragma warning restore CA1031
         {
-            _log.Failed($"connection from {socket.Client}", fault);
+            if (!_stopping.IsCancellationRequested)
+                _log.Failed($"connection from {socket.Client}", fault);
         }
         finally
         {
-            if (isAdmitted && source is not null)
-                Connections.Leave(source);
             socket.Dispose();
+        }
+    }
+
+    /// <summary>Serves a connection of gRPC to its end. That of a peer is returned, because peers have limits of their own.</summary>
+    private async Task<Stream?> AdmitAsync(AcceptedSocket socket, GrpcTls? tls)
+    {
+        IPAddress? source = socket.Client?.Address;
+        if (source is not null && !Connections.TryEnter(source))
+        {
+            _log.Refused(socket.Client, "its address has limits.grpc_max_conns_per_client connections");
+            return null;
+        }
+
+        try
+        {
+            if (!_open.TrySet(socket, null))
+                return null;
+            using ITimer opening = socket.AbortAfter(_options.HandshakeTimeout, _time);
+            if (tls is null)
+            {
+                await ServeAsync(socket, opening).ConfigureAwait(false);
+                return null;
+            }
+
+            if (await ReadHelloAsync(socket).ConfigureAwait(false) is not { } hello)
+                return null;
+            if (tls.IsForPeers(hello.Seen.Span))
+                return hello.ToStream();
+            using TlsSocket? secured = await tls.SecureAsync(hello, _log).ConfigureAwait(false);
+            if (secured is not null)
+                await ServeAsync(secured, opening).ConfigureAwait(false);
+            return null;
+        }
+        finally
+        {
+            if (source is not null)
+                Connections.Leave(source);
             _open.Remove(socket);
         }
     }
 
-    private async Task ServeAsync(AcceptedSocket socket)
+    /// <summary>Waits for the first message of TLS. Null if the client leaves before, or if it is too long to be looked at.</summary>
+    private static async Task<PeekedSocket?> ReadHelloAsync(AcceptedSocket socket)
     {
-        var peeked = new PeekedSocket(socket);
-        using (socket.AbortAfter(_options.HandshakeTimeout, _time))
+        var hello = new PeekedSocket(socket, ClientHello.MaxBytes - 1);
+        while (await hello.PeekAsync().ConfigureAwait(false))
         {
-            if (!await BeginsHttp2Async(peeked).ConfigureAwait(false))
-                return;
+            if (ClientHello.ServerName(hello.Seen.Span) is not null)
+                return hello;
         }
 
+        return null;
+    }
+
+    private async Task ServeAsync(AcceptedSocket socket, ITimer opening)
+    {
+        var peeked = new PeekedSocket(socket, Preface.Length);
+        if (!await BeginsHttp2Async(peeked).ConfigureAwait(false))
+            return;
+        await opening.DisposeAsync().ConfigureAwait(false);
         await new Http2Connection(peeked, AnswerAsync, _kestrel).RunAsync().ConfigureAwait(false);
     }
 
@@ -114,7 +166,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         {
             if (socket.Seen.Length == Preface.Length)
                 return true;
-            if (!await socket.PeekAsync(Preface.Length - socket.Seen.Length).ConfigureAwait(false))
+            if (!await socket.PeekAsync().ConfigureAwait(false))
                 return false;
         }
 
@@ -129,11 +181,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client)
     {
         if (!GrpcMethods.IsCall(stream.GetRequiredFeature<IHttpRequestFeature>()))
-        {
-            stream.GetRequiredFeature<IHttpResponseFeature>().StatusCode = 404;
-            return Task.CompletedTask;
-        }
-
+            return ProxyRoutes?.TryAnswerAsync(new Http2Exchange(stream, client)) ?? AnswerNotFoundAsync(stream);
         try
         {
             return _methods.Value.AnswerAsync(stream, client);
@@ -144,5 +192,12 @@ internal sealed class GrpcServer : IAsyncDisposable
             _log.Failed("the services cannot be created", fault);
             throw;
         }
+    }
+
+    private static Task AnswerNotFoundAsync(IFeatureCollection stream)
+    {
+        IHttpResponseFeature response = stream.GetRequiredFeature<IHttpResponseFeature>();
+        (response.StatusCode, response.Headers.ContentType) = (404, "text/plain; charset=utf-8");
+        return stream.GetRequiredFeature<IHttpResponseBodyFeature>().Writer.WriteAsync(Encoding.ASCII.GetBytes(NotTheApi)).AsTask();
     }
 }

@@ -7,8 +7,11 @@ namespace Praetor.Api.Grpc.Serving;
 internal sealed class PeekedSocket : AcceptedSocket
 {
     private readonly AcceptedSocket _inner;
+    private readonly int _maxBytes;
+    private byte[]? _buffer;
 
-    public PeekedSocket(AcceptedSocket inner) => (_inner, Client) = (inner, inner.Client);
+    /// <summary>Lets up to <paramref name="maxBytes"/> be looked at.</summary>
+    public PeekedSocket(AcceptedSocket inner, int maxBytes) => (_inner, _maxBytes, Client) = (inner, maxBytes, inner.Client);
 
     /// <summary>What has arrived and was not yet received.</summary>
     public ReadOnlyMemory<byte> Seen { get; private set; }
@@ -17,21 +20,23 @@ internal sealed class PeekedSocket : AcceptedSocket
 
     public override CancellationToken Gone => _inner.Gone;
 
-    /// <summary>Waits for up to so many more bytes. False at the end of the input.</summary>
-    public async Task<bool> PeekAsync(int maxBytes)
+    /// <summary>Waits for more bytes. False at the end of the input, and if there is no room for more.</summary>
+    public async Task<bool> PeekAsync()
     {
-        int count = Nothing;
+        int count = Seen.Length < _maxBytes ? Nothing : 0;
         while (count == Nothing)
         {
             await _inner.WaitAsync(onLoop: false).ConfigureAwait(false);
-            byte[] bytes = new byte[Seen.Length + maxBytes];
-            Seen.CopyTo(bytes);
-            count = await _inner.ReceiveAsync(bytes.AsMemory(Seen.Length)).ConfigureAwait(false);
-            Seen = bytes.AsMemory(0, Seen.Length + Math.Max(count, 0));
+            _buffer ??= new byte[_maxBytes];
+            count = await _inner.ReceiveAsync(_buffer.AsMemory(Seen.Length)).ConfigureAwait(false);
+            Seen = _buffer.AsMemory(0, Seen.Length + Math.Max(count, 0));
         }
 
         return count > 0;
     }
+
+    /// <summary>Returns the connection as a stream whose waits can be cancelled. Only for a socket that is on no event loop.</summary>
+    public Stream ToStream() => new Cancellable(this, new NetworkStream(Socket!, ownsSocket: false));
 
     public override ValueTask WaitAsync(bool onLoop) => Seen.IsEmpty ? _inner.WaitAsync(onLoop) : default;
 
@@ -41,7 +46,7 @@ internal sealed class PeekedSocket : AcceptedSocket
             return _inner.ReceiveAsync(buffer);
         int count = Math.Min(buffer.Length, Seen.Length);
         Seen[..count].CopyTo(buffer);
-        Seen = count < Seen.Length ? Seen[count..] : default;
+        (Seen, _buffer) = (count < Seen.Length ? Seen[count..] : default, null);
         return new(count);
     }
 
@@ -53,4 +58,13 @@ internal sealed class PeekedSocket : AcceptedSocket
     public override void Abort() => _inner.Abort();
 
     protected override void Close() => _inner.Dispose();
+
+    private sealed class Cancellable(PeekedSocket socket, NetworkStream rest) : AsyncStream
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            socket.Seen.IsEmpty ? rest.ReadAsync(buffer, cancellationToken) : socket.ReceiveAsync(buffer);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            rest.WriteAsync(buffer, cancellationToken);
+    }
 }

@@ -115,8 +115,9 @@ internal sealed class ClientEnrollment : IEnrolledAgent
     {
         AgentCertificate certificate = credentials.Certificate;
         _certificates.Rpc.Use(new ReceivedTls(certificate.Chain, certificate.PrivateKey, credentials.Authorities, credentials.VerifyServerHostname));
-        // Only local files decide who may call the HTTPS API.
+        // Only local files decide who may call the HTTPS API and gRPC.
         _certificates.Https.Use(new ReceivedTls(certificate.Chain, certificate.PrivateKey));
+        _certificates.Grpc.Use(new ReceivedTls(certificate.Chain, certificate.PrivateKey));
         _credentials = credentials;
         _context.Tokens.Received = credentials.Token;
         _context.Tokens.Recheck();

@@ -201,6 +201,7 @@ internal sealed class GossipPools
         ClusterId = clusterId,
         Release = BuildStamp.Current.Release,
         RpcPort = config.Ports.Server,
+        GrpcPort = config.Ports.Grpc,
         GrpcTlsPort = ServerPeering.PortOf(config),
         SerfLanPort = config.Ports.SerfLan,
         SerfWanPort = config.Ports.SerfWan,

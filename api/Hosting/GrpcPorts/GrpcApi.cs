@@ -1,37 +1,88 @@
+using System.Net;
+using System.Net.Security;
+using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Api.Http.Connections;
+using Praetor.Transport.Peering;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
-/// <summary>The gRPC ports with their listeners.</summary>
-internal static class GrpcApi
+/// <summary>
+/// The gRPC ports with their listeners. Earlier releases started whatever was configured for them, so a port that cannot serve is a
+/// warning. Use it only during the start.
+/// </summary>
+internal sealed class GrpcApi
 {
-    /// <summary>Binds the configured addresses and starts to answer.</summary>
-    public static void Start(GrpcParts parts)
+    private readonly AgentContext _context;
+    private readonly GrpcCertificate _certificate;
+    private readonly GrpcTls _tls;
+    private readonly ILogger _log;
+    private Func<Task<SslStreamCertificateContext>>? _meshCertificate;
+    private GrpcServer? _server;
+    private volatile TlsListener? _listener;
+    private volatile string _refusal = "";
+    private bool _hasTlsListener;
+
+    /// <summary>Creates the part. It does not listen yet.</summary>
+    public GrpcApi(AgentContext context, GrpcCertificate certificate)
     {
-        (AgentContext context, AgentConfig config) = (parts.Context, parts.Context.Config);
-        if (config.Addresses.Grpc.Count == 0)
-            return;
-        var server = new GrpcServer(OptionsOf(config), context.Time, context.LogOf("agent.grpc"));
-        GrpcServiceList.Add(server, parts);
-        context.Keep(server);
-        server.Connections.MaxPerAddress = config.Limits.GrpcMaxConnsPerClient;
-        context.OnReload(changed => server.Connections.MaxPerAddress = changed.Limits.GrpcMaxConnsPerClient);
-        foreach (ListenAddress address in config.Addresses.Grpc)
+        (_context, _certificate, _log) = (context, certificate, context.LogOf("agent.grpc"));
+        _tls = new GrpcTls(() => (_listener, _refusal));
+    }
+
+    private AgentConfig Config => _context.Config;
+
+    private GrpcServer Server => _server ??= _context.Keep(new GrpcServer(OptionsOf(Config), _context.Time, _log));
+
+    /// <summary>Sets the certificate that a server shows if <c>tls.grpc</c> names none.</summary>
+    public void UseMeshCertificate(Func<Task<SslStreamCertificateContext>> get) => _meshCertificate = get;
+
+    /// <summary>Binds the TLS port for peers, too. Returns why they cannot use the default port, or null.</summary>
+    /// <exception cref="AgentStartException">The port is configured, and in use.</exception>
+    public string? ListenForPeers(PeeringListener peers, Func<bool> isBehindGateways)
+    {
+        (_tls.Peers, _tls.IsBehindGateways) = (peers, isBehindGateways);
+        string? reason = null;
+        foreach (ListenAddress address in Config.Addresses.GrpcTls)
         {
-            try
-            {
-                server.Listen(HttpApi.EndPointOf(address));
-                HostLog.StartingServer(context.Log, address.ToString(), address.Network, "grpc");
-            }
-            catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
-            {
-                HostLog.ConfigWarning(context.Log, $"this agent serves no gRPC at ports.grpc: {BindErrors.Explain(cause, [address])}");
-            }
+            if (address.EndPoint is null)
+                ListenOrWarn(address, _tls);
+            else if (TryListen(address, _tls) is { } error)
+                reason ??= $"this server cannot accept peers at ports.grpc_tls: {error}";
         }
 
-        server.Start();
+        if (reason is null)
+            return null;
+        if (Config.Keys.IsSet("ports.grpc_tls"))
+            throw new AgentStartException(reason);
+        HostLog.ConfigWarning(_context.Log, reason);
+        return reason;
+    }
+
+    /// <summary>Binds the other addresses and starts to answer. Call it when all other ports are bound, because they come first.</summary>
+    public void Start(GrpcParts parts)
+    {
+        if (Config.Addresses is { Grpc.Count: 0, GrpcTls.Count: 0 })
+            return;
+        ChooseCertificate();
+        // Unusable files can be mended by a reload.
+        bool isTlsWanted = _listener is not null || _certificate.Tls is null || Config.Keys.IsSet("ports.grpc_tls");
+        foreach (ListenAddress address in _tls.Peers is null && isTlsWanted ? Config.Addresses.GrpcTls : [])
+            ListenOrWarn(address, _tls);
+        foreach (ListenAddress address in Config.Addresses.Grpc)
+            ListenOrWarn(address, tls: null);
+        if (_server is null)
+            return;
+        GrpcServiceList.Add(_server, parts);
+        if (Config.Mesh.ConnectEnabled)
+            _server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, parts.Datacenter.AskAsync, Config.Dns.Domains, Config.Server);
+        // Kept a second time, to stop before the parts that the services use.
+        _context.Keep(_server);
+        Apply(Config);
+        _context.OnReload(Apply);
+        _server.Start();
     }
 
     private static GrpcOptions OptionsOf(AgentConfig config) => new()
@@ -41,4 +92,64 @@ internal static class GrpcApi
         UseEventLoops = config.Http.UseEventLoops,
         UnixSockets = new UnixSocketFile(config.Addresses.SocketUser, config.Addresses.SocketGroup, config.Addresses.SocketMode),
     };
+
+    private void Apply(AgentConfig config)
+    {
+        Server.Connections.MaxPerAddress = config.Limits.GrpcMaxConnsPerClient;
+        if (!_hasTlsListener)
+            return;
+        ChooseCertificate();
+        if (_listener is null)
+            HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.grpc_tls: {_refusal}");
+        else if (config is { Server: true, Mesh.ConnectEnabled: true, Acl.Enabled: false, Tls.Grpc.VerifyIncoming: false }
+            && Config.Addresses.GrpcTls.Any(static address => address.EndPoint is { } at && !IPAddress.IsLoopback(at.Address)))
+            HostLog.ConfigWarning(_context.Log, "neither acl.enabled nor tls.grpc.verify_incoming is set: "
+                + "every program that reaches ports.grpc_tls can get certificates for all services of the mesh");
+    }
+
+    private void ChooseCertificate()
+    {
+        _refusal = _certificate.Tls is null ? $"tls.grpc is unusable: {_certificate.Fault}"
+            : "it has no certificate: set tls.grpc.cert_file, or tls.grpc.use_auto_cert with auto_encrypt or auto_config";
+        _listener = _certificate.Tls is { } tls && (tls.HasCertificate || _meshCertificate is not null)
+            ? new(tls, Config.Limits.HttpsHandshakeTimeout, _context.Time, _log) { OtherCertificate = MeshCertificateAsync }
+            : null;
+    }
+
+    private async Task<SslStreamCertificateContext> MeshCertificateAsync()
+    {
+        try
+        {
+            return await _meshCertificate!().WaitAsync(Config.Limits.HttpsHandshakeTimeout, _context.Time).ConfigureAwait(false);
+        }
+        catch (Exception cause)
+        {
+            throw new IOException($"this server has no certificate of the mesh: {cause.Message}", cause);
+        }
+    }
+
+    private void ListenOrWarn(ListenAddress address, GrpcTls? tls)
+    {
+        if (TryListen(address, tls) is { } error)
+            HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.{NameOf(tls)}: {error}");
+    }
+
+    /// <summary>Returns why an address cannot be bound, or null.</summary>
+    private string? TryListen(ListenAddress address, GrpcTls? tls)
+    {
+        try
+        {
+            Server.Listen(HttpApi.EndPointOf(address), tls);
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return BindErrors.Explain(cause, [address]);
+        }
+
+        _hasTlsListener |= tls is not null;
+        HostLog.StartingServer(_context.Log, address.ToString(), address.Network, NameOf(tls));
+        return null;
+    }
+
+    private static string NameOf(GrpcTls? tls) => tls is null ? "grpc" : "grpc_tls";
 }

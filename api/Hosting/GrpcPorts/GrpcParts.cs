@@ -2,6 +2,7 @@ using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Hosting.Proxies;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
+using Praetor.Api.Http.Pipeline;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
@@ -13,6 +14,9 @@ namespace Praetor.Api.Hosting.GrpcPorts;
 /// <param name="Proxies">The built-in proxies; null if the agent runs none.</param>
 internal sealed record GrpcParts(AgentContext Context, IDatacenter Datacenter, AgentDependencies Agent, ApiServices Http, AgentProxies? Proxies)
 {
+    /// <summary>All routes of the HTTP API.</summary>
+    public required RouteTable Routes { get; init; }
+
     /// <summary>Finds who makes a call.</summary>
     public GrpcCaller Caller { get; } = new(Http);
 }

@@ -7,6 +7,7 @@ using Praetor.Api.Dns.Forwarding;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Hosting.GrpcPorts;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
@@ -82,7 +83,8 @@ internal sealed class ServerAgent : IDatacenter
 
     /// <summary>Recovers the state, starts consensus, and binds the ports for other nodes.</summary>
     /// <exception cref="AgentStartException">The data is unusable, or a port is in use.</exception>
-    public static async Task<ServerAgent> OpenAsync(AgentContext context, AgentCertificates certificates, CancellationToken cancellation)
+    public static async Task<ServerAgent> OpenAsync(
+        AgentContext context, AgentCertificates certificates, GrpcApi grpc, CancellationToken cancellation)
     {
         // State and gossip depend on each other. The state finds its peers through gossip, and gossip publishes the cluster id from the
         // state. The state starts first.
@@ -107,7 +109,7 @@ internal sealed class ServerAgent : IDatacenter
         GatewayFederation.SetUp(context, server, calls, pools, callee);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
-        agent._peerings = await ServerPeering.StartAsync(context, server, agent._duties.Authority.Issuer, callee, cancellation).ConfigureAwait(false);
+        agent._peerings = ServerPeering.Start(context, server, agent._duties.Authority.Issuer, callee, grpc);
         return agent;
     }
 

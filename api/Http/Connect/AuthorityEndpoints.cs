@@ -29,6 +29,13 @@ internal static class AuthorityEndpoints
         routes.Map("PUT", "/v1/internal/connect/sign", SignAsync, RouteRules.State);
     }
 
+    /// <summary>Reads the certificate request in the body, as DER.</summary>
+    /// <exception cref="SigningRefusedException">There is none.</exception>
+    public static async ValueTask<byte[]> ReadCsrAsync(ApiRequest request) =>
+        await request.ReadBodyAsync(MaxCsrBytes).ConfigureAwait(false) is { } body && FromPem(Encoding.ASCII.GetString(body)) is { } found
+            ? found
+            : throw new SigningRefusedException("CSR is not a certificate request in PEM form") { IsMalformed = true };
+
     private static async ValueTask RootsAsync(ApiRequest request)
     {
         bool isPem = false;
@@ -89,10 +96,9 @@ internal static class AuthorityEndpoints
     /// <summary>Signs the certificate of an agent or of one of its services. The body is the request in PEM.</summary>
     private static async ValueTask SignAsync(ApiRequest request)
     {
-        byte[]? body = await request.ReadBodyAsync(MaxCsrBytes).ConfigureAwait(false);
         try
         {
-            byte[] csr = body is not null && FromPem(Encoding.ASCII.GetString(body)) is { } found ? found : throw new SigningRefusedException("CSR is not a certificate request in PEM form") { IsMalformed = true };
+            byte[] csr = await ReadCsrAsync(request).ConfigureAwait(false);
             IssuedCertificate issued = await request.Services.Issuer.SignAsync(csr, request.Caller, request.ClientGone).ConfigureAwait(false);
             await request.RespondJsonAsync(json => AuthorityJson.Write(json, issued)).ConfigureAwait(false);
         }

@@ -10,8 +10,8 @@ using Praetor.Transport.Tls;
 namespace Praetor.Api.Http.Connections;
 
 /// <summary>
-/// TLS in front of the HTTP API, with HTTP/2 by ALPN (http-core 1.1). Handshakes run on the thread pool. Certificates that are loaded again
-/// serve new connections. Thread-safe.
+/// TLS in front of the HTTP API or of gRPC, with HTTP/2 by ALPN (http-core 1.1). Handshakes run on the thread pool. Certificates that are
+/// loaded again serve new connections. Thread-safe.
 /// </summary>
 internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, TimeProvider time, ILogger log)
 {
@@ -22,6 +22,9 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
     private static readonly List<SslApplicationProtocol> s_protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
 
     private readonly LogPace _pace = new(kinds: (int)TlsAlert.UnknownCa + 1, pauseMs: 10_000);
+
+    /// <summary>Returns the certificate to show if the context has none. A failure is an <see cref="IOException"/>. Optional.</summary>
+    public Func<Task<SslStreamCertificateContext>>? OtherCertificate { get; init; }
 
     /// <summary>Does the handshake. Null if it fails; the client has been told why, where that is possible.</summary>
     public async Task<TlsSocket?> SecureAsync(AcceptedSocket plain)
@@ -55,10 +58,11 @@ internal sealed class TlsListener(TlsContext tls, TimeSpan handshakeTimeout, Tim
 
     private async Task<bool> TryHandshakeAsync(HandshakeStream raw, SslStream secured, string client)
     {
-        if (!tls.HasCertificate)
-            throw new AuthenticationException("no certificate is configured");
         CertificateFault? fault = CertificateFault.Missing;
         SslServerAuthenticationOptions options = tls.ServerOptions(judged => fault = judged);
+        options.ServerCertificateContext ??= OtherCertificate is null
+            ? throw new AuthenticationException("no certificate is configured")
+            : await OtherCertificate().ConfigureAwait(false);
         options.ApplicationProtocols = s_protocols;
         await raw.AuthenticateAsync(secured, options, CancellationToken.None).ConfigureAwait(false);
         if (fault is null)

@@ -3,14 +3,17 @@ using System.Text;
 
 namespace Praetor.Api.Proxy.Links;
 
-/// <summary>Finds the server name in the first message of a TLS client, without using up its bytes (RFC 8446, 4.1.2).</summary>
+/// <summary>Reads server name and protocols in the first message of a TLS client, without using up its bytes (RFC 8446, 4.1.2).</summary>
 internal static class ClientHello
 {
+    /// <summary>No more is looked at.</summary>
+    public const int MaxBytes = 16 * 1024;
+
     private const byte Handshake = 22;
+    private const byte NameExtension = 0, ProtocolsExtension = 16;
     private const int RecordHeaderBytes = 5;
     private const int MessageHeaderBytes = 4;
     private const int VersionAndRandomBytes = 34;
-    private const int MaxBytes = 16 * 1024;
 
     /// <summary>Returns the name in lower case; empty if there is none, or if this is not TLS.</summary>
     public static async ValueTask<string> ServerNameAsync(Link link, CancellationToken cancellation)
@@ -27,7 +30,31 @@ internal static class ClientHello
     /// <summary>The same for the bytes so far; null if more are needed.</summary>
     internal static string? ServerName(ReadOnlySpan<byte> records)
     {
-        string? incomplete = records.Length < MaxBytes ? null : "";
+        if (Extension(records, NameExtension) is not { } extension)
+            return null;
+        ReadOnlySpan<byte> rest = extension;
+        ReadOnlySpan<byte> names = Take(ref rest, skipped: 0, lengthBytes: 2);
+        ReadOnlySpan<byte> name = Take(ref names, skipped: 1, lengthBytes: 2);
+        return name.ContainsAnyExceptInRange((byte)'!', (byte)'~') ? "" : Encoding.ASCII.GetString(name).ToLowerInvariant();
+    }
+
+    /// <summary>True if a whole message offers a protocol by ALPN (RFC 7301).</summary>
+    internal static bool Offers(ReadOnlySpan<byte> records, ReadOnlySpan<byte> protocol)
+    {
+        ReadOnlySpan<byte> rest = Extension(records, ProtocolsExtension);
+        for (ReadOnlySpan<byte> offered = Take(ref rest, skipped: 0, lengthBytes: 2); !offered.IsEmpty;)
+        {
+            if (Take(ref offered, skipped: 0, lengthBytes: 1).SequenceEqual(protocol))
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the content of an extension; empty without it, and null if more bytes are needed.</summary>
+    private static byte[]? Extension(ReadOnlySpan<byte> records, byte type)
+    {
+        byte[]? incomplete = records.Length < MaxBytes ? null : [];
         records = records[..Math.Min(records.Length, MaxBytes)];
         // The message may be spread over several records.
         Span<byte> message = stackalloc byte[records.Length];
@@ -35,7 +62,7 @@ internal static class ClientHello
         while (length < MessageHeaderBytes || length < MessageHeaderBytes + (BinaryPrimitives.ReadInt32BigEndian(message) & 0xFFFFFF))
         {
             if (records is [not Handshake, ..])
-                return "";
+                return [];
             if (records.Length < RecordHeaderBytes || records.Length < RecordHeaderBytes + BinaryPrimitives.ReadUInt16BigEndian(records[3..]))
                 return incomplete;
             ReadOnlySpan<byte> part = Take(ref records, skipped: 3, lengthBytes: 2);
@@ -43,21 +70,19 @@ internal static class ClientHello
             length += part.Length;
         }
 
-        return Find(message[..length]);
+        return Find(message[..length], type);
     }
 
-    private static string Find(ReadOnlySpan<byte> hello)
+    private static byte[] Find(ReadOnlySpan<byte> hello, byte type)
     {
         // Session id, cipher suites and compression methods come before the extensions.
         Take(ref hello, MessageHeaderBytes + VersionAndRandomBytes, lengthBytes: 1);
         Take(ref hello, 0, lengthBytes: 2);
         Take(ref hello, 0, lengthBytes: 1);
         ReadOnlySpan<byte> extensions = Take(ref hello, 0, lengthBytes: 2);
-        while (extensions is not ([] or [0, 0, ..]))
+        while (!extensions.IsEmpty && !(extensions is [0, byte found, ..] && found == type))
             Take(ref extensions, skipped: 2, lengthBytes: 2);
-        ReadOnlySpan<byte> names = Take(ref extensions, skipped: 2, lengthBytes: 2);
-        ReadOnlySpan<byte> name = Take(ref names, skipped: 3, lengthBytes: 2);
-        return name.ContainsAnyExceptInRange((byte)'!', (byte)'~') ? "" : Encoding.ASCII.GetString(name).ToLowerInvariant();
+        return Take(ref extensions, skipped: 2, lengthBytes: 2).ToArray();
     }
 
     /// <summary>Takes a field that begins with its length. If it does not fit, both the field and the rest are empty.</summary>

@@ -11,7 +11,7 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="Uri">The identity that it asks for.</param>
 /// <param name="Names">DNS names.</param>
 /// <param name="Addresses">IP addresses.</param>
-internal sealed record SigningRequest(PublicKey Key, string Uri, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
+public sealed record SigningRequest(PublicKey Key, string Uri, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
 {
     /// <summary>Maximum length. Ordinary requests have less than 2 KiB.</summary>
     public const int MaxBytes = 16 * 1024;

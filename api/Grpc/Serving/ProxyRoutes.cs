@@ -1,0 +1,115 @@
+using Praetor.Api.Http;
+using Praetor.Api.Http.Connect;
+using Praetor.Api.Http.Connections;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Acl;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Mesh.Local;
+
+namespace Praetor.Api.Grpc.Serving;
+
+/// <summary>
+/// The part of the HTTP API that a built-in proxy asks, for one that has only Envoy's address. The HTTP ports may be closed to its caller,
+/// so it gets only what the plan of a registered proxy calls for. Thread-safe.
+/// </summary>
+internal sealed class ProxyRoutes
+{
+    /// <summary>The id of the proxy follows.</summary>
+    public const string PlanPath = "/v1/internal/mesh/plan/";
+
+    private static readonly Opening[] s_openings =
+    [
+        new("GET", PlanPath, ["node", "since", "index", "wait"], IsByPlan: false),
+        new("GET", NodeFacts.Path, [], IsByPlan: false),
+        new("PUT", LiveReports.Path, ["node"], IsByPlan: false),
+        new("GET", TrustedRoots.Path, ["index", "wait"], IsByPlan: false),
+        new("PUT", LeafRequests.Target, []),
+        new("GET", "/v1/config/", ["index", "wait"]),
+        new("GET", "/v1/query/", ["connect", "dc"]),
+        new("GET", "/v1/health/connect/", ["dc", "filter", "index", "wait"]),
+        new("GET", "/v1/health/service/", ["dc", "filter", "index", "wait"]),
+        new("GET", "/v1/catalog/services", ["dc", "filter", "index", "wait"]),
+    ];
+
+    private readonly RouteTable _routes = new();
+    private readonly ApiApplication _application;
+    private readonly RecentNeeds _needs;
+    private readonly bool _isServer;
+
+    /// <summary>Takes these routes from all.</summary>
+    /// <param name="services">Those of the agent's HTTP ports, whose rules hold here, too.</param>
+    /// <param name="all">The routes of these ports.</param>
+    /// <param name="ask">Reads plans.</param>
+    /// <param name="domains">The agent's DNS domains.</param>
+    /// <param name="isServer">True to serve the proxies of other nodes, too (dataplane 2.1).</param>
+    public ProxyRoutes(ApiServices services, RouteTable all, DatacenterCall ask, IReadOnlyList<string> domains, bool isServer)
+    {
+        (_needs, _isServer) = (new RecentNeeds(ask, domains, services.Time), isServer);
+        foreach (Opening opening in s_openings)
+        {
+            Route route = all.Find(opening.Path).Routes!.Find(opening.Method)!;
+            // The route's own rules would pass a request on to another datacenter before it was judged here.
+            RouteRules rules = route.Rules.Forwarded() with { IsCheckedByServer = !route.Rules.IsPublic || route.Rules.IsCheckedByServer };
+            _routes.Map(opening.Method, opening.Path, request => AnswerAsync(request, opening, route), rules);
+        }
+
+        _application = new ApiApplication(services, _routes);
+    }
+
+    /// <summary>Answers a request; null if its method and path are not among these routes.</summary>
+    public Task? TryAnswerAsync(Http2Exchange exchange)
+    {
+        ReadOnlySpan<char> path = exchange.Target.Span;
+        path = path.IndexOf('?') is >= 0 and int query ? path[..query] : path;
+        if (path is not ['/', ..] || PathRules.NeedsCleaning(path) || _routes.Find(path).Routes?.Find(exchange.Method) is null)
+            return null;
+        // Without any token, the pipeline would use the agent's default one.
+        if (string.IsNullOrEmpty(exchange.Headers.First(HeaderNames.Token)))
+            exchange.Headers.Set(HeaderNames.Token, AclBuiltIn.AnonymousSecret);
+        return exchange.AnswerAsync(_application);
+    }
+
+    private async ValueTask AnswerAsync(ApiRequest request, Opening opening, Route route)
+    {
+        request.Caller = Caller.None;
+        if (await RefusalAsync(request, opening).ConfigureAwait(false) is { } refusal)
+            await request.RespondErrorAsync(refusal.Status, refusal.Text).ConfigureAwait(false);
+        else
+            await route.RunAsync(request).ConfigureAwait(false);
+    }
+
+    private async Task<Refusal?> RefusalAsync(ApiRequest request, Opening opening)
+    {
+        QueryParameters query = request.Query;
+        if (opening.Parameters.Count(query.Has) != query.Count || (opening.Parameters.Contains("connect") && query.Get("connect") != "true"))
+            return new Refusal(403, "a proxy does not ask with these parameters; use the port of the HTTP API");
+        string node = opening.IsByPlan ? Uri.UnescapeDataString(request.Header(ProxyNeeds.NodeHeader)) : query.Get("node");
+        if (!_isServer && node.Length > 0 && !node.Equals(request.Options.NodeName, StringComparison.OrdinalIgnoreCase))
+            return new Refusal(403, "a client agent serves only the proxies of its own node");
+        if (!opening.IsByPlan)
+            return null;
+        string id = Uri.UnescapeDataString(request.Header(ProxyNeeds.ProxyHeader));
+        if (id.Length == 0)
+            return new Refusal(403, $"a gRPC port answers this only to a proxy that names itself in {ProxyNeeds.ProxyHeader}");
+        try
+        {
+            SigningRequest? csr = opening.Path == LeafRequests.Target
+                ? SigningRequest.Parse(await AuthorityEndpoints.ReadCsrAsync(request).ConfigureAwait(false))
+                : null;
+            (string path, string datacenter, string filter) = (request.Path, query.Get("dc"), query.Get("filter"));
+            bool IsNeeded(ProxyNeeds needs) => csr is null ? needs.HasRead(path, datacenter, filter) : needs.HasCertificate(csr);
+            string token = request.Options.HasAccessControl ? request.Token : "";
+            DatacenterAnswer? refused = await _needs.RefusalAsync(id, node, token, IsNeeded).ConfigureAwait(false);
+            return refused is null ? null : new Refusal(refused.Status, refused.Text);
+        }
+        catch (SigningRefusedException malformed)
+        {
+            return new Refusal(400, malformed.Message);
+        }
+    }
+
+    /// <summary>A route with the parameters that it may have, each once. Unless the plan decides, its handler checks enough.</summary>
+    private sealed record Opening(string Method, string Path, string[] Parameters, bool IsByPlan = true);
+}

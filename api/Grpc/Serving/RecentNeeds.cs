@@ -1,0 +1,73 @@
+using Praetor.Api.Client;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Grpc.Serving;
+
+/// <summary>
+/// Tells whether a proxy needs something, by its plan as a token gets it. A proxy asks for all its inputs at once, so a plan that says yes
+/// is used again for a moment. Thread-safe.
+/// </summary>
+internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> domains, TimeProvider time)
+{
+    /// <summary>For so long a proxy can get what its plan has ceased to name.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
+
+    private const int MaxPlans = 1024;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<Key, Plan> _plans = [];
+
+    /// <summary>Returns null if the proxy needs it; otherwise the answer to its request.</summary>
+    public async Task<DatacenterAnswer?> RefusalAsync(string id, string node, string token, Func<ProxyNeeds, bool> isNeeded)
+    {
+        var key = new Key(id, node, token);
+        Task<Outcome> reading;
+        lock (_gate)
+        {
+            if (!_plans.TryGetValue(key, out Plan? plan) || (plan.Outcome.IsCompleted && !SaysYes(plan, isNeeded)))
+            {
+                if (_plans.Count >= MaxPlans)
+                    _plans.Clear();
+                _plans[key] = plan = new Plan(Task.Run(() => ReadAsync(key)), time.GetTimestamp());
+            }
+
+            reading = plan.Outcome;
+        }
+
+        (ProxyNeeds? needs, DatacenterAnswer? failure) = await reading.ConfigureAwait(false);
+        if (needs is not null)
+            return isNeeded(needs) ? null : new DatacenterAnswer(403, 0, "the plan of this proxy does not call for that"u8.ToArray());
+        // Anybody can cause a failure, with a key of any length.
+        lock (_gate)
+            _plans.Remove(key);
+        // At 403 or 404 a proxy drops what it has, which a plan that is missing for a moment must not cause.
+        return new DatacenterAnswer(failure!.Status == 403 ? 403 : 503, 0, failure.Body);
+    }
+
+    private bool SaysYes(Plan plan, Func<ProxyNeeds, bool> isNeeded) =>
+        time.GetElapsedTime(plan.AskedAt) < Lifetime && plan.Outcome.Result.Needs is { } needs && isNeeded(needs);
+
+    private async Task<Outcome> ReadAsync(Key key)
+    {
+        string target = new ApiQuery(ProxyRoutes.PlanPath + Uri.EscapeDataString(key.Id)).WithOptional("node", key.Node).ToString();
+        try
+        {
+            DatacenterAnswer answer = await ask(new DatacenterRequest("GET", target) { Token = key.Token }, default).ConfigureAwait(false);
+            return answer.Status == 200 ? new(new ProxyNeeds(new PlanCopy().Apply(answer.Body.Span), domains), null) : new(null, answer);
+        }
+#pragma warning disable CA1031 // Several requests wait for the result: every failure must reach them.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            return new(null, DatacenterAnswer.Failed(failure.Message));
+        }
+    }
+
+    private sealed record Key(string Id, string Node, string Token);
+
+    private sealed record Plan(Task<Outcome> Outcome, long AskedAt);
+
+    private sealed record Outcome(ProxyNeeds? Needs, DatacenterAnswer? Failure);
+}
