@@ -36,8 +36,6 @@ internal static class AgentEndpoints
             Mesh = config.Mesh.ConnectEnabled ? context.Keep(MeshOf(context, datacenter)) : null,
             Bootstrap = config.Bootstrap,
             HasCoordinates = !config.DisableCoordinates,
-            GrpcPort = config.Ports.Grpc,
-            GrpcTlsPort = config.Ports.GrpcTls,
             DebugConfig = json => DebugConfig.Write(reload.InEffect, json),
             LeaveAsync = () => leave.RunAsync(CancellationToken.None),
             Left = leave.SetAnswered,

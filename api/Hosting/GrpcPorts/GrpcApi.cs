@@ -3,6 +3,7 @@ using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Connections;
 using Praetor.Transport.Peering;
 using Praetor.Transport.Sockets;
@@ -23,6 +24,7 @@ internal sealed class GrpcApi
     private GrpcServer? _server;
     private volatile TlsListener? _listener;
     private volatile string _refusal = "";
+    private bool _hasPlainListener;
     private bool _hasTlsListener;
 
     /// <summary>Creates the part. It does not listen yet.</summary>
@@ -64,8 +66,6 @@ internal sealed class GrpcApi
     /// <summary>Binds the other addresses and starts to answer. Call it when all other ports are bound, because they come first.</summary>
     public void Start(GrpcParts parts)
     {
-        if (Config.Addresses is { Grpc.Count: 0, GrpcTls.Count: 0 })
-            return;
         ChooseCertificate();
         // Unusable files can be mended by a reload.
         bool isTlsWanted = _listener is not null || _certificate.Tls is null || Config.Keys.IsSet("ports.grpc_tls");
@@ -73,16 +73,16 @@ internal sealed class GrpcApi
             ListenOrWarn(address, _tls);
         foreach (ListenAddress address in Config.Addresses.Grpc)
             ListenOrWarn(address, tls: null);
-        if (_server is null)
+        if (!_hasPlainListener && !_hasTlsListener)
             return;
-        GrpcServiceList.Add(_server, parts);
+        GrpcServiceList.Add(Server, parts);
         if (Config.Mesh.ConnectEnabled)
-            _server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, parts.Datacenter.AskAsync, Config.Dns.Domains, Config.Server);
+            Server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, parts.Datacenter.AskAsync, Config.Dns.Domains, Config.Server);
         // Kept a second time, to stop before the parts that the services use.
-        _context.Keep(_server);
-        Apply(Config);
-        _context.OnReload(Apply);
-        _server.Start();
+        _context.Keep(Server);
+        Apply(Config, parts.Agent);
+        _context.OnReload(changed => Apply(changed, parts.Agent));
+        Server.Start();
     }
 
     private static GrpcOptions OptionsOf(AgentConfig config) => new()
@@ -93,12 +93,15 @@ internal sealed class GrpcApi
         UnixSockets = new UnixSocketFile(config.Addresses.SocketUser, config.Addresses.SocketGroup, config.Addresses.SocketMode),
     };
 
-    private void Apply(AgentConfig config)
+    /// <summary>Only ports that serve are told in agent/self. At another, an Envoy might send its token to some other program.</summary>
+    private void Apply(AgentConfig config, AgentDependencies agent)
     {
         Server.Connections.MaxPerAddress = config.Limits.GrpcMaxConnsPerClient;
+        agent.GrpcPort = _hasPlainListener ? Config.Ports.Grpc : -1;
         if (!_hasTlsListener)
             return;
         ChooseCertificate();
+        agent.GrpcTlsPort = _listener is null ? -1 : Config.Ports.GrpcTls;
         if (_listener is null)
             HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.grpc_tls: {_refusal}");
         else if (config is { Server: true, Mesh.ConnectEnabled: true, Acl.Enabled: false, Tls.Grpc.VerifyIncoming: false }
@@ -146,6 +149,7 @@ internal sealed class GrpcApi
             return BindErrors.Explain(cause, [address]);
         }
 
+        _hasPlainListener |= tls is null;
         _hasTlsListener |= tls is not null;
         HostLog.StartingServer(_context.Log, address.ToString(), address.Network, NameOf(tls));
         return null;

@@ -39,6 +39,7 @@ public sealed class GrpcPortTests : IDisposable
         Assert.Equal(Served, (await GrpcCall.UnaryAsync(GrpcCall.At(agent), Method, [])).Code);
         Assert.Equal("own.example", await ShownAsync(agent));
         Assert.Equal(StatusCode.Unavailable, (await GrpcCall.UnaryAsync($"http://{_address}:8503", Method, [])).Code);
+        Assert.Contains("\"Ports\":{\"Plaintext\":8502,\"TLS\":8503}", (await agent.GetAsync("/v1/agent/self")).Body, StringComparison.Ordinal);
         AssertLogged($"Starting server: address={_address}:8503 network=tcp protocol=grpc_tls");
         AssertLogged("it speaks no TLS, which needs ports.grpc");
     }
@@ -138,6 +139,7 @@ public sealed class GrpcPortTests : IDisposable
         await using HostedAgent agent = await StartAsync(settings);
 
         AssertLogged($"{warning}: listen tcp {_address}:{port}: bind: address already in use");
+        Assert.False((await agent.JsonAsync("/v1/agent/self")).TryGetProperty("xDS", out _));
     }
 
     [Fact]
