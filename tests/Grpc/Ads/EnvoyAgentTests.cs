@@ -1,0 +1,89 @@
+using System.Net;
+using System.Net.Sockets;
+using Grpc.Core;
+using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Host;
+using Praetor.Tests.Host.Proxies;
+
+namespace Praetor.Tests.Grpc.Ads;
+
+/// <summary>Agents with settings of their own: capacity, pacing, and built-in proxies beside Envoys.</summary>
+public sealed class EnvoyAgentTests
+{
+    /// <summary>Row 15 of the checklist, with three proxies. <see cref="CatalogSeatsTests"/> has it with 300.</summary>
+    [Fact]
+    public async Task A_server_refuses_and_drains_the_streams_above_its_share()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(3, 0, EnvoyMesh.Settings);
+        HostedAgent server = cluster.Agents[1];
+        MeshedProxy[] proxies = [.. Enumerable.Range(0, 3).Select(i => new MeshedProxy(server, $"n{i}", "web", "root", ""))];
+        foreach (MeshedProxy proxy in proxies)
+            await proxy.RegisterAsync();
+        await using ScriptedEnvoy one = await proxies[0].StartAsync(), two = await proxies[1].StartAsync(), three = proxies[2].Connect();
+
+        Assert.Equal((StatusCode.ResourceExhausted, XdsCapacity.Exhausted), await three.EndAsync());
+        await proxies[2].DeregisterAsync();
+        Assert.Equal((StatusCode.ResourceExhausted, XdsCapacity.Exhausted), await await Task.WhenAny(one.EndAsync(), two.EndAsync()));
+        foreach (string metric in new[] { "streams", "streamsUnauthenticated", "idealStreamsMax", "streamDrained", "streamStart" })
+            await server.UntilBodyAsync("/v1/agent/metrics?format=prometheus", $"xds_server_{metric} ");
+    }
+
+    [Fact]
+    public async Task Without_load_balancing_a_server_takes_any_number_of_streams()
+    {
+        await using AgentCluster cluster = AgentCluster.Empty();
+        HostedAgent server = await cluster.AddAsync(
+            true, 1, EnvoyMesh.Settings, more: """{"performance":{"enable_xds_load_balancing":false}}""");
+        await cluster.WaitUntilWholeAsync();
+        var web = new MeshedProxy(server, "n", "web", "root", "");
+        await web.RegisterAsync();
+
+        await using ScriptedEnvoy one = await web.StartAsync(), two = await web.StartAsync(), three = await web.StartAsync();
+
+        Assert.Single(three.Names(XdsType.Listener));
+    }
+
+    [Fact]
+    public async Task Endpoints_pass_the_limit_of_updates_and_a_reload_lifts_it()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(1);
+        string file = cluster.DataOf("xds.json");
+        await File.WriteAllTextAsync(file, """{"xds":{"update_max_per_second":0.001}}""", TestContext.Current.CancellationToken);
+        HostedAgent server = await cluster.RestartAloneAsync(Serving.GrpcCall.Ports, file);
+        await cluster.WaitUntilWholeAsync();
+        var web = new MeshedProxy(server, "n", "web", "", "");
+        await web.RegisterAsync(MeshedProxy.Upstreams("pay"));
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+
+        await web.RegisterAsync(MeshedProxy.Upstreams("pay", "stock"));
+        foreach (string address in new[] { "10.1.1.7", "10.1.1.8", "10.1.1.9", "10.1.1.10" })
+        {
+            await EnvoyMesh.CatalogAsync(server, "p", address, "'Service':'pay','Port':80,'Connect':{'Native':true}");
+            await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains(address));
+        }
+
+        Assert.Equal(2, envoy.Names(XdsType.Cluster).Length);
+        await File.WriteAllTextAsync(file, """{"xds":{"update_max_per_second":-1}}""", TestContext.Current.CancellationToken);
+        await server.WriteAsync("/v1/agent/reload");
+        await envoy.UntilAsync(() => envoy.Names(XdsType.Cluster).Length == 3);
+    }
+
+    [Fact]
+    public async Task The_agents_own_proxy_gives_way_while_an_Envoy_is_connected()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(1, 0, MeshSteps.Settings("'ports':{'grpc':8502},"));
+        HostedAgent agent = cluster.Agents[0];
+        (int port, var web) = (MeshSteps.NextPort(), new MeshedProxy(agent, "", "web", "", ""));
+        await web.RegisterAsync(port: port);
+        await agent.UntilAnswerAsync(port, "closed");
+
+        await using (ScriptedEnvoy envoy = await web.StartAsync())
+        {
+            using var listener = new TcpListener(IPAddress.Parse(agent.Address), port);
+            Assert.Equal("no listener", await agent.CallAsync(port));
+            listener.Start();
+        }
+
+        await agent.UntilAsync(async () => (await agent.ShownCertificateAsync(port)).Contains("svc/web"), "proxy of the agent");
+    }
+}
