@@ -12,7 +12,7 @@ internal static class StatsTags
     private const string Key = "envoy_stats_tags";
     private const string Word = "[^.]+";
 
-    // The names of dataplane 4: <part> stands for a word, [...] for what may be absent, and {part ...} for several words.
+    // Forms of names (dataplane 4): <part> is a word, [...] may be absent, {part ...} is several words, and * the rest of a word.
     private const string Target = "{target [<custom_hash>~][<service_subset>.]<service>.<namespace>.[<partition>.]<datacenter>}";
     private const string Cluster = "{full_target " + Target + ".<routing_type>.<trust_domain>}.consul.";
     private const string OwnCluster = Target + ".internal*.<trust_domain>.consul.";
