@@ -14,7 +14,8 @@ namespace Praetor.Transport.Peering;
 /// <param name="time">Clock.</param>
 /// <param name="log">Log.</param>
 public sealed class PeeringListener(
-    Func<Task<SslStreamCertificateContext>> certificate, Func<IPeeringConnection, CancellationToken, Task> serve, TimeProvider time, ILogger log)
+    Func<Task<SslStreamCertificateContext>> certificate, Func<IPeeringConnection, CancellationToken, Task> serve,
+    TimeProvider time, ILogger log)
 {
     // Many peers may come through one load balancer.
     private const int MaxPerAddress = 256;
@@ -38,7 +39,8 @@ public sealed class PeeringListener(
         string? refusal = isAdmitted ? await SecureAsync(connection, stopping).ConfigureAwait(false) : "too many connections";
         // A refused dialer returns every few seconds without end. Reasons are paced by their length, so that one seldom hides another.
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
-        if (refusal is not null && !stopping.IsCancellationRequested && _pace.MayWrite(refusal.Length % KindsOfRefusals, nowMs, out long leftOut))
+        if (refusal is not null && !stopping.IsCancellationRequested
+            && _pace.MayWrite(refusal.Length % KindsOfRefusals, nowMs, out long leftOut))
             RpcLog.Refused(log, client, refusal + LogPace.More(leftOut));
         if (isAdmitted)
             _limit.Leave(source);

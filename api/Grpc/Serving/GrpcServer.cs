@@ -171,7 +171,8 @@ internal sealed class GrpcServer : IAsyncDisposable
         }
 
         const byte TlsHandshake = 22;
-        _log.Refused(socket.Client, socket.Seen.Span[0] == TlsHandshake ? "it speaks TLS, which needs ports.grpc_tls" : "it does not speak HTTP/2");
+        bool isTls = socket.Seen.Span[0] == TlsHandshake;
+        _log.Refused(socket.Client, isTls ? "it speaks TLS, which needs ports.grpc_tls" : "it does not speak HTTP/2");
         string answer = $"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n{OnlyHttp2}\n";
         await socket.SendAsync(Encoding.ASCII.GetBytes(answer)).ConfigureAwait(false);
         await socket.LingerAsync(_time).ConfigureAwait(false);

@@ -11,7 +11,8 @@ internal sealed class GuardedMethods(GrpcLog log) : ServiceBinderBase
     /// <summary>Returns all methods as one service.</summary>
     public ServerServiceDefinition Build() => _all.Build();
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
         _all.AddMethod(Guard(method), async (request, call) =>
         {
             TResponse? response = null;
@@ -26,8 +27,8 @@ internal sealed class GuardedMethods(GrpcLog log) : ServiceBinderBase
 
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        _all.AddMethod(Guard(method), (IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TResponse> responses, ServerCallContext call) =>
-            RunAsync(call, () => handler!(requests, responses, call)));
+        _all.AddMethod(Guard(method), (IAsyncStreamReader<TRequest> got, IServerStreamWriter<TResponse> sent, ServerCallContext call) =>
+            RunAsync(call, () => handler!(got, sent, call)));
 
     private static Method<TRequest, TResponse> Guard<TRequest, TResponse>(Method<TRequest, TResponse> method)
     {

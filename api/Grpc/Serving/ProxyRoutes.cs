@@ -83,7 +83,8 @@ internal sealed class ProxyRoutes
     private async Task<Refusal?> RefusalAsync(ApiRequest request, Opening opening)
     {
         QueryParameters query = request.Query;
-        if (opening.Parameters.Count(query.Has) != query.Count || (opening.Parameters.Contains("connect") && query.Get("connect") != "true"))
+        if (opening.Parameters.Count(query.Has) != query.Count
+            || (opening.Parameters.Contains("connect") && query.Get("connect") != "true"))
             return new Refusal(403, "a proxy does not ask with these parameters; use the port of the HTTP API");
         string node = opening.IsByPlan ? Uri.UnescapeDataString(request.Header(ProxyNeeds.NodeHeader)) : query.Get("node");
         if (!_isServer && node.Length > 0 && !node.Equals(request.Options.NodeName, StringComparison.OrdinalIgnoreCase))

@@ -12,7 +12,8 @@ namespace Praetor.Api.Hosting.GrpcPorts;
 /// <param name="Agent">The local services, DNS and certificates.</param>
 /// <param name="Http">What the endpoints of HTTP use; on a server also its state.</param>
 /// <param name="Proxies">The built-in proxies; null if the agent runs none.</param>
-internal sealed record GrpcParts(AgentContext Context, IDatacenter Datacenter, AgentDependencies Agent, ApiServices Http, AgentProxies? Proxies)
+internal sealed record GrpcParts(
+    AgentContext Context, IDatacenter Datacenter, AgentDependencies Agent, ApiServices Http, AgentProxies? Proxies)
 {
     /// <summary>All routes of the HTTP API.</summary>
     public required RouteTable Routes { get; init; }

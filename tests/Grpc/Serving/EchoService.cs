@@ -43,7 +43,8 @@ internal sealed class EchoService
         string other => other,
     });
 
-    private async Task EachAsync(IAsyncStreamReader<StringValue> requests, IServerStreamWriter<StringValue> responses, ServerCallContext call)
+    private async Task EachAsync(
+        IAsyncStreamReader<StringValue> requests, IServerStreamWriter<StringValue> responses, ServerCallContext call)
     {
         try
         {

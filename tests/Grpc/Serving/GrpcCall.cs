@@ -32,7 +32,8 @@ internal sealed class GrpcCall : IAsyncDisposable
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
 
     private readonly Channel<byte[]> _sent = Channel.CreateUnbounded<byte[]>();
-    private readonly CancellationTokenSource _ending = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+    private readonly CancellationTokenSource _ending =
+        CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
     private readonly HttpMessageInvoker _client;
     private readonly Task<HttpResponseMessage> _response;
     private Stream? _body;
@@ -139,9 +140,11 @@ internal sealed class GrpcCall : IAsyncDisposable
             return _last;
         }
 
-        string? Field(string name) => response.TrailingHeaders.Concat(response.Headers).FirstOrDefault(each => each.Key == name).Value?.First();
+        string? Field(string name) =>
+            response.TrailingHeaders.Concat(response.Headers).FirstOrDefault(each => each.Key == name).Value?.First();
         _end = Field("grpc-status") is { } code
-            ? new GrpcReply((StatusCode)int.Parse(code, CultureInfo.InvariantCulture), Uri.UnescapeDataString(Field("grpc-message") ?? ""), _last)
+            ? new GrpcReply((StatusCode)int.Parse(code, CultureInfo.InvariantCulture),
+                Uri.UnescapeDataString(Field("grpc-message") ?? ""), _last)
             : new GrpcReply(StatusCode.Unknown, $"HTTP {(int)response.StatusCode} {await new StreamReader(_body).ReadToEndAsync()}", _last);
         return null;
     }

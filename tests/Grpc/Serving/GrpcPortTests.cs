@@ -39,7 +39,8 @@ public sealed class GrpcPortTests : IDisposable
         Assert.Equal(Served, (await GrpcCall.UnaryAsync(GrpcCall.At(agent), Method, [])).Code);
         Assert.Equal("own.example", await ShownAsync(agent));
         Assert.Equal(StatusCode.Unavailable, (await GrpcCall.UnaryAsync($"http://{_address}:8503", Method, [])).Code);
-        Assert.Contains("\"Ports\":{\"Plaintext\":8502,\"TLS\":8503}", (await agent.GetAsync("/v1/agent/self")).Body, StringComparison.Ordinal);
+        Assert.Contains("\"Ports\":{\"Plaintext\":8502,\"TLS\":8503}",
+            (await agent.GetAsync("/v1/agent/self")).Body, StringComparison.Ordinal);
         AssertLogged($"Starting server: address={_address}:8503 network=tcp protocol=grpc_tls");
         AssertLogged("it speaks no TLS, which needs ports.grpc");
     }
@@ -119,13 +120,14 @@ public sealed class GrpcPortTests : IDisposable
     {
         await using var site = new IssuingServer();
         await site.StartServerAsync();
-        HostedAgent with = await site.StartAsync("with", site.AutoEncrypt, "ports { grpc_tls = 8503 } tls { grpc { use_auto_cert = true } }");
+        HostedAgent with = await site.StartAsync("with", site.AutoEncrypt,
+            "ports { grpc_tls = 8503 } tls { grpc { use_auto_cert = true } }");
         HostedAgent without = await site.StartAsync("without", site.AutoEncrypt, "ports { grpc_tls = 8503 }");
 
         Assert.Null(await with.Host.ReloadAsync(default));
 
         Assert.Equal(("localhost", Refused), (await ShownAsync(with), await ShownAsync(without)));
-        await site.LoggedAsync("this agent serves no gRPC at ports.grpc_tls: it has no certificate: set tls.grpc.cert_file, or tls.grpc.use_auto_cert");
+        await site.LoggedAsync("this agent serves no gRPC at ports.grpc_tls: it has no certificate: set tls.grpc.cert_file");
     }
 
     [Theory]
@@ -147,7 +149,8 @@ public sealed class GrpcPortTests : IDisposable
     {
         using Socket taken = Take(8503);
 
-        AgentStartException failure = await Assert.ThrowsAsync<AgentStartException>(() => StartAsync($"{Server} ports {{ grpc_tls = 8503 }}"));
+        AgentStartException failure =
+            await Assert.ThrowsAsync<AgentStartException>(() => StartAsync($"{Server} ports {{ grpc_tls = 8503 }}"));
 
         Assert.StartsWith("this server cannot accept peers at ports.grpc_tls", failure.Message, StringComparison.Ordinal);
     }

@@ -15,10 +15,12 @@ internal sealed class GrpcRig(GrpcServer server, IPEndPoint endPoint) : IAsyncDi
 
     public string Address => $"http://{endPoint}";
 
-    public static GrpcRig Start(ServerServiceDefinition service, GrpcOptions? options = null, TimeProvider? time = null, ILogger? log = null) =>
+    public static GrpcRig Start(
+        ServerServiceDefinition service, GrpcOptions? options = null, TimeProvider? time = null, ILogger? log = null) =>
         Start(() => service, options, time, log);
 
-    public static GrpcRig Start(Func<ServerServiceDefinition> service, GrpcOptions? options = null, TimeProvider? time = null, ILogger? log = null)
+    public static GrpcRig Start(
+        Func<ServerServiceDefinition> service, GrpcOptions? options = null, TimeProvider? time = null, ILogger? log = null)
     {
         var server = new GrpcServer(options ?? new GrpcOptions(), time ?? TimeProvider.System, log ?? NullLogger.Instance);
         server.Add(service);

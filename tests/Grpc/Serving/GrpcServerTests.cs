@@ -103,7 +103,8 @@ public sealed class GrpcServerTests
 
         GrpcReply refused = await GrpcCall.UnaryAsync(rig.Address, Once, Text(new string('x', 6 << 20)));
 
-        Assert.Equal((StatusCode.ResourceExhausted, "too many long messages are arriving at once, try again later"), (refused.Code, refused.Text));
+        Assert.Equal((StatusCode.ResourceExhausted, "too many long messages are arriving at once, try again later"),
+            (refused.Code, refused.Text));
         await using GrpcCall call = GrpcCall.Open(rig.Address, Each);
         for (int i = 0; i < 3; i++)
         {

@@ -16,7 +16,7 @@ using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Grpc.Serving;
 
-/// <summary>Two datacenters with access control. The client agent has a default token that may do everything, and the sidecar of web.</summary>
+/// <summary>Two datacenters with access control, whose default token may do everything. The client agent has a sidecar.</summary>
 public sealed class GrpcDatacenters : IAsyncLifetime
 {
     internal const string Root = "root";
@@ -39,7 +39,8 @@ public sealed class GrpcDatacenters : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _near = await AgentCluster.StartAsync(1, 1, $"{{ {Common} }}".Replace('\'', '"'));
-        _far = await AgentCluster.StartAsync(1, 0, $"{{ 'datacenter':'dc2','retry_join_wan':['{Server.Address}'],{Common} }}".Replace('\'', '"'));
+        _far = await AgentCluster.StartAsync(1, 0,
+            $"{{ 'datacenter':'dc2','retry_join_wan':['{Server.Address}'],{Common} }}".Replace('\'', '"'));
         await _far.Agents[0].GatewayAsync("mesh", "gate");
         await Client.UntilBodyAsync("/v1/catalog/services?dc=dc2", "gate");
         await Server.WriteAsync("/v1/query", "{'Name':'near','Service':{'Service':'db'}}", method: "POST");
@@ -87,7 +88,8 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
     {
         using var files = new Certificates();
         (string cert, string key) = files.Issue("api.example");
-        string pair = $"'Certificate':{JsonSerializer.Serialize(File.ReadAllText(cert))},'PrivateKey':{JsonSerializer.Serialize(File.ReadAllText(key))}";
+        string pair = $"'Certificate':{JsonSerializer.Serialize(File.ReadAllText(cert))},"
+            + $"'PrivateKey':{JsonSerializer.Serialize(File.ReadAllText(key))}";
         await site.Server.EntryAsync("inline-certificate", "shown", pair);
         await site.Server.EntryAsync("api-gateway", "edge", $"'Listeners':[{{'Name':'a','Port':{MeshSteps.NextPort()},'Protocol':'tcp',"
             + "'TLS':{'Certificates':[{'Kind':'inline-certificate','Name':'shown'}]}}]");
@@ -169,7 +171,8 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
     public async Task A_request_without_a_token_is_anonymous_although_the_agent_has_a_default_token(string request)
     {
         Assert.StartsWith("200 ", await LineAsync(site.Client, request), StringComparison.Ordinal);
-        Assert.StartsWith("403 Permission denied: anonymous token", await LineAsync(site.Client, request, token: ""), StringComparison.Ordinal);
+        Assert.StartsWith("403 Permission denied: anonymous token",
+            await LineAsync(site.Client, request, token: ""), StringComparison.Ordinal);
         Assert.Contains("ACL not found", await LineAsync(site.Client, request, token: "unknown"), StringComparison.Ordinal);
     }
 
@@ -188,7 +191,8 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
     private static async Task<string> LineAsync(
         HostedAgent agent, string request, string token = Root, string proxy = Sidecar, string node = "", string body = "")
     {
-        var sent = new DatacenterRequest(request.Split(' ')[0], request.Split(' ')[1]) { Token = token, Body = Encoding.ASCII.GetBytes(body) };
+        var sent =
+            new DatacenterRequest(request.Split(' ')[0], request.Split(' ')[1]) { Token = token, Body = Encoding.ASCII.GetBytes(body) };
         DatacenterAnswer answer = await AskAsync(agent, sent, proxy, node, TestContext.Current.CancellationToken);
         return $"{answer.Status} {answer.Text}".Trim();
     }
@@ -205,7 +209,9 @@ public sealed class ProxyRoutesTests(GrpcDatacenters site) : IClassFixture<GrpcD
             Headers = { { "X-Consul-Token", request.Token }, { ProxyNeeds.ProxyHeader, proxy }, { ProxyNeeds.NodeHeader, node } },
         };
         using HttpResponseMessage answer = await s_http.SendAsync(sent, cancellation);
-        long index = answer.Headers.TryGetValues("X-Consul-Index", out var given) ? long.Parse(given.Single(), CultureInfo.InvariantCulture) : 0;
+        long index = answer.Headers.TryGetValues("X-Consul-Index", out var given)
+            ? long.Parse(given.Single(), CultureInfo.InvariantCulture)
+            : 0;
         return new DatacenterAnswer((int)answer.StatusCode, index, await answer.Content.ReadAsByteArrayAsync(cancellation));
     }
 
