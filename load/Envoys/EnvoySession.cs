@@ -21,11 +21,11 @@ public sealed class EnvoySession(string binary, EnvoyOptions options, TextWriter
     /// <summary>Returns true if all goals are met.</summary>
     public async Task<bool> RunAsync()
     {
-        // The two rates would only stretch the start by a known time.
+        // All proxies come from one address. A refused signature would be tried again after a random pause.
         using var server = new Site(binary, null, "dc1", $$"""
             acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Site.Token}}" } }
             ports { grpc = {{EnvoyFleet.GrpcPort}} } limits { grpc_max_conns_per_client = 0 }
-            connect { enabled = true ca_config { csr_max_per_second = 0 } } xds { update_max_per_second = -1 }
+            connect { enabled = true ca_config { csr_max_per_second = 0 } }
             """);
         await server.UntilAsync("GET", "connect/ca/roots", "BEGIN CERTIFICATE");
         await server.UntilAsync("GET", "acl/token/self");

@@ -18,6 +18,13 @@ internal sealed class AdsResources
     /// <exception cref="ArgumentException">It has no name.</exception>
     public XdsResource Share(XdsType type, JsonObject message) => _shared.Share(Encode(type, message));
 
+    /// <summary>The same for a message with runs of bytes that others have, too. These are not kept again.</summary>
+    public XdsResource Share(XdsType type, JsonObject message, IReadOnlyList<byte[]> runs)
+    {
+        XdsResource encoded = Encode(type, message);
+        return _shared.Get(type, encoded.Name, encoded.Version, () => encoded.Referring(runs));
+    }
+
     /// <summary>Returns the endpoints of a cluster as Envoy gets them. They are encoded once for all streams.</summary>
     public XdsResource Endpoints(string cluster, IReadOnlyList<PlanEndpoint> endpoints)
     {
