@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config;
+using Praetor.Api.Grpc.Patches;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Agent;
 using Praetor.Api.Http.Agent.Connect;
@@ -83,6 +84,7 @@ internal sealed class HttpApi
         PrimaryDatacenter = config.PrimaryDatacenter,
         NodeName = config.NodeName,
         AlwaysIndentJson = config.DevMode,
+        PatchProblem = PatchRules.Problem,
         DefaultQueryTime = config.DefaultQueryTime,
         MaxQueryTime = config.MaxQueryTime,
         KvMaxValueSizeBytes = Math.Min(config.Limits.KvMaxValueSizeBytes, UploadLimits.MaxValueBytes),

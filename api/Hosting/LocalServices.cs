@@ -1,4 +1,8 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Grpc.Patches;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
@@ -13,6 +17,7 @@ namespace Praetor.Api.Hosting;
 internal sealed class LocalServices : IAsyncDisposable
 {
     private readonly AgentConfig _config;
+    private readonly ILogger _log;
 
     /// <summary>Creates the part; <see cref="StartAsync"/> registers the services.</summary>
     /// <param name="context">The agent.</param>
@@ -21,6 +26,7 @@ internal sealed class LocalServices : IAsyncDisposable
     public LocalServices(AgentContext context, AgentCertificates certificates, IDatacenter datacenter)
     {
         _config = context.Config;
+        _log = context.Log;
         CheckRunnerOptions checks = OptionsOf(_config, () => new CheckTls(certificates.Rpc.Authorities, certificates.Rpc.Certificate));
         IAgentStore store = context.Keep<IAgentStore>(_config.DataDirectory.Length > 0
             ? new FileAgentStore(_config.DataDirectory, context.Log)
@@ -50,10 +56,17 @@ internal sealed class LocalServices : IAsyncDisposable
     {
         if (await Agent.StartAsync(DefinitionsOf(_config), cancellation).ConfigureAwait(false) is { } refusal)
             throw new AgentStartException(refusal);
+        WarnOfBrokenPatches(_config);
     }
 
     /// <summary>Replaces the definitions with those of a new configuration. Returns null or the error.</summary>
-    public Task<string?> RedefineAsync(AgentConfig config, CancellationToken cancellation) => Agent.ReloadAsync(DefinitionsOf(config), cancellation);
+    public async Task<string?> RedefineAsync(AgentConfig config, CancellationToken cancellation)
+    {
+        string? refusal = await Agent.ReloadAsync(DefinitionsOf(config), cancellation).ConfigureAwait(false);
+        if (refusal is null)
+            WarnOfBrokenPatches(config);
+        return refusal;
+    }
 
     public ValueTask DisposeAsync() => Agent.DisposeAsync();
 
@@ -72,6 +85,21 @@ internal sealed class LocalServices : IAsyncDisposable
         ExposeMinPort = config.Ports.Expose.Min,
         ExposeMaxPort = config.Ports.Expose.Max,
     };
+
+    /// <summary>A broken override must not stop the agent: only an Envoy reads it, and earlier releases have accepted it.</summary>
+    private void WarnOfBrokenPatches(AgentConfig config)
+    {
+        void Warn(string owner, IReadOnlyList<ProxyPatch> patches)
+        {
+            if (ProxyPatch.FirstProblem(patches, PatchRules.Problem) is { } problem)
+                HostLog.ConfigWarning(_log, $"Envoy cannot use the settings of {owner}: {problem}");
+        }
+
+        foreach (LocalService service in Agent.Snapshot.Services.Values)
+            Warn($"service {GoQuote.Quote(service.Record.Id)}", ProxyPatch.AddedBy(service.Record, null));
+        foreach (ConfigEntry entry in config.Mesh.Entries)
+            Warn($"{entry.Kind.Name} {GoQuote.Quote(entry.Name)}", [.. entry.Patches]);
+    }
 
     private static AgentDefinitions DefinitionsOf(AgentConfig config) => new()
     {

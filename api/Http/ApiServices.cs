@@ -44,7 +44,8 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     public CoordinateBatches Coordinates { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
 
     /// <summary>Changes config entries. Only on a server, as <see cref="Runtime"/>.</summary>
-    public EntryWrites Entries { get => field ?? throw new InvalidOperationException("this agent has no state"); } = runtime is null ? null! : new EntryWrites(runtime);
+    public EntryWrites Entries { get => field ?? throw new InvalidOperationException("this agent has no state"); } =
+        runtime is null ? null! : new EntryWrites(runtime, options.PatchProblem);
 
     /// <summary>Changes the certificate authority of the mesh. Only on a server, as <see cref="Runtime"/>.</summary>
     public AuthorityControl Authority { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }

@@ -181,10 +181,12 @@ public sealed class MigrateTests
     [Fact]
     public async Task Required_and_optional_extensions_are_listed()
     {
-        const string Gateway = """{"Kind":"mesh-gateway","Service":"gw","Port":1,"Proxy":{"EnvoyExtensions":[{"Name":"builtin/lua"}]}}""";
+        const string Lua = """{"Name":"builtin/lua","Arguments":{"Listener":"inbound","Script":"a"}}""";
+        const string Gateway = $$$"""{"Kind":"mesh-gateway","Service":"gw","Port":1,"Proxy":{"EnvoyExtensions":[{{{Lua}}}]}}""";
+        const string Authz = """ "Name":"builtin/ext-authz","Arguments":{"Config":{"GrpcService":{"Target":{"URI":"localhost:1"}}}}""";
         await using ClusterPair pair = await StartAsync();
         await SendAsync(pair.Old, $$"""
-            PUT config {"Kind":"proxy-defaults","Name":"global","EnvoyExtensions":[{"Name":"builtin/ext-authz","Required":true}]}
+            PUT config {"Kind":"proxy-defaults","Name":"global","EnvoyExtensions":[{ {{Authz}},"Required":true}]}
             PUT catalog/register {"Node":"n","Address":"10.0.0.1","Service":{{Gateway}} }
             """);
 

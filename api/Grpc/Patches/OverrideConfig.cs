@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Grpc.Schema;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Grpc.Patches;
 
@@ -54,7 +55,7 @@ internal sealed class OverrideConfig
             using JsonDocument config = JsonDocument.Parse(configJson ?? "{}", new JsonDocumentOptions { MaxDepth = int.MaxValue });
             foreach (JsonProperty member in config.RootElement.EnumerateObject())
             {
-                if (!IsRaw(member.Name) || member.Value.ValueKind == JsonValueKind.Null)
+                if (!ProxyPatch.IsRawKey(member.Name) || member.Value.ValueKind == JsonValueKind.Null)
                     continue;
                 string? value = member.Value.ValueKind == JsonValueKind.String ? member.Value.GetString() : null;
                 if (value is not "")
@@ -66,9 +67,6 @@ internal sealed class OverrideConfig
             throw new FormatException("Config is not a JSON object");
         }
     }
-
-    /// <summary>True if there is an escape hatch, or raw JSON for the bootstrap (dataplane 3).</summary>
-    public bool HasRawConfiguration => _raw.Count > 0;
 
     public bool Has(OverrideKey key) => _raw.Exists(member => member.Key.Equals(key.Name, StringComparison.OrdinalIgnoreCase));
 
@@ -95,8 +93,4 @@ internal sealed class OverrideConfig
         key.Check?.Invoke(message);
         return message;
     }
-
-    private static bool IsRaw(string key) =>
-        key.StartsWith("envoy_", StringComparison.OrdinalIgnoreCase)
-        && (key.EndsWith("_json", StringComparison.OrdinalIgnoreCase) || key.EndsWith("_json_tpl", StringComparison.OrdinalIgnoreCase));
 }

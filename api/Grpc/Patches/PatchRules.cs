@@ -6,61 +6,33 @@ namespace Praetor.Api.Grpc.Patches;
 /// <summary>What can be said about overrides and extensions when they are written, without the resources of a proxy. Pure.</summary>
 internal static class PatchRules
 {
-    /// <summary>Returns one line for each broken override and each broken extension, required or not.</summary>
-    /// <param name="configJson">Free-form settings of a proxy or of an upstream. Optional.</param>
-    /// <param name="extensions">Optional.</param>
-    public static List<string> Problems(string? configJson, IReadOnlyList<EnvoyExtension>? extensions)
+    /// <summary>Returns what is wrong with an override or an extension, required or not; null if nothing is.</summary>
+    public static string? Problem(ProxyPatch patch)
     {
-        var problems = new List<string>();
-        void Try(string prefix, Action check)
+        string prefix = "";
+        try
         {
-            try
+            if (patch.Extension is { } extension)
             {
-                check();
-            }
-            catch (FormatException error)
-            {
-                problems.Add(prefix + error.Message);
-            }
-        }
-
-        Try("", () =>
-        {
-            var config = new OverrideConfig(configJson);
-            foreach (OverrideKey key in OverrideKey.All)
-                Try(key.ErrorPrefix, () => config.Read(key));
-        });
-        for (int i = 0; i < extensions?.Count; i++)
-        {
-            EnvoyExtension extension = extensions[i];
-            Try($"invalid EnvoyExtensions[{i}][{GoQuote.Printable(extension.Name)}]: ", () =>
-            {
+                prefix = $"invalid EnvoyExtensions[{patch.Index}][{GoQuote.Printable(extension.Name)}]: ";
                 VersionConstraints.Parse(nameof(extension.ConsulVersion), extension.ConsulVersion);
                 VersionConstraints.Parse(nameof(extension.EnvoyVersion), extension.EnvoyVersion);
                 Extension.Of(extension);
-            });
-        }
+                return null;
+            }
 
-        return problems;
-    }
+            var config = new OverrideConfig(patch.ConfigJson);
+            foreach (OverrideKey key in OverrideKey.All)
+            {
+                prefix = key.ErrorPrefix;
+                config.Read(key);
+            }
 
-    /// <summary>
-    /// True if the writer needs mesh:write, because code or raw configuration would get into a proxy that holds the keys of a service.
-    /// </summary>
-    /// <param name="configJson">Free-form settings of a proxy or of an upstream. Optional.</param>
-    /// <param name="extensions">Optional.</param>
-    public static bool NeedsMeshWrite(string? configJson, IReadOnlyList<EnvoyExtension>? extensions)
-    {
-        if (extensions?.Any(static extension => extension.Name is Lua.Name or Wasm.Name) == true)
-            return true;
-        try
-        {
-            return new OverrideConfig(configJson).HasRawConfiguration;
+            return null;
         }
-        catch (FormatException)
+        catch (FormatException error)
         {
-            // What cannot be read is not known to be harmless.
-            return true;
+            return patch.Place + prefix + error.Message;
         }
     }
 }

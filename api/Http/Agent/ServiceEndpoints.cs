@@ -83,6 +83,12 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
         }
 
         await _rights.RequireRegistrationAsync(request, definition).ConfigureAwait(false);
+        if ((PatchProblem(request, definition) ?? PatchProblem(request, Sidecar.Of(definition))) is { } broken)
+        {
+            await request.RespondErrorAsync(400, $"Validation failed: {broken}").ConfigureAwait(false);
+            return;
+        }
+
         bool replaceExistingChecks = request.Query.TryGet("replace-existing-checks", out string? replace) && replace is "" or "true";
         AgentRefusal? answer = await agent.RegisterServiceAsync(definition, RequestToken.Of(request), replaceExistingChecks, request.Aborted).ConfigureAwait(false);
         await AgentRoom.AnswerAsync(request, answer).ConfigureAwait(false);
@@ -107,6 +113,15 @@ internal sealed class ServiceEndpoints(LocalAgent agent, LocalMesh? mesh)
         _rights.RequireService(request, id);
         AgentRefusal? answer = await agent.SetServiceMaintenanceAsync(id, enable, reason, RequestToken.Of(request), request.Aborted).ConfigureAwait(false);
         await AgentRoom.AnswerAsync(request, answer).ConfigureAwait(false);
+    }
+
+    private string? PatchProblem(ApiRequest request, ServiceDefinition? definition)
+    {
+        if (definition?.Service.Proxy is null)
+            return null;
+        ServiceRecord service = Registration.Service(definition.Service, agent.Options.NodeName);
+        ServiceRecord? before = agent.Snapshot.FindServiceIgnoringCase(service.Id)?.Record;
+        return ProxyPatch.FirstProblem(ProxyPatch.AddedBy(service, before), request.Options.PatchProblem);
     }
 
     private static AclRight ReadOf(LocalService service) => new(AclResource.Service, AclLevel.Read, service.Record.Name);

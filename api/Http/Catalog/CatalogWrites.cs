@@ -24,9 +24,9 @@ internal static class CatalogWrites
         if (request.Query.HasValue("ttl"))
             await request.RespondErrorAsync(400, "A registration cannot have a ttl: use the field Lease").ConfigureAwait(false);
         else if (given.LeaseMs is > 0 and int ttlMs)
-            await WriteAsync(request, new RegisterLeased(ttlMs, registration), static _ => false).ConfigureAwait(false);
+            await WriteAsync(request, new RegisterLeased(ttlMs, registration), static _ => false, registration).ConfigureAwait(false);
         else
-            await WriteAsync(request, registration, catalog => catalog.IsUnchangedBy(registration)).ConfigureAwait(false);
+            await WriteAsync(request, registration, catalog => catalog.IsUnchangedBy(registration), registration).ConfigureAwait(false);
     }
 
     public static async ValueTask DeregisterAsync(ApiRequest request)
@@ -76,11 +76,22 @@ internal static class CatalogWrites
         return null;
     }
 
-    private static async ValueTask WriteAsync<T>(ApiRequest request, T command, Func<CatalogTables, bool> isUnchanged) where T : IClientCommand<T>
+    private static async ValueTask WriteAsync<T>(ApiRequest request, T command, Func<CatalogTables, bool> isUnchanged,
+        RegisterRequest? registration = null) where T : IClientCommand<T>
     {
         ServerRuntime runtime = request.Services.Runtime;
         StateRoot root = await runtime.ReadAsync(ReadConsistency.Default, request.Aborted).ConfigureAwait(false);
-        if (await ServerCatalogAccess.WriteAsync(runtime, root, request.Caller, command, isUnchanged, CancellationToken.None).ConfigureAwait(false) is { } refusal)
+        string? refusal = null;
+        if (registration is { Service: { Proxy: not null } service })
+        {
+            request.Caller.RefuseIfMissing(command.MissingRight(request.Caller.Authorizer, root));
+            ServiceRecord? before = root.Catalog.FindService(registration.Node.Name, service.Id);
+            refusal = ProxyPatch.FirstProblem(ProxyPatch.AddedBy(service, before), request.Options.PatchProblem);
+        }
+
+        refusal ??= await ServerCatalogAccess.WriteAsync(runtime, root, request.Caller, command, isUnchanged, CancellationToken.None)
+            .ConfigureAwait(false);
+        if (refusal is not null)
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
         else
             await request.RespondTrueAsync().ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Http.Reads;
+using Praetor.Core.State.Catalog;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Pipeline;
@@ -21,6 +22,9 @@ public sealed record HttpOptions
 
     /// <summary>Indent JSON always (<c>-dev</c>); the final newline still needs <c>?pretty</c> (http-core 1.5).</summary>
     public bool AlwaysIndentJson { get; init; }
+
+    /// <summary>Returns what is wrong with an override or extension for Envoy, or null. Without this rule all are accepted.</summary>
+    public Func<ProxyPatch, string?>? PatchProblem { get; init; }
 
     /// <summary>Default wait of blocking queries (http-core 2.1).</summary>
     public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);

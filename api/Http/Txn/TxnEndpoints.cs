@@ -5,6 +5,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Txn;
 using Praetor.Core.State.Uploads;
@@ -32,6 +33,8 @@ public static class TxnEndpoints
         if (await ReadAsync(request, bytes).ConfigureAwait(false) is not { } body)
             return;
         IReadOnlyList<(int, string)> refused = body.Errors.Count > 0 ? body.Errors : await RefusedAsync(request, body.Ops, options.Consistency).ConfigureAwait(false);
+        if (refused.Count == 0)
+            refused = BrokenPatch(request, body.Ops);
         if (refused.Count > 0)
             await RespondAsync(request, options, new TxnOutcome([], refused), body.IsRead).ConfigureAwait(false);
         else if (request.Query.HasValue("ttl"))
@@ -115,7 +118,10 @@ public static class TxnEndpoints
         if (ReferenceEquals(rights, Authorizer.Everything))
             return [];
         ServerRuntime runtime = request.Services.Runtime;
-        StateRoot root = ops.Any(static op => op.IsCatalogGet) ? await runtime.ReadAsync(consistency, request.Aborted).ConfigureAwait(false) : runtime.Root;
+        // The rights to a proxy depend on the patches that are stored.
+        StateRoot root = ops.Any(static op => op.IsCatalogGet || op.Service?.Proxy is not null)
+            ? await runtime.ReadAsync(consistency, request.Aborted).ConfigureAwait(false)
+            : runtime.Root;
         var refused = new List<(int, string)>();
         var stored = new HashSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < ops.Count && refused.Count < MaxDenials; i++)
@@ -134,6 +140,21 @@ public static class TxnEndpoints
         }
 
         return refused;
+    }
+
+    /// <summary>The error of the first operation that adds a broken override or extension for Envoy.</summary>
+    private static IReadOnlyList<(int OpIndex, string What)> BrokenPatch(ApiRequest request, IReadOnlyList<TxnOp> ops)
+    {
+        for (int i = 0; i < ops.Count; i++)
+        {
+            if (ops[i] is not { IsCatalogSet: true, Service: { Proxy: not null } service })
+                continue;
+            ServiceRecord? before = request.Services.Runtime.Root.Catalog.FindService(service.Node, service.Id);
+            if (ProxyPatch.FirstProblem(ProxyPatch.AddedBy(service, before), request.Options.PatchProblem) is { } problem)
+                return [(i, problem)];
+        }
+
+        return [];
     }
 
     private static IReadOnlyList<TxnOp> ForCaller(ApiRequest request, IReadOnlyList<TxnOp> ops) =>

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Binding;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Graph;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
 using Praetor.Runtime.Server;
 
@@ -12,8 +13,10 @@ namespace Praetor.Runtime.Mesh;
 /// Writes config entries (mesh 3). A change is made from the current entries, checked together with them, and only applied if none of them has changed since.
 /// Otherwise it is made again. Thread-safe.
 /// </summary>
+/// <param name="runtime">The server.</param>
+/// <param name="patchProblem">Returns what is wrong with an override or extension that a client adds, or null. Optional.</param>
 #pragma warning disable CA1001 // SemaphoreSlim holds no handle unless AvailableWaitHandle is used.
-public sealed class EntryWrites(ServerRuntime runtime)
+public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>? patchProblem = null)
 #pragma warning restore CA1001
 {
     /// <summary>More conflicts than this mean that other servers write all the time.</summary>
@@ -93,7 +96,13 @@ public sealed class EntryWrites(ServerRuntime runtime)
     private (CommandBuffer? Command, CommandResult Decided) Decide(EntryChange change, Caller? caller, StateRoot root)
     {
         var done = new CommandResult(root.ClientIndex, CommandOutcome.Applied);
-        AclRight? missing = caller is null || change.Kind is null ? null : MissingRight(change.Kind, change.Name, change.Entry, caller.Authorizer, root);
+        IReadOnlyList<ProxyPatch> patches = caller is null || change.Entry is not { } written
+            ? []
+            : ProxyPatch.Added(written.Patches, root.ConfigEntries.Find(written.Kind.Name, written.Name)?.Entry?.Patches ?? []);
+        AclRight? missing = caller is null || change.Kind is null
+            ? null
+            : MissingRight(change.Kind, change.Name, change.Entry, caller.Authorizer, root)
+                ?? ProxyPatch.MissingRight(caller.Authorizer, patches);
         if (change.RefusalFor(mayWrite: missing is null) is { } invalid)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = invalid });
         if (change.Kind is not { } kind)
@@ -101,6 +110,8 @@ public sealed class EntryWrites(ServerRuntime runtime)
         if (caller is not null && kind.Rights == EntryRights.ServersOnly)
             throw new PermissionDeniedException("Permission denied: only writeable by controller");
         caller?.RefuseIfMissing(missing);
+        if (ProxyPatch.FirstProblem(patches, patchProblem) is { } broken)
+            return (null, done with { Outcome = CommandOutcome.Refused, Refusal = broken });
         if (change.Intention is { } intention)
             return (intention.Changes(root.ConfigEntries) ? Encode(intention, caller, root) : null, done);
 

@@ -1,4 +1,5 @@
 using Praetor.Api.Grpc.Patches;
+using Praetor.Core.State.Catalog;
 using static Praetor.Tests.Grpc.Patches.TestProxy;
 
 namespace Praetor.Tests.Grpc.Patches;
@@ -11,7 +12,7 @@ public sealed class PatchRulesTests
     private const string Source = "'HttpURI':{'Service':{'Name':'a'},'URI':'http://a/b'}";
 
     [Fact]
-    public void Sound_settings_have_no_problems() => Assert.Empty(PatchRules.Problems(
+    public void Sound_settings_have_no_problems() => Assert.Empty(ProblemsOf(
         ConfigOf("envoy_cluster_json", "{'name':'a'}"),
         [Extension("ext-authz", "{'Config':{'GrpcService':{'Target':{'Service':{'Name':'not-known-yet'}}}}}")]));
 
@@ -23,7 +24,7 @@ public sealed class PatchRulesTests
             "invalid envoy_cluster_json: name is required",
             "invalid envoy_listener_tracing_json: must be a JSON object",
         ],
-        PatchRules.Problems(
+        ProblemsOf(
             """
             {"envoy_local_cluster_json":"1","ENVOY_LOCAL_CLUSTER_JSON":"2","envoy_listener_json":{},"Envoy_Cluster_Json":"{}",
              "envoy_listener_tracing_json":"7","envoy_public_listener_json":""}
@@ -62,7 +63,7 @@ public sealed class PatchRulesTests
     [InlineData("wasm", Plugin + "{'Code':{'Remote':{" + Source + ",'SHA256':'s3cret'}}}}}", "SHA256 must be 64 hexadecimal digits")]
     public void A_wrong_argument_is_named_and_not_quoted(string name, string arguments, string expected)
     {
-        string problem = Assert.Single(PatchRules.Problems(null, [Extension(name, arguments, required: false)]));
+        string problem = Assert.Single(ProblemsOf(null, [Extension(name, arguments, required: false)]));
 
         Assert.StartsWith($"invalid EnvoyExtensions[0][builtin/{name}]: ", problem, StringComparison.Ordinal);
         Assert.Contains(expected, problem, StringComparison.Ordinal);
@@ -77,7 +78,7 @@ public sealed class PatchRulesTests
     [InlineData("> 1 < 2")]
     public void A_wrong_constraint_is_refused(string constraint) => Assert.Contains(
         "is no version constraint",
-        Assert.Single(PatchRules.Problems(null, [Extension("lua", "{}") with { EnvoyVersion = constraint }])),
+        Assert.Single(ProblemsOf(null, [Extension("lua", "{}") with { EnvoyVersion = constraint }])),
         StringComparison.Ordinal);
 
     [Theory]
@@ -90,9 +91,9 @@ public sealed class PatchRulesTests
     [InlineData("{'envoy_\\u0063luster_json':{}}", true)]
     [InlineData("{'envoy_extra_static_listeners_json':'x'}", true)]
     [InlineData("{'envoy_bootstrap_json_tpl':'x'}", true)]
-    [InlineData("[", true)]
+    [InlineData("['envoy_cluster_json'", true)]
     public void Raw_configuration_needs_mesh_write(string? config, bool expected) =>
-        Assert.Equal(expected, PatchRules.NeedsMeshWrite(config?.Replace('\'', '"'), null));
+        Assert.Equal(expected, NeedsMeshWrite(config?.Replace('\'', '"'), null));
 
     [Theory]
     [InlineData("lua", true)]
@@ -100,5 +101,11 @@ public sealed class PatchRulesTests
     [InlineData("ext-authz", false)]
     [InlineData("property-override", false)]
     public void Extensions_that_run_code_need_mesh_write(string name, bool expected) =>
-        Assert.Equal(expected, PatchRules.NeedsMeshWrite(null, [Extension("aws/lambda", "{}"), Extension(name, "{}", required: false)]));
+        Assert.Equal(expected, NeedsMeshWrite(null, [Extension("aws/lambda", "{}"), Extension(name, "{}", required: false)]));
+
+    internal static List<string> ProblemsOf(string? config, IReadOnlyList<EnvoyExtension>? extensions) =>
+        [.. ProxyPatch.In(config, extensions).Select(PatchRules.Problem).OfType<string>()];
+
+    private static bool NeedsMeshWrite(string? config, IReadOnlyList<EnvoyExtension>? extensions) =>
+        ProxyPatch.In(config, extensions).Exists(static patch => patch.NeedsMeshWrite);
 }

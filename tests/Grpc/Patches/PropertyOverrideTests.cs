@@ -80,7 +80,7 @@ public sealed class PropertyOverrideTests
     [InlineData("'Op':'add','Path':'/default_filter_chain/transport_socket/typed_config','Value':{'@type':'a/b'}", "Path must not lead")]
     public void A_wrong_patch_is_refused_when_it_is_written(string members, string expected) => Assert.StartsWith(
         "invalid EnvoyExtensions[0][builtin/property-override]: Patches[0]." + expected,
-        Assert.Single(PatchRules.Problems(null, [Patch(members, "listener", "inbound")])),
+        Assert.Single(PatchRulesTests.ProblemsOf(null, [Patch(members, "listener", "inbound")])),
         StringComparison.Ordinal);
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class PropertyOverrideTests
     {
         EnvoyExtension brief = Patch("'Op':'remove','Path':'/colour'");
 
-        List<string> problems = PatchRules.Problems(
+        List<string> problems = PatchRulesTests.ProblemsOf(
             null, [brief, brief with { ArgumentsJson = "{\"Debug\":true," + brief.ArgumentsJson![1..] }]);
 
         Assert.Equal(10, problems[0].Split("which has ")[1].Split(" and more")[0].Split(", ").Length);

@@ -177,7 +177,7 @@ public sealed class PublicListenerOverrideTests
     {
         string expected = $"invalid {Key}: {what} is not allowed, because calls could get past the intentions";
         Assert.Equal(expected, new TestProxy().With(Key, listener).Failure().Message);
-        Assert.Equal([expected], PatchRules.Problems(ConfigOf(Key, listener), null));
+        Assert.Equal([expected], PatchRulesTests.ProblemsOf(ConfigOf(Key, listener), null));
     }
 
     private static string Rules(string action, string permissions, string principal) =>

@@ -26,10 +26,11 @@ public sealed class AgentProxyTests(ProxyDatacenters mesh) : IDisposable
     [Fact]
     public async Task A_required_extension_closes_a_running_sidecar_until_it_is_optional()
     {
+        const string Lua = "'Name':'builtin/lua','Arguments':{'Listener':'inbound','Script':'a'}";
         int port = await ReachAsync("extended");
-        await mesh.Server.EntryAsync("service-defaults", "to-extended", "'EnvoyExtensions':[{'Name':'builtin/lua','Required':true}]");
+        await mesh.Server.EntryAsync("service-defaults", "to-extended", $"'EnvoyExtensions':[{{{Lua},'Required':true}}]");
         await mesh.Client.UntilAnswerAsync(port, "no listener");
-        await mesh.Server.EntryAsync("service-defaults", "to-extended", "'EnvoyExtensions':[{'Name':'builtin/lua'}]");
+        await mesh.Server.EntryAsync("service-defaults", "to-extended", $"'EnvoyExtensions':[{{{Lua}}}]");
         await mesh.Client.UntilAnswerAsync(port, "app");
     }
 

@@ -23,6 +23,9 @@ public abstract class ConfigEntry
     /// <summary>The names of services of this cluster that it refers to, besides its own name. Writing it needs the right to read them (mesh 3.2).</summary>
     public virtual IEnumerable<string> ReferencedServices => [];
 
+    /// <summary>Its overrides and extensions for Envoy.</summary>
+    public virtual IEnumerable<ProxyPatch> Patches => [];
+
     /// <summary>The feature level of its newest field that protects a service, or 0. An older server would leave that field out of the plans.</summary>
     public virtual int Level => 0;
 

@@ -1,6 +1,8 @@
 using System.Text;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -30,6 +32,9 @@ public sealed class ProxyDefaults : ConfigEntry
 
     /// <inheritdoc/>
     public override EntryKind Kind => Description;
+
+    /// <inheritdoc/>
+    public override IEnumerable<ProxyPatch> Patches => ProxyPatch.In(Config, CentralConfig.ExtensionsOf(EnvoyExtensions));
 
     /// <summary>Settings of proxies, as compact JSON; null if there are none.</summary>
     public string? Config { get; private set; }

@@ -1,7 +1,9 @@
 using System.Net;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -34,6 +36,14 @@ public sealed class ServiceDefaults : ConfigEntry
 
     /// <inheritdoc/>
     public override int Level => RateLimits is not null ? FeatureLevel.Leases : 0;
+
+    /// <inheritdoc/>
+    public override IEnumerable<ProxyPatch> Patches =>
+    [
+        .. UpstreamConfig?.Defaults?.Patches("upstream defaults: ") ?? [],
+        .. (UpstreamConfig?.Overrides ?? []).SelectMany(static upstream => upstream.Patches(ProxyPatch.PlaceOf(upstream.Name))),
+        .. ProxyPatch.In(null, CentralConfig.ExtensionsOf(EnvoyExtensions)),
+    ];
 
     /// <summary>Protocol in lower case; empty for tcp.</summary>
     public string Protocol { get; private set; } = "";

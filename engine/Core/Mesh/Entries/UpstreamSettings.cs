@@ -1,4 +1,6 @@
+using Praetor.Core.Json;
 using Praetor.Core.Mesh.Fields;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -72,6 +74,10 @@ public sealed class UpstreamSettings
         ("limits", Documents.Of(UpstreamLimits.Fields, Limits)),
         ("passive_health_check", Documents.Of(Entries.PassiveHealthCheck.Fields, PassiveHealthCheck)),
         ("balance_outbound_connections", BalanceOutboundConnections));
+
+    internal List<ProxyPatch> Patches(string place) => EnvoyListenerJson.Length + EnvoyClusterJson.Length == 0
+        ? []
+        : ProxyPatch.In(CompactJson.Of(json => json.Any(ProxyConfig)), place: place);
 
     /// <summary>Reports what is wrong, except with the name.</summary>
     internal void Validate(string prefix, EntryProblems problems)

@@ -62,11 +62,12 @@ public static class CatalogRights
     /// <summary>Returns the right to write a node if it is missing.</summary>
     public static AclRight? OfNode(Authorizer rights, string node) => rights.Missing(new AclRight(AclResource.Node, AclLevel.Write, node));
 
-    /// <summary>Returns the first missing right to write a service, the replaced service with its id, and the destination of a proxy.</summary>
+    /// <summary>Returns the first missing right to write a service, the replaced one, a proxy's destination and its patches.</summary>
     public static AclRight? OfService(Authorizer rights, ServiceRecord service, ServiceRecord? before) =>
         OfService(rights, service.Name)
         ?? (before is null ? null : OfService(rights, before.Name))
-        ?? (service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceName: { Length: > 0 } destination } ? OfService(rights, destination) : null);
+        ?? (service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceName: { Length: > 0 } destination } ? OfService(rights, destination) : null)
+        ?? ProxyPatch.MissingRight(rights, ProxyPatch.AddedBy(service, before));
 
     /// <summary>Returns the right to write a check if it is missing. It is that of its service or node.</summary>
     public static AclRight? OfCheck(Authorizer rights, CheckRecord check) => check.ServiceId.Length == 0 ? OfNode(rights, check.Node) : OfService(rights, check.ServiceName);

@@ -54,8 +54,20 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     }
 
     /// <inheritdoc/>
-    public ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation) =>
-        WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation);
+    /// <remarks>
+    /// An agent may have a proxy with patches from its files, or from a release that asked for no mesh:write. Without that right the proxy
+    /// is registered without them, so that its service stays reachable. The agent logs the refusal, which says so.
+    /// </remarks>
+    public async ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    {
+        string? refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
+        if (refusal is null || !PermissionDeniedException.IsDenial(refusal) || request.Service is not { } service
+            || ProxyPatch.WithoutAdded(service, server.Root.Catalog.FindService(request.Node.Name, service.Id)) is not { } permitted)
+            return refusal;
+        RegisterRequest plain = request with { Service = permitted };
+        return await WriteAsync(plain, catalog => catalog.IsUnchangedBy(plain), token, cancellation).ConfigureAwait(false)
+            ?? $"registered without its Envoy overrides, Lua and Wasm: {refusal}";
+    }
 
     /// <inheritdoc/>
     public ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
