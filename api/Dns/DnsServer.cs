@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Preview;
@@ -81,6 +82,11 @@ public sealed class DnsServer : IDnsListener
 
     /// <inheritdoc/>
     public void Reload(DnsOptions options) => _backend.Reload(options);
+
+    /// <inheritdoc/>
+    public ValueTask<byte[]?> QueryAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, string? token, CancellationToken cancellation) =>
+        _answers.QueryAsync(packet, transport, client, token, cancellation);
 
     /// <inheritdoc/>
     public ValueTask<AnswerPreview> PreviewAsync(ReadOnlyMemory<byte> question, string reader, CancellationToken cancellation) => _answers.PreviewAsync(question, reader, cancellation);

@@ -96,6 +96,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>The views of a client agent; null on a server, and while they are off.</summary>
     internal ViewFollower? Views { get; init; }
 
+    /// <summary>The rates of <c>limits.request_limits</c>; null on a client agent.</summary>
+    internal RequestLimits? Limits { get; init; }
+
     /// <summary>Counts requests by client, and slows floods. Optional.</summary>
     internal FairGate? Fairness { get; init; }
 

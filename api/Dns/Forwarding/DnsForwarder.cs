@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
@@ -78,6 +79,11 @@ public sealed class DnsForwarder : IDnsListener
     }
 
     /// <inheritdoc/>
+    public ValueTask<byte[]?> QueryAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, string? token, CancellationToken cancellation) =>
+        _answers.QueryAsync(packet, transport, client, token, cancellation);
+
+    /// <inheritdoc/>
     public ValueTask<AnswerPreview> PreviewAsync(ReadOnlyMemory<byte> question, string reader, CancellationToken cancellation) => _answers.PreviewAsync(question, reader, cancellation);
 
     /// <summary>Closes all listeners and connections.</summary>
@@ -94,11 +100,11 @@ public sealed class DnsForwarder : IDnsListener
         {
             if (lent.Responder.TryAnswerWithoutState(packet.Span, asker.Transport, lent.Buffer, out int length))
                 return lent.Keep(length, IDnsAnswers.LengthBytes);
-            (asked, topic) = (lent.Responder.Asked, asker.Reader is null ? lent.Responder.AskedTopic : null);
+            (asked, topic) = (lent.Responder.Asked, asker.HasOwnRights ? null : lent.Responder.AskedTopic);
             elsewhere = lent.Responder.AskedDatacenter;
         }
 
-        asker = asker with { Token = _options.Token() };
+        asker = asker with { Token = asker.Token ?? _options.Token() };
         ViewQuestion? viewed = topic is null ? null : _views?.Find(topic.Value, elsewhere, packet.Span, asker, resolved);
         PooledReply reply = await _questions.AskAsync(packet, asker, resolved, cancellation, viewed).ConfigureAwait(false)
             ?? Fail(packet.Span, asker.Transport);

@@ -34,8 +34,8 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
     public async ValueTask<PooledReply?> AskAsync(
         ReadOnlyMemory<byte> packet, LateAsker asker, ResolvedHosts? resolved, CancellationToken cancellation, ViewQuestion? viewed = null)
     {
-        // The answer for a person depends on a second token, so it is neither kept nor replaced.
-        if (asker.Reader is not null)
+        // An answer that depends on another token than that of DNS is neither kept nor replaced.
+        if (asker.HasOwnRights)
             return await CallAsync(packet, asker, resolved, null, s_noReply, cancellation).ConfigureAwait(false);
         if (_isOutage && Volatile.Read(ref _lateCalls) >= MaxLateCalls)
             return FindLastKnown(packet.Span, asker, viewed);

@@ -35,7 +35,15 @@ public readonly ref struct DnsClientInfo(DnsTransport transport, ReadOnlySpan<by
 /// <param name="Agent">Node name of the agent that received the request; null for this one.</param>
 /// <param name="Token">DNS token of that agent; null for this one's. Secret.</param>
 /// <param name="Reader">Token of the person who reads the answer; null for a DNS client. Secret.</param>
-internal readonly record struct LateAsker(DnsTransport Transport, byte[] Address, string? Agent = null, string? Token = null, string? Reader = null);
+internal readonly record struct LateAsker(
+    DnsTransport Transport, byte[] Address, string? Agent = null, string? Token = null, string? Reader = null)
+{
+    /// <summary>True if <see cref="Token"/> is the client's own.</summary>
+    public bool IsClientsToken { get; init; }
+
+    /// <summary>True if the answer depends on a token of the client, so that it must not be shared with others.</summary>
+    public bool HasOwnRights => IsClientsToken || Reader is not null;
+}
 
 /// <summary>Inputs that were obtained for an answer that was not possible at once.</summary>
 /// <param name="Hosts">Hosts resolved by recursors; null if none were queried.</param>

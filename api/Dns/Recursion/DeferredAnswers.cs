@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Preview;
 using Praetor.Api.Dns.Sockets;
+using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Dns.Recursion;
 
@@ -28,9 +29,26 @@ internal sealed class DeferredAnswers(AnswerOnce once, ResponderPool responders,
     }
 
     /// <inheritdoc/>
-    public async ValueTask<(byte[]? Frame, int Length)> FrameAsync(ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation)
+    public ValueTask<(byte[]? Frame, int Length)> FrameAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation) =>
+        FrameAsync(packet, transport, client, null, cancellation);
+
+    /// <inheritdoc cref="IDnsListener.QueryAsync"/>
+    public async ValueTask<byte[]?> QueryAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, string? token, CancellationToken cancellation)
     {
-        var asker = new LateAsker(transport, client?.GetAddressBytes() ?? []);
+        if (packet.Length > DnsLimits.MessageBytes
+            || await FrameAsync(packet, transport, client, token, cancellation).ConfigureAwait(false) is not ({ } frame, int length))
+            return null;
+        byte[] reply = frame[IDnsAnswers.LengthBytes..length];
+        ArrayPool<byte>.Shared.Return(frame);
+        return reply;
+    }
+
+    private async ValueTask<(byte[]? Frame, int Length)> FrameAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, string? token, CancellationToken cancellation)
+    {
+        var asker = new LateAsker(transport, client?.GetAddressBytes() ?? [], Token: token) { IsClientsToken = token is not null };
         PooledReply reply = await once(packet, asker, null, cancellation).ConfigureAwait(false);
         if (reply.Length == Responder.NeedsHosts)
             reply = await once(packet, asker, await ResolveAsync(reply.Wanted, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);

@@ -11,10 +11,12 @@ internal static class GrpcServiceList
     {
         // Services of all agents.
         server.Add(EnvoyServing.Start(parts).Bind);
+        DataplaneServices.AddDns(server, parts);
 
         if (!parts.Context.Config.Server)
             return;
 
         // Services of servers.
+        DataplaneServices.AddOfServers(server, parts);
     }
 }

@@ -229,6 +229,7 @@ internal sealed class ServerAgent : IDatacenter
             Tracer = _context.Tracer,
             Callers = callers,
             Fairness = _context.Fairness,
+            Limits = _limits,
             Federation = _federation.Datacenters,
             KeyReplication = _federation.Keys,
             Failover = _federation.Failover,

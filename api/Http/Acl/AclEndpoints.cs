@@ -12,6 +12,8 @@ namespace Praetor.Api.Http.Acl;
 /// <param name="hasLocalTokens">This is the primary datacenter, or one that copies its tokens.</param>
 public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<Guid> newId, LoginMethods logins, bool hasLocalTokens = true)
 {
+    /// <summary>The answer to logins in a datacenter that cannot have tokens of its own.</summary>
+    internal const string NoLocalTokens = "Token replication is required for auth methods to function";
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -35,6 +37,6 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
         ofLogins.Map("POST", "/v1/acl/login/explain", new LoginExplainEndpoint(logins).AnswerAsync, read);
         // A login creates a local token.
         routes.AddAll(ofLogins, route => hasLocalTokens ? route
-            : route with { Handler = static request => request.RespondErrorAsync(500, "Token replication is required for auth methods to function") });
+            : route with { Handler = static request => request.RespondErrorAsync(500, NoLocalTokens) });
     }
 }

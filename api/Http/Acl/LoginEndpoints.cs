@@ -14,6 +14,9 @@ namespace Praetor.Api.Http.Acl;
 /// <param name="newId">Creates a UUID.</param>
 internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 {
+    /// <summary>Marks the answer to a credential that was refused (RFC 6750 3). Its status is that of any failure of a server.</summary>
+    public const string RefusalHeader = "WWW-Authenticate";
+
     private const string Description = "token created via login";
 
     public void Map(RouteTable routes)
@@ -35,6 +38,8 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
         AclToken? granted = null;
         if (answer.Fields is not { } fields || !LoginGrants.TryCollect(fields, method.Name, tables, request.Options.Datacenter, out granted, out refusal!))
         {
+            if (answer.Fields is null)
+                request.SetHeader(RefusalHeader, "Bearer error=\"invalid_token\"");
             await request.RespondErrorAsync(500, refusal).ConfigureAwait(false);
             return;
         }

@@ -13,7 +13,10 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Http.Pipeline;
 
 /// <summary>Takes requests to their handlers, in the order of processing that clients see (http-core 1.2). Thread-safe.</summary>
-internal sealed class ApiApplication(ApiServices services, RouteTable routes)
+/// <param name="services">What the handlers use.</param>
+/// <param name="routes">The routes.</param>
+/// <param name="listener">Settings for who may ask what, if they are not those of the HTTP listeners.</param>
+internal sealed class ApiApplication(ApiServices services, RouteTable routes, HttpOptions? listener = null)
 {
     private const string UiDisabledText =
         "Consul Agent: UI disabled. To enable, set ui_config.enabled=true in the agent configuration and restart.";
@@ -24,7 +27,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes)
     private static readonly Header s_noSniffing = new("X-Content-Type-Options", "nosniff");
     private static readonly PreparedHeaders s_least = new(s_noSniffing);
 
-    private readonly HttpOptions _options = services.Options;
+    private readonly HttpOptions _options = listener ?? services.Options;
     private readonly PreparedHeaders _configured = new([s_noSniffing, .. ConfiguredOf(services.Options)]);
     private readonly PreparedHeaders _conventions =
         new([s_noSniffing, .. ConfiguredOf(services.Options), .. ConventionsOf(services.Options)]);

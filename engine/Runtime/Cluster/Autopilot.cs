@@ -53,10 +53,17 @@ public sealed class Autopilot
     /// <summary>Evaluates all servers now.</summary>
     public async Task<AutopilotState> JudgeAsync()
     {
-        RaftConfiguration configuration = await _server.ConfigurationAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
-        AutopilotState state = ServerHealthEvaluator.Judge(configuration, _server.Status.Term, _members(), _rules(), Volatile.Read(ref _state), _time.GetUtcNow());
+        AutopilotState state = await EvaluateAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
         Volatile.Write(ref _state, state);
         return state;
+    }
+
+    /// <summary>Evaluates all servers without keeping the result. Only the leader knows their logs; a stale answer lacks them.</summary>
+    internal async Task<AutopilotState> EvaluateAsync(bool isStale, CancellationToken cancellation)
+    {
+        RaftConfiguration servers = await _server.ConfigurationAsync(isStale, cancellation).ConfigureAwait(false);
+        return ServerHealthEvaluator.Judge(
+            servers, _server.Status.Term, _members(), _rules(), Volatile.Read(ref _state), _time.GetUtcNow());
     }
 
     /// <summary>Runs until cancelled.</summary>

@@ -1,0 +1,69 @@
+using System.Text;
+using System.Text.Json;
+using Grpc.Core;
+using Praetor.Api.Client;
+using Praetor.Api.Grpc.Protos;
+using Praetor.Api.Grpc.Serving;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.State.Mesh;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Grpc.Dataplane;
+
+/// <summary>The roots of the mesh, and the signing of leaf certificates (dataplane 1.1, mesh 1.5). Thread-safe.</summary>
+internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRuntime server) : ConnectCAService.ConnectCAServiceBase
+{
+    private const string SignPath = "/v1/internal/connect/sign";
+
+    public override async Task WatchRoots(
+        WatchRootsRequest request, IServerStreamWriter<WatchRootsResponse> responseStream, ServerCallContext context)
+    {
+        api.NeedFeatureOf(SignPath);
+        Caller caller = await streams.AdmitAsync(context).ConfigureAwait(false);
+        WatchTopic topic = WatchTopic.Table(WatchTable.CertificateAuthority);
+        await streams.SendAsync(context, caller, responseStream, () => RootsOf(server.Root.CertificateAuthority), topic, null)
+            .ConfigureAwait(false);
+    }
+
+    public override async Task<SignResponse> Sign(SignRequest request, ServerCallContext context)
+    {
+        api.NeedFeatureOf(SignPath);
+        if (request.Csr.Length == 0)
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, "CSR is required");
+        var sign =
+            new DatacenterRequest("PUT", SignPath) { Token = GrpcCaller.TokenOf(context), Body = Encoding.UTF8.GetBytes(request.Csr) };
+        (DatacenterAnswer answer, _) = await api.SendAsync(context, sign).ConfigureAwait(false);
+        if (answer.Status != 200)
+            throw IsAboutRequest(answer) ? GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text) : GrpcStatus.Of(answer);
+        using JsonDocument issued = JsonDocument.Parse(answer.Body);
+        return new SignResponse { CertPem = issued.RootElement.Text("CertPEM") };
+    }
+
+    /// <summary>HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.</summary>
+    private static bool IsAboutRequest(DatacenterAnswer answer) => answer.Status == 500
+        && (answer.Text.StartsWith("CSR ", StringComparison.Ordinal) || answer.Text.StartsWith("SPIFFE ID ", StringComparison.Ordinal));
+
+    private static WatchRootsResponse? RootsOf(CertificateAuthority authority)
+    {
+        if (authority.ActiveRoot is not { } active)
+            return null;
+        var all = new WatchRootsResponse { ActiveRootId = active.Id, TrustDomain = authority.TrustDomain };
+        foreach (AuthorityRoot root in authority.Roots)
+        {
+            all.Roots.Add(new ListedRoot
+            {
+                Id = root.Id,
+                Name = root.Name,
+                SerialNumber = root.SerialNumber,
+                SigningKeyId = root.SigningKeyId,
+                RootCert = root.Certificate,
+                IntermediateCerts = { root.Intermediates },
+                Active = root.IsActive,
+            });
+        }
+
+        return all;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Grpc.Core;
+using Praetor.Api.Client;
+using Praetor.Api.Grpc.Protos;
+using Praetor.Api.Grpc.Serving;
+using Praetor.Api.Http.Acl;
+using Praetor.Core.Json;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
+using Praetor.Transport.Http1;
+
+namespace Praetor.Api.Grpc.Dataplane;
+
+/// <summary>Login and logout (acl 5.7) with the statuses of gRPC (dataplane 1.1). Thread-safe.</summary>
+internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.ACLServiceBase
+{
+    private const string LoginPath = "/v1/acl/login";
+    private const string LogoutPath = "/v1/acl/logout";
+    private const string NotFound = "ACL not found";
+
+    public override async Task<LoginResponse> Login(LoginRequest request, ServerCallContext context)
+    {
+        api.NeedFeatureOf(LoginPath);
+        string target = TargetOf(LoginPath, request.Datacenter, ApiCalls.ScopeQuery(request.Namespace, request.Partition));
+        (DatacenterAnswer answer, HeaderList headers) =
+            await api.SendAsync(context, new("POST", target) { Body = BodyOf(request) }).ConfigureAwait(false);
+        if (answer.Status == 403 && answer.Text.StartsWith($"{NotFound}: ", StringComparison.Ordinal))
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text[$"{NotFound}: ".Length..]);
+        if (headers.First(LoginEndpoints.RefusalHeader) is not null)
+            throw GrpcStatus.Of(StatusCode.Unauthenticated, answer.Text);
+        if (answer.Status != 200)
+            throw FailureOf(answer);
+        // The client uses the token here at once, and a follower may not have applied it yet. A failure must not lose the token.
+        Task applied = server.ReadAsync(ReadConsistency.Default, context.CancellationToken).AsTask();
+        await applied.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using JsonDocument token = JsonDocument.Parse(answer.Body);
+        return new LoginResponse
+        {
+            Token = new LoginToken { AccessorId = token.RootElement.Text("AccessorID"), SecretId = token.RootElement.Text("SecretID") },
+        };
+    }
+
+    public override async Task<LogoutResponse> Logout(LogoutRequest request, ServerCallContext context)
+    {
+        api.NeedFeatureOf(LogoutPath);
+        if (request.Token.Length == 0)
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, "token is required");
+        var logout = new DatacenterRequest("POST", TargetOf(LogoutPath, request.Datacenter)) { Token = request.Token };
+        (DatacenterAnswer answer, _) = await api.SendAsync(context, logout).ConfigureAwait(false);
+        bool isGone = answer.Status is 200 or 404 || (answer.Status == 403 && answer.Text == NotFound);
+        return isGone ? new LogoutResponse() : throw FailureOf(answer);
+    }
+
+    private static string TargetOf(string path, string datacenter, string scope = "") =>
+        datacenter.Length + scope.Length == 0 ? path : $"{path}?dc={Uri.EscapeDataString(datacenter)}{scope}";
+
+    private static RpcException FailureOf(DatacenterAnswer answer) => answer.Text == AclEndpoints.NoLocalTokens
+        ? GrpcStatus.Of(StatusCode.FailedPrecondition, AclEndpoints.NoLocalTokens.ToLowerInvariant())
+        : GrpcStatus.Of(answer);
+
+    private static byte[] BodyOf(LoginRequest request)
+    {
+        var meta = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (LoginMeta pair in request.Meta)
+            meta[pair.Key] = pair.Value;
+        return CompactJson.BytesOf(json =>
+        {
+            json.BeginObject();
+            json.Member("AuthMethod"u8, request.AuthMethod);
+            json.Member("BearerToken"u8, request.BearerToken);
+            json.Name("Meta"u8);
+            json.StringMap(meta);
+            json.EndObject();
+        });
+    }
+}

@@ -1,0 +1,32 @@
+using Praetor.Api.Grpc.Dataplane;
+using Praetor.Api.Grpc.Protos;
+using Praetor.Api.Grpc.Serving;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Hosting.GrpcPorts;
+
+/// <summary>The services that consul-dataplane calls besides ADS (dataplane 1.1).</summary>
+internal static class DataplaneServices
+{
+    /// <summary>Adds DNS, if the agent answers it.</summary>
+    public static void AddDns(GrpcServer server, GrpcParts parts)
+    {
+        if (parts.Agent.Dns is { } dns)
+            server.Add(() => DNSService.BindService(new DnsQueries(dns, parts.Caller)));
+    }
+
+    /// <summary>Adds those that need the state.</summary>
+    public static void AddOfServers(GrpcServer server, GrpcParts parts)
+    {
+        ServerRuntime runtime = parts.Http.Runtime;
+        var api = new ApiCalls(parts.Http, parts.Routes);
+        var streams = new WatchStreams(api, parts.Caller, runtime.Watches);
+        var ready = new ReadyServers(runtime, parts.Http.Autopilot, parts.Context.Time);
+        parts.Context.RunInBackground("ready servers", ready.RunAsync);
+        server.Add(() => ServerDiscoveryService.BindService(new ServerList(streams, ready)));
+        server.Add(() => DataplaneService.BindService(new BootstrapParams(api, parts.Caller)));
+        server.Add(() => ACLService.BindService(new Logins(api, runtime)));
+        server.Add(() => ConnectCAService.BindService(new Certificates(api, streams, runtime)));
+    }
+}
