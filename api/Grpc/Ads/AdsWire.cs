@@ -40,12 +40,13 @@ internal abstract class AdsWire
         if (node is null || Stream.Node is not null)
             return null;
         (NodeName, NodeToken) = (Metadata("node_name"), takesToken ? Metadata("x-consul-token") : "");
-        if (Array.Exists([node.Id, node.UserAgentName, NodeName, NodeToken], static text => text.Length > MaxNameLength))
+        string[] texts = [node.Id, node.UserAgentName, node.UserAgentVersion, NodeName, NodeToken];
+        if (Array.Exists(texts, static text => text.Length > MaxNameLength))
             throw new XdsRequestException($"a text in the node is longer than {MaxNameLength} characters");
         Version? version = node.UserAgentBuildVersion?.Version is { } told
             ? new Version(Part(told.MajorNumber), Part(told.MinorNumber), Part(told.Patch))
             : null;
-        return new XdsNode(node.Id, node.UserAgentName, version);
+        return new XdsNode(node.Id, node.UserAgentName, version) { UserAgentVersion = node.UserAgentVersion };
 
         string Metadata(string key) => node.Metadata?.Fields.LastOrDefault(field => field.Key == key)?.Value?.StringValue ?? "";
 

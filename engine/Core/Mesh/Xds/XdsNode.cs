@@ -11,5 +11,8 @@ public sealed record XdsNode(string Id, string UserAgent = "", Version? Version 
     /// <summary>The newest that the resources are written for. Newer ones are served, too.</summary>
     public static Version NewestEnvoy { get; } = new(1, 40);
 
+    /// <summary>Its <c>user_agent_version</c>, which gRPC's clients send in place of numbers; empty for none.</summary>
+    public string UserAgentVersion { get; init; } = "";
+
     internal bool IsTooOld => UserAgent == "envoy" && Version is not null && Version < OldestEnvoy;
 }
