@@ -72,14 +72,14 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         {
             IEnvoyStream stream;
             lock (_gate)
-                stream = entry.Current;
+                stream = entry.Current();
             bool hasEnded = stream.EndCause is not null;
             await ReportAsync(entry, stream, hasEnded, stopping).ConfigureAwait(false);
             if (!hasEnded || entry.Failures is > 0 and < MaxFailuresOfEnd)
                 continue;
             lock (_gate)
             {
-                if (entry.Current == stream)
+                if (entry.Current() == stream)
                     _entries.Remove(entry.Target);
             }
         }
@@ -117,8 +117,6 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
 
         public List<IEnvoyStream> Streams { get; } = new(1);
 
-        public IEnvoyStream Current => Streams.FindLast(static each => each.EndCause is null) ?? Streams[^1];
-
         public IEnvoyStream? Seen { get; set; }
 
         public int? Revision { get; set; }
@@ -128,5 +126,17 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         public TimeSpan Due { get; set; }
 
         public int Failures { get; set; }
+
+        /// <summary>Returns the stream that counts, and lets go of the others that have ended.</summary>
+        public IEnvoyStream Current()
+        {
+            for (int i = 0; i < Streams.Count && Streams.Count > 1; i++)
+            {
+                if (Streams[i].EndCause is not null)
+                    Streams.RemoveAt(i--);
+            }
+
+            return Streams[^1];
+        }
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Api.Proxy;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -37,7 +38,7 @@ internal sealed class ConnectedEnvoys
 }
 
 /// <summary>What is known about one Envoy. Only its feed writes. Thread-safe.</summary>
-internal sealed class ConnectedEnvoy(AdsClient client, string node, string service, DateTimeOffset since)
+internal sealed class ConnectedEnvoy(AdsClient client, string node, string service, DateTimeOffset since) : IEnvoyStream
 {
     private static readonly Dictionary<string, ProxyCertificate> s_none = [];
 

@@ -31,6 +31,9 @@ internal sealed class EnvoyServing : IAsyncDisposable
         EnvoyServing serving = parts.Context.Keep(new EnvoyServing(parts));
         serving.SetRate(parts.Context.Config);
         parts.Context.OnReload(serving.SetRate);
+        var reports = new EnvoyReports(parts.Context.Config.NodeName, parts.Datacenter.AskAsync, parts.Context.Time);
+        serving.Connected.Connected += reports.Add;
+        parts.Context.RunInBackground("envoy reports", reports.RunAsync);
         return serving;
     }
 
