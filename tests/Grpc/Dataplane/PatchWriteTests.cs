@@ -4,7 +4,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Grpc.Dataplane;
 
-/// <summary>Overrides and extensions on each way in, through a client agent (dataplane 8, 10; acl 7).</summary>
+/// <summary>Overrides and extensions on each way in, through a client agent (dataplane 8.1, acl 7).</summary>
 [Collection(nameof(DataplaneCluster))]
 public sealed class PatchWriteTests(DataplaneCluster cluster)
 {
