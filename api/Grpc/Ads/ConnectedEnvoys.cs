@@ -1,4 +1,3 @@
-using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Xds;
 
@@ -11,9 +10,6 @@ internal sealed class ConnectedEnvoys
     private readonly HashSet<ConnectedEnvoy> _all = [];
 
     public event Action<ConnectedEnvoy>? Connected;
-
-    /// <summary>Raised after the Envoy has left the list.</summary>
-    public event Action<ConnectedEnvoy>? Ended;
 
     public ConnectedEnvoy[] All()
     {
@@ -33,15 +29,12 @@ internal sealed class ConnectedEnvoys
         envoy.End();
         lock (_gate)
             _all.Remove(envoy);
-        Ended?.Invoke(envoy);
     }
 }
 
 /// <summary>What is known about one Envoy. Only its feed writes. Thread-safe.</summary>
 internal sealed class ConnectedEnvoy(AdsClient client, string node, string service, DateTimeOffset since) : IEnvoyStream
 {
-    private static readonly Dictionary<string, ProxyCertificate> s_none = [];
-
     private int _notes;
 
     public string Id => client.Node.Id;
@@ -70,9 +63,6 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
             Interlocked.Increment(ref _notes);
         }
     } = [];
-
-    /// <summary>The certificates in its configuration, with their keys.</summary>
-    public IReadOnlyDictionary<string, ProxyCertificate> Certificates { get; set; } = s_none;
 
     /// <summary>Null while the stream is open. Then why the agent has ended it, or empty if Envoy or the network has.</summary>
     public string? EndCause { get; private set; }

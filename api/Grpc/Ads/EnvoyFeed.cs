@@ -196,7 +196,6 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             parts.StreamStart.Record(client.Age.TotalMilliseconds);
         (_inUse, _isPatched) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched);
         _leftOut = [.. denied.Select(static name => $"its token may not have the key of {GoQuote.Quote(name)}"), .. built.Problems];
-        _admission.Envoy.Certificates = setup.Certificates;
     }
 
     private static ProxyPlan FarPartOf(ProxyPlan plan) => plan with
