@@ -17,7 +17,11 @@ public static class LoadProgram
             if (arguments is ["datacenters", var binary])
                 return new DatacenterSession(Path.GetFullPath(binary), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
             if (arguments is ["envoys", var server, .. var sizes])
-                return new EnvoySession(Path.GetFullPath(server), EnvoyOptions.Parse(sizes), Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
+            {
+                var session = new EnvoySession(Path.GetFullPath(server), EnvoyOptions.Parse(sizes), Console.Out);
+                return session.RunAsync().GetAwaiter().GetResult() ? 0 : 1;
+            }
+
             var options = LoadOptions.Parse(arguments);
             if (options.IsGrowth)
                 return new GrowthSession(options, Console.Out).Run() ? 0 : 1;

@@ -46,9 +46,18 @@ public sealed class DatacenterSession(string binary, TextWriter output)
             throw new IOException("tokens are missing in the copy");
 
         var value = new string('v', 128);
-        _table.Row("KV PUT in the other datacenter, durable, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("PUT", "kv/far?dc=dc1", value))), "ms", RoundTripMs + 2);
-        _table.Row("KV GET in the other datacenter, p50", await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("GET", "kv/far?dc=dc1"))), "ms", RoundTripMs + 2);
-        _table.Row("the same GET sent there directly, through the relay", await MedianAsync(101, _ => TimeAsync(() => primary.SendAsync("GET", $"http://{primary.Advertised}:8500/v1/kv/far"))), "ms");
+        _table.Row(
+            "KV PUT in the other datacenter, durable, p50",
+            await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("PUT", "kv/far?dc=dc1", value))),
+            "ms", RoundTripMs + 2);
+        _table.Row(
+            "KV GET in the other datacenter, p50",
+            await MedianAsync(101, _ => TimeAsync(() => secondary.SendAsync("GET", "kv/far?dc=dc1"))),
+            "ms", RoundTripMs + 2);
+        _table.Row(
+            "the same GET sent there directly, through the relay",
+            await MedianAsync(101, _ => TimeAsync(() => primary.SendAsync("GET", $"http://{primary.Advertised}:8500/v1/kv/far"))),
+            "ms");
 
         var idle = await IdleAsync(primary, secondary);
         _table.Row("nothing changes: both servers together", idle, "% of a core");
@@ -77,9 +86,13 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         for (var service = 0; service < Services; service++)
             await west.UntilAsync("GET", Imported(service), $"\"instance-{Instances - Services + service}\"");
         var whole = Sent();
-        _table.Row($"{Services:N0} services with {Instances:N0} instances: from establish until all are read at the peer", watch.Elapsed.TotalSeconds, "s");
+        _table.Row(
+            $"{Services:N0} services with {Instances:N0} instances: from establish until all are read at the peer",
+            watch.Elapsed.TotalSeconds, "s");
         _table.Row("sent for that, both ways", whole / 1000.0, "KB");
-        _table.Row("a changed instance: from the write to a blocking query at the peer, p50", await MedianAsync(41, i => ChangeAsync(east, west, i)), "ms", RoundTripMs + 100);
+        _table.Row(
+            "a changed instance: from the write to a blocking query at the peer, p50",
+            await MedianAsync(41, i => ChangeAsync(east, west, i)), "ms", RoundTripMs + 100);
 
         relay.CutOff("east");
         relay.Reset();
@@ -92,7 +105,9 @@ public sealed class DatacenterSession(string binary, TextWriter output)
         _table.Row("after a cut in which one instance changed: until the peer has it", watch.Elapsed.TotalSeconds, "s");
         // Whatever else the new stream sends must count, too.
         await Task.Delay(TimeSpan.FromSeconds(3));
-        _table.Row("sent for that, both ways; the goal is a digest for each service, and no instances", (Sent() - sent) / 1000.0, "KB", Services * 50 / 1000);
+        _table.Row(
+            "sent for that, both ways; the goal is a digest for each service, and no instances",
+            (Sent() - sent) / 1000.0, "KB", Services * 50 / 1000);
     }
 
     private static string Imported(int service) => $"health/service/service-{service}?peer=east";

@@ -5,7 +5,8 @@ using static Praetor.Load.Envoys.Protobuf;
 namespace Praetor.Load.Envoys;
 
 /// <summary>The Delta ADS stream of one proxy. As Envoy does, it asks for clusters, then for their endpoints, then for listeners.</summary>
-internal sealed class EnvoyChannel(int proxy, bool repeatsNode, Deliveries deliveries, IPEndPoint target, byte[] buffer, RequestWriter output)
+internal sealed class EnvoyChannel(
+    int proxy, bool repeatsNode, Deliveries deliveries, IPEndPoint target, byte[] buffer, RequestWriter output)
     : GrpcChannel(target, buffer, output)
 {
     public const string Method = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
@@ -25,7 +26,10 @@ internal sealed class EnvoyChannel(int proxy, bool repeatsNode, Deliveries deliv
         .. Text(6, "envoy"),
         .. Message(8, Message(1, Number(1, 1), Number(2, 36))),
         .. Enumerable.Range(0, 300).SelectMany(static i => Message(
-            9, Text(1, $"envoy.filters.http.extension_{i}"), Text(2, "envoy.filters.http"), Text(6, $"envoy.extensions.some{i}.v3.Config"))),
+            9,
+            Text(1, $"envoy.filters.http.extension_{i}"),
+            Text(2, "envoy.filters.http"),
+            Text(6, $"envoy.extensions.some{i}.v3.Config"))),
     ];
 
     private byte[]? _repeatedNode;

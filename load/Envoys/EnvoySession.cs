@@ -85,7 +85,7 @@ public sealed class EnvoySession(string binary, EnvoyOptions options, TextWriter
 
         var delays = deliveries.Delays();
         _table.Row("instances changed in a second", deliveries.Changes / writing, "");
-        _table.Row($"the writes took longer than at {options.Rate} a second by", Math.Max(0, (100 * writing / options.Seconds) - 100), "%", 5);
+        _table.Row($"the writes were slower than {options.Rate} a second by", Math.Max(0, (100 * writing / options.Seconds) - 100), "%", 5);
         _table.Row("proxies that a change concerns", (double)deliveries.Expected / deliveries.Changes, "");
         _table.Row("from the answer to a write to the proxy, p50", delays.PercentileNanoseconds(50) / NanosecondsPerMillisecond, "ms");
         _table.Row("the same, p99", delays.PercentileNanoseconds(99) / NanosecondsPerMillisecond, "ms", 250);

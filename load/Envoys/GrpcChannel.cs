@@ -78,7 +78,8 @@ internal abstract class GrpcChannel(IPEndPoint target, byte[] receiveBuffer, Req
     protected override Socket CreateSocket(AddressFamily family) => new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
 
     /// <summary>A literal that is not indexed. Name and value are shorter than 127 bytes.</summary>
-    private static byte[] Header(string name, string value) => Encoding.ASCII.GetBytes($"\0{(char)name.Length}{name}{(char)value.Length}{value}");
+    private static byte[] Header(string name, string value) =>
+        Encoding.ASCII.GetBytes($"\0{(char)name.Length}{name}{(char)value.Length}{value}");
 
     private void OnFrame(byte type, byte flags, ReadOnlySpan<byte> payload)
     {

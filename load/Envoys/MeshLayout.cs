@@ -66,6 +66,7 @@ public sealed class MeshLayout
             """;
     }
 
-    private static string CheckOf(int instance, bool isHealthy) =>
-        $$"""{"CheckID": "alive", "Name": "alive", "ServiceID": "proxy-{{instance}}", "Status": "{{(isHealthy ? "passing" : "critical")}}"}""";
+    private static string CheckOf(int instance, bool isHealthy) => $$"""
+        {"CheckID": "alive", "Name": "alive", "ServiceID": "proxy-{{instance}}", "Status": "{{(isHealthy ? "passing" : "critical")}}"}
+        """;
 }

@@ -13,7 +13,8 @@ internal static class Protobuf
 
     public static byte[] Number(int field, int number) => [(byte)(field << 3), .. Varint(number)];
 
-    public static byte[] Field(int field, ReadOnlySpan<byte> value) => [(byte)((field << 3) | Delimited), .. Varint(value.Length), .. value];
+    public static byte[] Field(int field, ReadOnlySpan<byte> value) =>
+        [(byte)((field << 3) | Delimited), .. Varint(value.Length), .. value];
 
     /// <summary>Takes the next field with this number from the rest of a message. The value of a number is its varint.</summary>
     public static bool Next(scoped ref ReadOnlySpan<byte> rest, int field, out ReadOnlySpan<byte> value)
@@ -38,7 +39,8 @@ internal static class Protobuf
     }
 
     /// <summary>Returns the first field with this number; empty if there is none.</summary>
-    public static ReadOnlySpan<byte> At(this ReadOnlySpan<byte> message, int field) => Next(ref message, field, out var value) ? value : default;
+    public static ReadOnlySpan<byte> At(this ReadOnlySpan<byte> message, int field) =>
+        Next(ref message, field, out var value) ? value : default;
 
     public static int AsNumber(this ReadOnlySpan<byte> varint) => varint.IsEmpty ? 0 : Take(ref varint);
 

@@ -11,6 +11,7 @@ internal sealed class GoalTable(TextWriter output)
     public void Row(string what, double value, string unit, int? goal = null)
     {
         IsMet &= !(value > goal);
-        output.WriteLine($"| {what} | {value:N2} {unit} | {(goal is null ? "|" : $"{(value > goal ? "MISSED" : "met")} | {goal} {unit}")} |");
+        var verdict = goal is null ? "|" : $"{(value > goal ? "MISSED" : "met")} | {goal} {unit}";
+        output.WriteLine($"| {what} | {value:N2} {unit} | {verdict} |");
     }
 }
