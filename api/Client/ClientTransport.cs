@@ -22,6 +22,8 @@ internal static class ClientTransport
             if (LoadTrust(settings, out var trust) is { } trustError)
                 return trustError;
             tls = OfflineTrust.ClientOptions(trust);
+            if (settings.GrpcPort is { CaPem.Length: > 0 })
+                tls.RemoteCertificateValidationCallback = HasTrustedChain;
             if (LoadClientCertificate(settings, tls) is { } certificateError)
                 return certificateError;
         }
@@ -33,8 +35,20 @@ internal static class ClientTransport
             SkipsVerification = settings.SkipVerify,
             KeepsCookies = true,
             Connect = endpoint.SocketPath is { } path ? (_, cancellation) => ConnectUnixAsync(path, cancellation) : null,
+            Tune = settings.GrpcPort is null ? null : TuneHttp2,
         }.CreateClient(Timeout.InfiniteTimeSpan);
         return null;
+    }
+
+    private static bool HasTrustedChain(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        OfflineTrust.FaultOf(chain, out _) is { } fault ? throw fault.ToException() : true;
+
+    private static void TuneHttp2(SocketsHttpHandler handler)
+    {
+        // Blocking queries can take all streams of a connection.
+        handler.EnableMultipleHttp2Connections = true;
+        // A request that times out ends only its stream, so the next one would take the same dead connection.
+        handler.KeepAlivePingDelay = TimeSpan.FromSeconds(30);
     }
 
     private static async ValueTask<Stream> ConnectUnixAsync(string path, CancellationToken cancellation)
@@ -55,6 +69,12 @@ internal static class ClientTransport
     private static string? LoadTrust(ClientSettings settings, out X509Certificate2Collection? trust)
     {
         trust = null;
+        if (settings.GrpcPort is { CaPem: { Length: > 0 } pem })
+        {
+            trust = [];
+            return TryImport(pem, trust) ? null : "no certificate found in the CA of the gRPC port";
+        }
+
         if (settings.CaFile is { } file)
         {
             trust = [];
@@ -72,18 +92,19 @@ internal static class ClientTransport
         }
     }
 
-    private static string? AddPem(string path, X509Certificate2Collection trust)
+    private static string? AddPem(string path, X509Certificate2Collection trust) =>
+        GoFile.TryReadText(path, out var pem) ?? (TryImport(pem, trust) ? null : $"no certificate found in {path}");
+
+    private static bool TryImport(string pem, X509Certificate2Collection trust)
     {
-        if (GoFile.TryReadText(path, out var pem) is { } error)
-            return error;
         try
         {
             trust.ImportFromPem(pem);
-            return trust.Count > 0 ? null : $"no certificate found in {path}";
+            return trust.Count > 0;
         }
         catch (CryptographicException)
         {
-            return $"no certificate found in {path}";
+            return false;
         }
     }
 

@@ -35,6 +35,8 @@ public sealed class ConsulClient : IDisposable
         client = null!;
         if (ClientEndpoint.Parse(settings.Address, settings.UseTls, out var endpoint) is { } addressError)
             return addressError;
+        if (settings.GrpcPort is { UsesTls: true } && endpoint.SocketPath is not null)
+            endpoint = endpoint with { BaseUri = new Uri("https://localhost") };
         if (ClientTransport.Create(endpoint, settings, out var http) is { } tlsError)
             return tlsError;
         client = new ConsulClient(http, endpoint, settings);
@@ -127,6 +129,13 @@ public sealed class ConsulClient : IDisposable
     {
         // The path goes out as it was built: a key such as "a/../b" must not be tidied up on the way.
         var request = new HttpRequestMessage(method, new Uri(_endpoint.BaseUri.GetLeftPart(UriPartial.Authority) + target, s_verbatim));
+        if (_settings.GrpcPort is { } port)
+        {
+            (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+            foreach ((string name, string value) in port.Headers)
+                request.Headers.TryAddWithoutValidation(name, value);
+        }
+
         // The library takes the name that it verifies from here; the agent does not look at it.
         if (_settings.TlsServerName is { } serverName && _endpoint.BaseUri.Scheme == Uri.UriSchemeHttps)
             request.Headers.Host = serverName;
