@@ -61,6 +61,7 @@ internal sealed class PlanParts(ProxyServices services)
         List<ListenerRules> listeners = [.. Plan.Listeners.Select(listener => new ListenerRules(listener, [.. listener.Entrances.Select(entrance => new Entrance(entrance, listener, this))], Log))];
         if (Plan.PrometheusAddress.Length > 0 && Try("envoy_prometheus_bind_addr", MetricsListener) is { } metrics)
             listeners.Add(metrics);
+        listeners.AddRange(setup.Pages.Select(RulesOf));
         return listeners;
     }
 
@@ -127,12 +128,18 @@ internal sealed class PlanParts(ProxyServices services)
         [.. pems.Select(pem => _roots.Get(pem, () => Try($"roots of {trustDomain}", () => X509Certificate2.CreateFromPem(pem))))
             .OfType<X509Certificate2>()]);
 
-    private ListenerRules MetricsListener()
+    private ListenerRules MetricsListener() => RulesOf(new PageListener("envoy_prometheus_metrics_listener",
+        IPEndPoint.Parse(Plan.PrometheusAddress), request => MetricsPage.AnswerTo(request, Stats)));
+
+    private ListenerRules RulesOf(PageListener page)
     {
-        var place = IPEndPoint.Parse(Plan.PrometheusAddress);
         var entrance = new PlanEntrance { Protocol = "http", Hosts = [] };
-        var listener = new PlanListener("envoy_prometheus_metrics_listener", place.Address.ToString(), place.Port) { IsInbound = true, Entrances = [entrance] };
-        return new ListenerRules(listener, [new Entrance(entrance, listener, this) { Log = null, Page = request => MetricsPage.AnswerTo(request, Stats) }], null);
+        var listener = new PlanListener(page.Name, $"{page.Address.Address}", page.Address.Port)
+        {
+            IsInbound = true,
+            Entrances = [entrance],
+        };
+        return new ListenerRules(listener, [new Entrance(entrance, listener, this) { Log = null, Page = page.Page }], null);
     }
 
     private void NoteLogFailure(IOException error)

@@ -1,4 +1,7 @@
+using System.Net;
+using Praetor.Api.Proxy.Requests;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy;
 
@@ -13,4 +16,30 @@ internal sealed record ProxyCertificate(string ChainPem, string KeyPem)
 /// <param name="Plan">What to do.</param>
 /// <param name="Roots">The roots of the local trust domain, as PEM.</param>
 /// <param name="Certificates">By the names in the plan.</param>
-internal sealed record ProxySetup(ProxyPlan Plan, IReadOnlyList<string> Roots, IReadOnlyDictionary<string, ProxyCertificate> Certificates);
+internal sealed record ProxySetup(ProxyPlan Plan, IReadOnlyList<string> Roots, IReadOnlyDictionary<string, ProxyCertificate> Certificates)
+{
+    /// <summary>A setup that carries no traffic, and only has these listeners.</summary>
+    public static ProxySetup OfPages(IReadOnlyList<PageListener> pages)
+    {
+        var plan = new ProxyPlan
+        {
+            Node = "",
+            Id = "",
+            Kind = "",
+            Service = "",
+            Datacenter = "",
+            TrustDomain = "",
+            Identity = "",
+            Roots = [],
+            Listeners = [],
+            Clusters = [],
+        };
+        return new ProxySetup(plan, [], new Dictionary<string, ProxyCertificate>()) { Pages = pages };
+    }
+
+    /// <summary>Listeners besides those of the plan.</summary>
+    public IReadOnlyList<PageListener> Pages { get; private init; } = [];
+}
+
+/// <summary>A listener for plain HTTP on which <paramref name="Page"/> answers every request.</summary>
+internal sealed record PageListener(string Name, IPEndPoint Address, Func<RequestHead, Answer> Page);

@@ -6,24 +6,35 @@ using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Observing;
 
-/// <summary>The metrics of a proxy in the text form of Prometheus (dataplane 3).</summary>
+/// <summary>The metrics of a proxy in the text forms of Prometheus (dataplane 3) and of Envoy.</summary>
 internal static class MetricsPage
 {
-    public static Answer AnswerTo(RequestHead request, IReadOnlyList<StatGroup> groups)
+    /// <summary>Chooses a metric by its name in Envoy's form, and by its count.</summary>
+    public delegate bool Choice(string name, long count);
+
+    public static Answer AnswerTo(RequestHead request, IReadOnlyList<StatGroup> groups) =>
+        request.Path is "/metrics" ? Answer.Page(200, ForPrometheus(groups, static (_, _) => true)) : Answer.NoRoute;
+
+    public static string ForPrometheus(IReadOnlyList<StatGroup> groups, Choice isWanted)
     {
-        if (request.Path is not "/metrics")
-            return Answer.NoRoute;
         // The lines of one name must stand together.
         var families = new SortedList<string, StringBuilder>(StringComparer.Ordinal);
         StringBuilder Family(string name, string type) => families.TryGetValue(name, out StringBuilder? known) ? known : families[name] = new StringBuilder($"# TYPE {name} {type}\n");
         foreach (StatGroup group in groups)
         {
-            foreach (Stat stat in group.Stats.Where(stat => group is not EntranceStats entrance || !stat.Name.StartsWith(entrance.Hidden, StringComparison.Ordinal)))
+            foreach (Stat stat in group.Stats.Where(stat => isWanted(stat.NameIn(group.Scope), stat.Value)))
                 Family(stat.Name, "counter").Append(CultureInfo.InvariantCulture, $"{stat.Name}{{{group.Labels}{stat.Label}}} {stat.Value}\n");
-            if (!group.Requests.IsEmpty)
-                group.Requests.WriteHistogram(Family(group.Requests.HistogramName, "histogram"), group.Labels);
+            RequestStats requests = group.Requests;
+            if (!requests.IsEmpty && isWanted(Stat.NameIn(group.Scope, requests.HistogramName), requests.Completed))
+                requests.WriteHistogram(Family(requests.HistogramName, "histogram"), group.Labels);
         }
 
-        return new Answer(200, string.Concat(families.Values), null, "direct_response");
+        return string.Concat(families.Values);
     }
+
+    /// <summary>Returns the counters, one <c>name: value</c> a line.</summary>
+    public static string AsText(IReadOnlyList<StatGroup> groups, Choice isWanted) => string.Concat(groups
+        .SelectMany(group => group.Stats.Where(stat => isWanted(stat.NameIn(group.Scope), stat.Value))
+            .Select(stat => string.Create(CultureInfo.InvariantCulture, $"{stat.NameIn(group.Scope)}: {stat.Value}\n")))
+        .Order(StringComparer.Ordinal));
 }

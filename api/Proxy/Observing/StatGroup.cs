@@ -18,6 +18,13 @@ internal sealed class Stat(string name, string label, string labelValue)
     /// <summary>As Prometheus writes it, with a comma before it.</summary>
     public string Label => label.Length > 0 ? $",{label}=\"{labelValue}\"" : "";
 
+    /// <summary>Turns a name for Prometheus into Envoy's own, with dots, given the <see cref="StatGroup.Scope"/>.</summary>
+    public static string NameIn(string scope, string name) => name == "envoy_rbac_denied" ? "connect_authz.rbac.denied"
+        : $"{scope}." + name.Split('_', 3)[2].Replace("rbac_", "rbac.", StringComparison.Ordinal)
+            .Replace("outlier_detection_", "outlier_detection.", StringComparison.Ordinal);
+
+    public string NameIn(string scope) => NameIn(scope, name.Replace("_xx", $"_{labelValue}xx", StringComparison.Ordinal));
+
     public void Add(long count) => Interlocked.Add(ref _value, count);
 
     /// <summary>Gives the meter what was counted since the last call. One caller at a time.</summary>
@@ -40,7 +47,10 @@ internal abstract class StatGroup(string[] labels)
     /// <summary>As Prometheus writes them, without braces.</summary>
     public string Labels { get; } = TextOf(labels);
 
-    public IReadOnlyList<Stat> Stats => _stats;
+    /// <summary>How the names of its counters begin in Envoy's own form, such as <c>http.public_listener</c>.</summary>
+    public string Scope { get; } = StatLabels.ScopeOf(labels);
+
+    public virtual IEnumerable<Stat> Stats => _stats;
 
     public abstract RequestStats Requests { get; }
 
@@ -64,6 +74,9 @@ internal abstract class StatGroup(string[] labels)
 /// <summary>What clients do at an entrance.</summary>
 internal sealed class EntranceStats : StatGroup
 {
+    /// <summary>The start of the names that belong to the other kind.</summary>
+    private readonly string _hidden;
+
     /// <param name="kind"><c>http</c> or <c>tcp</c>.</param>
     /// <param name="labels">See <see cref="StatGroup"/>.</param>
     public EntranceStats(string kind, string[] labels) : base(labels)
@@ -74,11 +87,10 @@ internal sealed class EntranceStats : StatGroup
         BytesSent = NewStat("envoy_tcp_downstream_cx_tx_bytes_total");
         NoRoute = NewStat("envoy_tcp_downstream_cx_no_route");
         Requests = new RequestStats(this, "envoy_http_downstream_rq");
-        Hidden = kind == "http" ? "envoy_tcp_" : "envoy_http_";
+        _hidden = kind == "http" ? "envoy_tcp_" : "envoy_http_";
     }
 
-    /// <summary>The start of the names that belong to the other kind.</summary>
-    public string Hidden { get; }
+    public override IEnumerable<Stat> Stats => base.Stats.Where(stat => !stat.Name.StartsWith(_hidden, StringComparison.Ordinal));
 
     public Stat Connections { get; }
 

@@ -23,6 +23,18 @@ internal static class StatLabels
         return WithSource(plan, [.. target.Labels("consul_upstream"), prefix, "upstream"]);
     }
 
+    /// <summary>Puts the labels together again to the start of Envoy's names.</summary>
+    public static string ScopeOf(string[] labels)
+    {
+        string Value(string name) => labels.Chunk(2).FirstOrDefault(pair => pair[0] == name)?[1] ?? "";
+        if (Value("envoy_cluster_name") is { Length: > 0 } cluster)
+            return $"cluster.{cluster}";
+        string scope = Value("envoy_tcp_prefix") is { Length: > 0 } tcp ? $"tcp.{tcp}" : $"http.{Value("envoy_http_conn_manager_prefix")}";
+        return Value("consul_upstream_service") is not { Length: > 0 } service ? scope
+            : Value("consul_upstream_peer") is { Length: > 0 } peer ? $"{scope}_peered.{service}.default.{peer}"
+            : $"{scope}.{service}.default.default.{Value("consul_upstream_datacenter")}";
+    }
+
     private static string[] WithSource(ProxyPlan plan, string[] labels) =>
         ["consul_source_service", plan.Service, .. labels, "consul_source_datacenter", plan.Datacenter, "consul_source_namespace", "default", "consul_source_partition", "default", "local_cluster", plan.Service];
 

@@ -23,6 +23,8 @@ internal sealed record Answer(int Status, string Text, string? Flags, string Det
     public static readonly Answer Idle = RequestIncomplete with { Status = 504 };
     public static readonly Answer Late = new(504, "upstream request timeout", "UT", "response_timeout");
 
+    public static Answer Page(int status, string text) => new(status, text, null, "direct_response");
+
     public static Answer Malformed(int status) => new(status, StatusLines.Phrase(status), "DPE", "codec_error");
 
     public static Answer Of(UpstreamException error, bool isRetried)
