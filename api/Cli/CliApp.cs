@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Praetor.Api.Cli.AsEnvoy;
 using Praetor.Api.Cli.Completion;
 using Praetor.Api.Cli.Flags;
 
@@ -24,6 +25,8 @@ public static class CliApp
             return ExitCode.Success;
         }
 
+        if (EnvoyArguments.AreMeant(io.ProgramName, words))
+            return await EnvoyStart.RunAsync(words, io, cancellation).ConfigureAwait(false);
         if (MissingCommands.Find(words) is { } missing)
             return io.Fail(MissingCommands.Refusal(missing));
         var dispatch = CommandDispatch.Decide(words, tree);

@@ -11,6 +11,9 @@ public sealed class CliIo(Stream standardOutput, Stream standardError, Func<Stre
     /// <summary>Standard output, unbuffered.</summary>
     public Stream StandardOutput { get; } = standardOutput;
 
+    /// <summary>Standard error, unbuffered.</summary>
+    public Stream StandardError { get; } = standardError;
+
     /// <summary>Standard output.</summary>
     public CliOutput Out { get; } = new(standardOutput);
 

@@ -8,7 +8,6 @@ using Praetor.Api.Logging;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core;
 using Praetor.Core.State.Catalog;
-using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Cli.Commands.Connect.Proxy;
 
@@ -93,8 +92,7 @@ internal sealed class ProxyCommand : ClientCommand
             return ProxyChoice.Registered(id);
         if (Texts.FirstOf(_sidecarFor.Get(call.Flags), call.Io.Environment("CONNECT_SIDECAR_FOR")) is not { Length: > 0 } owner)
             return service.Length > 0 ? FromFlags(call, service) : throw new FormatException("-service or -proxy-id must be specified so that proxy can configure itself.");
-        id = await ProxyChoice.FindAsync(client, each => owner.Equals(each.Field("Proxy").Text("DestinationServiceID"), StringComparison.OrdinalIgnoreCase),
-            $"No sidecar proxy registered for {owner}", $"More than one sidecar proxy registered for {owner}", cancellation).ConfigureAwait(false);
+        id = await ProxyChoice.FindSidecarAsync(client, owner, cancellation).ConfigureAwait(false);
         return ProxyChoice.Registered(id, $"Sidecar for ID: {owner}");
     }
 
@@ -118,20 +116,7 @@ internal sealed class ProxyCommand : ClientCommand
         using var meter = new Meter("Praetor");
         log.Start();
         var proxy = new FedProxy(ProxyFence.None, call.Io.Time, log, meter);
-        // Only the first signal is caught: a second one ends the process without waiting for connections.
-        using (var interrupts = new Interrupts(cancellation))
-        {
-            await proxy.FollowAsync(new ProxySource(choice.Id, (request, cancelled) => AskAsync(client, request, cancelled)) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
-            await (choice.Registration?.KeepAsync(client, () => proxy.IsServing, call.Io.Time, log.CreateLogger("proxy"), interrupts.Token) ?? Task.Delay(Timeout.Infinite, interrupts.Token))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await (choice.Registration is null ? proxy.EndAsync(_drainTime.Get(call.Flags)) : proxy.RetireAsync(_drainTime.Get(call.Flags))).ConfigureAwait(false);
-    }
-
-    private static async ValueTask<DatacenterAnswer> AskAsync(ConsulClient client, DatacenterRequest request, CancellationToken cancellation)
-    {
-        ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), new ApiQuery(request.Target), request.Body.IsEmpty ? default(ReadOnlyMemory<byte>?) : request.Body, cancellation).ConfigureAwait(false);
-        return answer.TransportError is { } error ? DatacenterAnswer.Failed(error) : new DatacenterAnswer(answer.Status, answer.Index, answer.Body);
+        await new ProxyProcess(client, choice, call.Io.Time, log).ServeAsync(proxy, _drainTime.Get(call.Flags), cancellation)
+            .ConfigureAwait(false);
     }
 }

@@ -1,0 +1,34 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Client;
+using Praetor.Api.ProxyFeed;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Cli.Commands.Connect.Proxy;
+
+/// <summary>The life of a proxy in a process of its own, started by <c>connect proxy</c> or with Envoy's arguments.</summary>
+internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, TimeProvider time, ILoggerFactory log)
+{
+    /// <summary>Feeds the proxy until a signal or the cancellation, and then drains and disposes it.</summary>
+    public async Task ServeAsync(FedProxy proxy, TimeSpan drainTime, CancellationToken cancellation)
+    {
+        // Only the first signal is caught: a second one ends the process without waiting for connections.
+        using (var interrupts = new Interrupts(cancellation))
+        {
+            await proxy.FollowAsync(new ProxySource(choice.Id, AskAsync) { PlanQuery = choice.PlanQuery }).ConfigureAwait(false);
+            Task serving = choice.Registration?.KeepAsync(client, () => proxy.IsServing, time, log.CreateLogger("proxy"), interrupts.Token)
+                ?? Task.Delay(Timeout.Infinite, interrupts.Token);
+            await serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await (choice.Registration is null ? proxy.EndAsync(drainTime) : proxy.RetireAsync(drainTime)).ConfigureAwait(false);
+    }
+
+    private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte>? body = request.Body.IsEmpty ? default(ReadOnlyMemory<byte>?) : request.Body;
+        ApiAnswer answer = await client.SendAsync(HttpMethod.Parse(request.Method), new ApiQuery(request.Target), body, cancellation)
+            .ConfigureAwait(false);
+        return answer.TransportError is { } error ? DatacenterAnswer.Failed(error)
+            : new DatacenterAnswer(answer.Status, answer.Index, answer.Body);
+    }
+}
