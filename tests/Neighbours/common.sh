@@ -21,6 +21,7 @@ trap 'exit 130' INT TERM
 trap '[ $? = 0 ] || tail -n 15 ./*.log' EXIT
 
 management=$(cat /proc/sys/kernel/random/uuid)
+acl='enabled = true, default_policy = "deny"'
 
 praetor() { CONSUL_HTTP_TOKEN=$management "$PRAETOR_BINARY" "$@"; }
 
@@ -67,12 +68,16 @@ no_errors() { ! grep -F '[ERROR]' server.log client.log; }
 
 # start_cluster SERVER_HCL CLIENT_HCL: a server at 127.0.0.2, and at 127.0.0.1 the client agent that all programs ask.
 start_cluster() {
-  local acl='enabled = true, default_policy = "deny"'
   "$PRAETOR_BINARY" agent -server -bootstrap-expect=1 -node=server -bind=127.0.0.2 -client=127.0.0.2 -data-dir=server \
     -hcl="acl { $acl, tokens { initial_management = \"$management\" } }" -hcl="$1" >server.log 2>&1 &
   eventually ask_server GET acl/token/self
   ask_server PUT agent/token/agent "{\"Token\": $(agent_token server)}"
+  start_client "$2"
+}
+
+start_client() {
   "$PRAETOR_BINARY" agent -node=client -bind=127.0.0.1 -retry-join=127.0.0.2 -data-dir=client \
-    -hcl="acl { $acl, tokens { agent = $(agent_token client) } }" -hcl="$2" >client.log 2>&1 &
+    -hcl="acl { $acl, tokens { agent = $(agent_token client) } }" -hcl="$1" >>client.log 2>&1 &
+  echo $! >client.pid
   eventually answers catalog/nodes 'length == 2'
 }

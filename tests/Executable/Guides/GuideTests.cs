@@ -9,8 +9,13 @@ namespace Praetor.Tests.Executable.Guides;
 /// </summary>
 public sealed class GuideTests
 {
+    /// <summary>The page about Nomad needs Nomad and root, so tests/Neighbours runs it.</summary>
     public static TheoryData<string> Pages() =>
-        ["README.md", .. Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), "api", "Guides"), "*.md").Select(Relative)];
+    [
+        "README.md",
+        .. Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), "api", "Guides"), "*.md")
+            .Where(static path => Path.GetFileName(path) != "nomad.md").Select(Relative),
+    ];
 
     [Theory]
     [MemberData(nameof(Pages))]
