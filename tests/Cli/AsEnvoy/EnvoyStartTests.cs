@@ -130,7 +130,8 @@ public sealed class EnvoyStartTests(GrpcMesh mesh) : IClassFixture<GrpcMesh>, IA
         int scrape = NextPort();
         await WriteBootstrapAsync(
             $"{Plain} -prometheus-ca-file={mesh.Files}/consul-agent-ca.pem -prometheus-cert-file={mesh.Files}/dc1-client-consul-0.pem "
-            + $"-prometheus-key-file={mesh.Files}/dc1-client-consul-0-key.pem", $"'envoy_prometheus_bind_addr':'{Client.Address}:{scrape}'");
+            + $"-prometheus-key-file={mesh.Files}/dc1-client-consul-0-key.pem",
+            $"'envoy_prometheus_bind_addr':'{Client.Address}:{scrape}'");
         Start();
         await Client.UntilAnswerAsync(_upstream, "app");
         await UntilLoggedAsync("listener envoy_prometheus_metrics_listener (TLS)");
@@ -185,15 +186,16 @@ public sealed class EnvoyStartTests(GrpcMesh mesh) : IClassFixture<GrpcMesh>, IA
         await RegisterAsync(_upstream, config);
         await Client.UntilBodyAsync($"/v1/catalog/service/{Name}-sidecar-proxy", Name);
         string token = await TokenAsync(Name);
-        (int code, string bootstrap, string error) = await Client.RunAsync(
-            $"connect envoy -bootstrap -proxy-id={Name}-sidecar-proxy -token={token} -admin-bind={Client.Address}:{_admin} {flags}".Split(' '));
+        flags += $" -proxy-id={Name}-sidecar-proxy -token={token} -admin-bind={Client.Address}:{_admin}";
+        (int code, string bootstrap, string error) = await Client.RunAsync($"connect envoy -bootstrap {flags}".Split(' '));
         Assert.True(code == 0, error);
         await File.WriteAllTextAsync(Path.Combine(_files.Path, "envoy.json"), bootstrap, _stop.Token);
         return token;
     }
 
     private Task<int> RegisterAsync(int upstream, string config) => Client.SidecarAsync(Name, 1,
-        $"'Config':{{ {config} }},'Upstreams':[{{'DestinationName':'api','LocalBindAddress':'{Client.Address}','LocalBindPort':{upstream} }}]",
+        $"'Config':{{ {config} }},"
+        + $"'Upstreams':[{{'DestinationName':'api','LocalBindAddress':'{Client.Address}','LocalBindPort':{upstream} }}]",
         Passing + ",'Meta':{'proxy':'external'}");
 
     private async Task<string> TokenAsync(string service)
