@@ -35,21 +35,19 @@ internal static class ClientTransport
             SkipsVerification = settings.SkipVerify,
             KeepsCookies = true,
             Connect = endpoint.SocketPath is { } path ? (_, cancellation) => ConnectUnixAsync(path, cancellation) : null,
-            Tune = settings.GrpcPort is null ? null : TuneHttp2,
+            Tune = settings.GrpcPort is null ? null : static handler =>
+            {
+                // Blocking queries can take all streams of a connection.
+                handler.EnableMultipleHttp2Connections = true;
+                // A request that times out ends only its stream, so the next one would take the same dead connection.
+                handler.KeepAlivePingDelay = TimeSpan.FromSeconds(30);
+            },
         }.CreateClient(Timeout.InfiniteTimeSpan);
         return null;
     }
 
     private static bool HasTrustedChain(object stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         OfflineTrust.FaultOf(chain, out _) is { } fault ? throw fault.ToException() : true;
-
-    private static void TuneHttp2(SocketsHttpHandler handler)
-    {
-        // Blocking queries can take all streams of a connection.
-        handler.EnableMultipleHttp2Connections = true;
-        // A request that times out ends only its stream, so the next one would take the same dead connection.
-        handler.KeepAlivePingDelay = TimeSpan.FromSeconds(30);
-    }
 
     private static async ValueTask<Stream> ConnectUnixAsync(string path, CancellationToken cancellation)
     {
