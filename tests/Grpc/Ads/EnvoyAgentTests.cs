@@ -56,9 +56,18 @@ public sealed class EnvoyAgentTests
         await using ScriptedEnvoy envoy = await web.StartAsync();
 
         await web.RegisterAsync(MeshedProxy.Upstreams("pay", "stock"));
-        foreach (string address in new[] { "10.1.1.7", "10.1.1.8", "10.1.1.9", "10.1.1.10" })
+        // An instance that the feed sees together with the new upstream waits for that turn, until the next one comes.
+        Task first = envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains("10.2."));
+        for (int i = 1; !first.IsCompleted; i++)
         {
-            await EnvoyMesh.CatalogAsync(server, "p", address, "'Service':'pay','Port':80,'Connect':{'Native':true}");
+            await MoveAsync($"10.2.{i / 250}.{i % 250}");
+            await Task.WhenAny(first, Task.Delay(500, TestContext.Current.CancellationToken));
+        }
+
+        await first;
+        foreach (string address in new[] { "10.1.1.7", "10.1.1.8", "10.1.1.9" })
+        {
+            await MoveAsync(address);
             await envoy.UntilAsync(() => envoy.Text(XdsType.Endpoints).Contains(address));
         }
 
@@ -66,6 +75,8 @@ public sealed class EnvoyAgentTests
         await File.WriteAllTextAsync(file, """{"xds":{"update_max_per_second":-1}}""", TestContext.Current.CancellationToken);
         await server.WriteAsync("/v1/agent/reload");
         await envoy.UntilAsync(() => envoy.Names(XdsType.Cluster).Length == 3);
+
+        Task MoveAsync(string to) => EnvoyMesh.CatalogAsync(server, "p", to, "'Service':'pay','Port':80,'Connect':{'Native':true}");
     }
 
     [Fact]

@@ -1,8 +1,11 @@
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Executable;
 using Praetor.Tests.Grpc.Serving;
+using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
+using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Grpc.Ads;
 
@@ -199,6 +202,46 @@ public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
         Assert.StartsWith(
             "failed to generate all xDS resources from the snapshot: invalid envoy_cluster_json", text, StringComparison.Ordinal);
         Assert.Single(await mesh.LinesAsync(web.Id, "invalid envoy_cluster_json"));
+    }
+
+    /// <summary>The API refuses such an override, so it comes from the file of a client agent.</summary>
+    [Fact]
+    public async Task An_override_that_is_no_JSON_leaves_the_last_good_configuration_until_it_is_mended()
+    {
+        using var folder = new TemporaryDirectory();
+        (string file, string address) = (Path.Combine(folder.Path, "web.json"), AgentProcess.FreshAddress());
+        MeshedProxy web = await mesh.ProxyAsync(Place.Client);
+        void Override(string rest) => File.WriteAllText(file, $$"""
+            {"service": {"name": "{{web.Id}}", "kind": "connect-proxy", "port": 21000, "proxy": {
+              "destination_service_name": "{{web.Service}}", "config": {"envoy_local_cluster_json": "{\"name\":{{rest}}"} } } }
+            """);
+        Override("\\\"first\\\"}");
+        await using HostedAgent agent = await HostedAgent.StartAsync(TimeProvider.System, mesh.Log, web.Service, address, isServer: false,
+        [
+            EnvoyMesh.Settings,
+            $"node_name = \"{web.Service}\" data_dir = \"{folder.Path}/data\" bind_addr = \"{address}\" client_addr = \"{address}\"",
+            $"retry_join = [\"{mesh.Server.Address}\"]",
+        ], file);
+        await agent.UntilBodyAsync($"/v1/catalog/service/{web.Id}", "first");
+        await using ScriptedEnvoy envoy = await (web with { Agent = agent }).StartAsync();
+        int before = envoy.Responses.Count;
+
+        Override("oops");
+        await agent.WriteAsync("/v1/agent/reload");
+
+        Assert.Equal((StatusCode.Unavailable, before), ((await envoy.EndAsync()).Code, envoy.Responses.Count));
+        string line = Assert.Single(await mesh.LinesAsync("agent.envoy.xds", web.Id));
+        Assert.Matches("cause=.*invalid envoy_local_cluster_json: .*JSON", line);
+        await using var early = new ScriptedEnvoy(GrpcCall.At(agent), web.Id, web.Token) { Held = envoy.Held };
+        Assert.Equal((StatusCode.Unavailable, 0), ((await early.EndAsync()).Code, early.Responses.Count));
+        Assert.Equal(["first"], envoy.Names(XdsType.Cluster));
+
+        Override("\\\"second\\\"}");
+        await agent.WriteAsync("/v1/agent/reload");
+        await agent.UntilBodyAsync($"/v1/catalog/service/{web.Id}", "second");
+        await using var late = new ScriptedEnvoy(GrpcCall.At(agent), web.Id, web.Token) { Held = envoy.Held };
+        await late.StartAsync();
+        Assert.Contains("second", late.Names(XdsType.Cluster));
     }
 
     /// <summary>Row 67.</summary>

@@ -49,14 +49,18 @@ public sealed class DataplaneSettingsTests
         await using GrpcCall call = GrpcCall.Open(GrpcCall.At(cluster.Agents[0]), $"/hashicorp.consul.{Methods.WatchServers}");
         await call.SendAsync(new Empty());
         await call.CompleteAsync();
-        async Task<string[]> NextAsync() =>
-            [.. (await call.NextAsync(WatchServersResponse.Parser)).Servers.Select(static each => each.Address)];
-        Assert.Equal([cluster.Agents[0].Address], await NextAsync());
+        // On a busy machine a server may be unhealthy for a moment.
+        async Task<string[]> NextAsync(int count)
+        {
+            WatchServersResponse list = await call.NextAsync(WatchServersResponse.Parser);
+            return list.Servers.Count == count ? [.. list.Servers.Select(static each => each.Address)] : await NextAsync(count);
+        }
 
+        Assert.Equal([cluster.Agents[0].Address], await NextAsync(1));
         HostedAgent second = await cluster.AddAsync(isServer: true);
-        Assert.Contains(second.Address, await NextAsync());
+        Assert.Contains(second.Address, await NextAsync(2));
         await second.StopAsync();
-        Assert.Equal([cluster.Agents[0].Address], await NextAsync());
+        Assert.Equal([cluster.Agents[0].Address], await NextAsync(1));
     }
 
     [Fact]

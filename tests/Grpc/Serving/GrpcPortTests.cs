@@ -155,6 +155,23 @@ public sealed class GrpcPortTests : IDisposable
         Assert.StartsWith("this server cannot accept peers at ports.grpc_tls", failure.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>An address for documentation stands for a public one, so that nothing listens beyond loopback.</summary>
+    [Theory]
+    [InlineData("192.0.2.1", "", true)]
+    [InlineData("", "", false)]
+    [InlineData("192.0.2.1", "acl { enabled = true }", false)]
+    [InlineData("192.0.2.1", "connect { enabled = false }", false)]
+    [InlineData("192.0.2.1", "verify_incoming", false)]
+    public async Task A_server_warns_if_anybody_on_the_network_can_get_certificates(string address, string guard, bool isWarned)
+    {
+        guard = guard == "verify_incoming" ? TlsOf("own.example", "verify_incoming = true") : guard;
+
+        await using HostedAgent agent = await StartAsync($"{Server} addresses {{ grpc_tls = \"{_address} {address}\" }} {guard}");
+
+        Assert.Equal(isWarned ? 1 : 0, _log.All.Count(static line => line.StartsWith("[WARN]", StringComparison.Ordinal)
+            && line.Contains("neither acl.enabled nor tls.grpc.verify_incoming is set", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task The_HTTP_API_keeps_a_port_that_gRPC_is_given_too()
     {
