@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Praetor.Api.Config;
 
@@ -9,6 +10,9 @@ public sealed record ListenAddress(IPEndPoint? EndPoint, string? SocketPath)
 {
     /// <summary>The network as Go names it.</summary>
     public string Network => EndPoint is null ? "unix" : "tcp";
+
+    /// <summary>The end point to bind or to dial.</summary>
+    public EndPoint ToEndPoint() => SocketPath is null ? EndPoint! : new UnixDomainSocketEndPoint(SocketPath);
 
     /// <summary>host:port or path.</summary>
     public override string ToString() => EndPoint?.ToString() ?? SocketPath!;

@@ -85,7 +85,7 @@ public sealed class AgentHost : IAsyncDisposable
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
             http = HttpApi.Start(context, certificates, datacenter, agent, events);
             proxies?.Start(services.Agent, datacenter.AskAsync);
-            grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, proxies) { Routes = http.Routes });
+            grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies));
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 
             await context.Keep(watches).StartAsync().ConfigureAwait(false);

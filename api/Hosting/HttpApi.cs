@@ -61,7 +61,8 @@ internal sealed class HttpApi
         var server = new HttpServer(services, routes);
         try
         {
-            EndPoint[] plain = [.. config.Addresses.Http.Select(EndPointOf)], secured = [.. config.Addresses.Https.Select(EndPointOf)];
+            EndPoint[] plain = [.. config.Addresses.Http.Select(static each => each.ToEndPoint())];
+            EndPoint[] secured = [.. config.Addresses.Https.Select(static each => each.ToEndPoint())];
             server.Start(plain, secured, certificates.Https);
         }
         catch (Exception cause) when (cause is IOException or SocketException or UnauthorizedAccessException)
@@ -171,8 +172,4 @@ internal sealed class HttpApi
     };
 
     private static MetricsProxyOptions MetricsProxyOf(MetricsProxySettings proxy) => new(proxy.BaseUrl, proxy.AddHeaders, proxy.PathAllowlist);
-
-    /// <summary>Returns the end point of a configured address.</summary>
-    public static EndPoint EndPointOf(ListenAddress address) =>
-        address.SocketPath is { } path ? new UnixDomainSocketEndPoint(path) : address.EndPoint!;
 }

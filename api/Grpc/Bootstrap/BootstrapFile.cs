@@ -1,21 +1,20 @@
 using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Api.Grpc.Serving;
 
 namespace Praetor.Api.Grpc.Bootstrap;
 
 /// <summary>What a built-in proxy needs from a bootstrap file of ours or of Consul (dataplane 3).</summary>
 internal sealed class BootstrapFile
 {
-    public const string TokenKey = "x-consul-token";
-
     private BootstrapFile(JsonElement root)
     {
         JsonElement node = root.Field("node"), statics = At(root, "static_resources");
         ProxyId = node.Text("id") is { Length: > 0 } id ? id : throw new FormatException("node.id is missing");
         NodeName = node.Field("metadata").Text("node_name");
         JsonElement service = First(At(root, "dynamic_resources", "ads_config", "grpc_services"));
-        Token = Named(At(service, "initial_metadata"), TokenKey, "key").Text("value");
+        Token = Named(At(service, "initial_metadata"), GrpcCaller.TokenKey, "key").Text("value");
 
         JsonElement agent = Named(statics.Field("clusters"), At(service, "envoy_grpc", "cluster_name").AsText());
         JsonElement tls = At(agent, "transport_socket", "typed_config"), address = AddressOf(agent);

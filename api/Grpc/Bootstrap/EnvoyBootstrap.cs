@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Grpc.Xds;
 using static Praetor.Api.Grpc.Xds.Messages;
 
@@ -66,7 +67,7 @@ internal static class EnvoyBootstrap
         // The node lists hundreds of extensions, and only the first request needs it.
         ("set_node_on_first_message_only", true),
         ("grpc_services", Repeated(Message(
-            ("initial_metadata", Repeated(Message(("key", BootstrapFile.TokenKey), ("value", token)))),
+            ("initial_metadata", Repeated(Message(("key", GrpcCaller.TokenKey), ("value", token)))),
             ("envoy_grpc", Message(("cluster_name", StaticResources.AgentCluster)))))));
 
     private static string Indented(JsonObject bootstrap)

@@ -6,18 +6,15 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Grpc.Serving;
 
-/// <summary>Finds who makes a call. Without a token that is the anonymous token, never the agent's default token. Thread-safe.</summary>
+/// <summary>Resolves the token of a call. A call without one is anonymous, and never gets the agent's default token. Thread-safe.</summary>
 /// <param name="callers">Resolves tokens; null while access control is off.</param>
-internal sealed class GrpcCaller(ICallerResolver? callers)
+/// <param name="services">Lets calls wait while a server recovers its state. Optional.</param>
+internal sealed class GrpcCaller(ICallerResolver? callers, ApiServices? services = null)
 {
-    private const string TokenKey = "x-consul-token";
+    /// <summary>The key of the token in the metadata of a call.</summary>
+    public const string TokenKey = "x-consul-token";
+
     private const string TokenNeeded = "An ACL token must be provided (via the `x-consul-token` metadata field) to call this endpoint";
-
-    private readonly ApiServices? _services;
-
-    /// <summary>Resolves tokens as the HTTP API of this agent does.</summary>
-    public GrpcCaller(ApiServices services)
-        : this(services.Callers) => _services = services;
 
     /// <summary>Returns the token of a call; empty without one. Secret.</summary>
     public static string TokenOf(ServerCallContext call) => call.RequestHeaders.GetValue(TokenKey) ?? "";
@@ -31,8 +28,8 @@ internal sealed class GrpcCaller(ICallerResolver? callers)
     public async ValueTask<Caller> RightsAsync(string token, CancellationToken cancellation)
     {
         // A server that has not applied its log may lack a token, or have its old rights.
-        if (callers is not null && _services is { IsRecovering: true })
-            await _services.Runtime.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);
+        if (callers is not null && services is { IsRecovering: true })
+            await services.Runtime.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);
         return await callers.CallerAsync(token, cancellation).ConfigureAwait(false);
     }
 

@@ -5,10 +5,18 @@ using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
 
-/// <summary>Who is served at the TLS port. Complete it before the start; then thread-safe.</summary>
-/// <param name="listener">Returns the present TLS for clients of gRPC, or why there is none.</param>
-internal sealed class GrpcTls(Func<(TlsListener? Tls, string Refusal)> listener)
+/// <summary>Divides the TLS port between peers and gRPC. Set the members for peers before the start; otherwise thread-safe.</summary>
+internal sealed class GrpcTls
 {
+    private volatile TlsListener? _listener;
+    private volatile string _refusal = "";
+
+    /// <summary>The current TLS for clients of gRPC; null without a certificate.</summary>
+    public TlsListener? Listener { get => _listener; set => _listener = value; }
+
+    /// <summary>The reason that is logged while there is no <see cref="Listener"/>.</summary>
+    public string Refusal { get => _refusal; set => _refusal = value; }
+
     /// <summary>Takes the connections of peered clusters. Optional.</summary>
     public PeeringListener? Peers { get; set; }
 
@@ -22,7 +30,7 @@ internal sealed class GrpcTls(Func<(TlsListener? Tls, string Refusal)> listener)
     /// <summary>Does the handshake with a client of gRPC whose first message has been seen. Null if it is refused.</summary>
     public async Task<TlsSocket?> SecureAsync(PeekedSocket hello, GrpcLog log)
     {
-        (TlsListener? tls, string refusal) = listener();
+        (TlsListener? tls, string refusal) = (Listener, Refusal);
         if (hello.Seen.Span.StartsWith("PRI "u8))
             (tls, refusal) = (null, "it speaks no TLS, which needs ports.grpc");
         if (tls is not null)

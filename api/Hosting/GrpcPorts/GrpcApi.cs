@@ -11,28 +11,23 @@ using Praetor.Transport.Sockets;
 namespace Praetor.Api.Hosting.GrpcPorts;
 
 /// <summary>
-/// The gRPC ports with their listeners. Earlier releases started whatever was configured for them, so a port that cannot serve is a
-/// warning. Use it only during the start.
+/// The gRPC ports with their listeners. A port that cannot serve is only a warning, because earlier releases started with any
+/// settings for these ports. Call its methods only during the start.
 /// </summary>
 internal sealed class GrpcApi
 {
     private readonly AgentContext _context;
     private readonly GrpcCertificate _certificate;
-    private readonly GrpcTls _tls;
+    private readonly GrpcTls _tls = new();
     private readonly ILogger _log;
     private Func<Task<SslStreamCertificateContext>>? _meshCertificate;
     private GrpcServer? _server;
-    private volatile TlsListener? _listener;
-    private volatile string _refusal = "";
     private bool _hasPlainListener;
     private bool _hasTlsListener;
 
     /// <summary>Creates the part. It does not listen yet.</summary>
-    public GrpcApi(AgentContext context, GrpcCertificate certificate)
-    {
+    public GrpcApi(AgentContext context, GrpcCertificate certificate) =>
         (_context, _certificate, _log) = (context, certificate, context.LogOf("agent.grpc"));
-        _tls = new GrpcTls(() => (_listener, _refusal));
-    }
 
     private AgentConfig Config => _context.Config;
 
@@ -68,7 +63,7 @@ internal sealed class GrpcApi
     {
         ChooseCertificate();
         // Unusable files can be mended by a reload.
-        bool isTlsWanted = _listener is not null || _certificate.Tls is null || Config.Keys.IsSet("ports.grpc_tls");
+        bool isTlsWanted = _tls.Listener is not null || _certificate.Tls is null || Config.Keys.IsSet("ports.grpc_tls");
         foreach (ListenAddress address in _tls.Peers is null && isTlsWanted ? Config.Addresses.GrpcTls : [])
             ListenOrWarn(address, _tls);
         foreach (ListenAddress address in Config.Addresses.Grpc)
@@ -93,7 +88,7 @@ internal sealed class GrpcApi
         UnixSockets = new UnixSocketFile(config.Addresses.SocketUser, config.Addresses.SocketGroup, config.Addresses.SocketMode),
     };
 
-    /// <summary>Only ports that serve are told in agent/self. At another, an Envoy might send its token to some other program.</summary>
+    /// <summary>agent/self lists only ports that serve. Otherwise an Envoy might send its token to another program.</summary>
     private void Apply(AgentConfig config, AgentDependencies agent)
     {
         Server.Connections.MaxPerAddress = config.Limits.GrpcMaxConnsPerClient;
@@ -101,9 +96,9 @@ internal sealed class GrpcApi
         if (!_hasTlsListener)
             return;
         ChooseCertificate();
-        agent.GrpcTlsPort = _listener is null ? -1 : Config.Ports.GrpcTls;
-        if (_listener is null)
-            HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.grpc_tls: {_refusal}");
+        agent.GrpcTlsPort = _tls.Listener is null ? -1 : Config.Ports.GrpcTls;
+        if (_tls.Listener is null)
+            HostLog.ConfigWarning(_context.Log, $"this agent serves no gRPC at ports.grpc_tls: {_tls.Refusal}");
         else if (config is { Server: true, Mesh.ConnectEnabled: true, Acl.Enabled: false, Tls.Grpc.VerifyIncoming: false }
             && Config.Addresses.GrpcTls.Any(static address => address.EndPoint is { } at && !IPAddress.IsLoopback(at.Address)))
             HostLog.ConfigWarning(_context.Log, "neither acl.enabled nor tls.grpc.verify_incoming is set: "
@@ -112,9 +107,9 @@ internal sealed class GrpcApi
 
     private void ChooseCertificate()
     {
-        _refusal = _certificate.Tls is null ? $"tls.grpc is unusable: {_certificate.Fault}"
+        _tls.Refusal = _certificate.Tls is null ? $"tls.grpc is unusable: {_certificate.Fault}"
             : "it has no certificate: set tls.grpc.cert_file, or tls.grpc.use_auto_cert with auto_encrypt or auto_config";
-        _listener = _certificate.Tls is { } tls && (tls.HasCertificate || _meshCertificate is not null)
+        _tls.Listener = _certificate.Tls is { } tls && (tls.HasCertificate || _meshCertificate is not null)
             ? new(tls, Config.Limits.HttpsHandshakeTimeout, _context.Time, _log) { OtherCertificate = MeshCertificateAsync }
             : null;
     }
@@ -142,7 +137,7 @@ internal sealed class GrpcApi
     {
         try
         {
-            Server.Listen(HttpApi.EndPointOf(address), tls);
+            Server.Listen(address.ToEndPoint(), tls);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException)
         {

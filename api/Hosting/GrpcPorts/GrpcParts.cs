@@ -11,13 +11,11 @@ namespace Praetor.Api.Hosting.GrpcPorts;
 /// <param name="Datacenter">Answers requests for the state.</param>
 /// <param name="Agent">The local services, DNS and certificates.</param>
 /// <param name="Http">What the endpoints of HTTP use; on a server also its state.</param>
+/// <param name="Routes">All routes of the HTTP API.</param>
 /// <param name="Proxies">The built-in proxies; null if the agent runs none.</param>
 internal sealed record GrpcParts(
-    AgentContext Context, IDatacenter Datacenter, AgentDependencies Agent, ApiServices Http, AgentProxies? Proxies)
+    AgentContext Context, IDatacenter Datacenter, AgentDependencies Agent, ApiServices Http, RouteTable Routes, AgentProxies? Proxies)
 {
-    /// <summary>All routes of the HTTP API.</summary>
-    public required RouteTable Routes { get; init; }
-
-    /// <summary>Finds who makes a call.</summary>
-    public GrpcCaller Caller { get; } = new(Http);
+    /// <summary>Resolves the token of a call.</summary>
+    public GrpcCaller Caller { get; } = new(Http.Callers, Http);
 }

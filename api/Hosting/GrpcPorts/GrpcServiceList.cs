@@ -1,22 +1,32 @@
+using Praetor.Api.Grpc.Dataplane;
+using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Hosting.Proxies;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.GrpcPorts;
 
 /// <summary>The services on the gRPC ports (dataplane 1).</summary>
 internal static class GrpcServiceList
 {
-    /// <summary>Adds them, one in each line.</summary>
+    /// <summary>Adds xDS and DNS, and on a server also the services that need the state.</summary>
     public static void Add(GrpcServer server, GrpcParts parts)
     {
-        // Services of all agents.
         server.Add(EnvoyServing.Start(parts).Bind);
-        DataplaneServices.AddDns(server, parts);
-
+        if (parts.Agent.Dns is { } dns)
+            server.Add(() => DNSService.BindService(new DnsQueries(dns, parts.Caller)));
         if (!parts.Context.Config.Server)
             return;
 
-        // Services of servers.
-        DataplaneServices.AddOfServers(server, parts);
+        ServerRuntime runtime = parts.Http.Runtime;
+        var api = new ApiCalls(parts.Http, parts.Routes);
+        var streams = new WatchStreams(api, parts.Caller, runtime.Watches);
+        var ready = new ReadyServers(runtime, parts.Http.Autopilot, parts.Context.Time);
+        parts.Context.RunInBackground("ready servers", ready.RunAsync);
+        server.Add(() => ServerDiscoveryService.BindService(new ServerList(streams, ready)));
+        server.Add(() => DataplaneService.BindService(new BootstrapParams(api, parts.Caller)));
+        server.Add(() => ACLService.BindService(new Logins(api, runtime)));
+        server.Add(() => ConnectCAService.BindService(new Certificates(api, streams, runtime)));
     }
 }

@@ -8,7 +8,7 @@ using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Cli.Commands.Connect.Envoy;
 
-/// <summary>What <c>connect envoy</c> asks of its host, because Envoy would not. Failures throw a text for the user.</summary>
+/// <summary>Reads CA files, resolves names and dials the agent for <c>connect envoy</c>. Errors are texts for the user.</summary>
 internal static class HostLookups
 {
     private static readonly TimeSpan s_dialTime = TimeSpan.FromSeconds(3);
@@ -58,10 +58,10 @@ internal static class HostLookups
         return new IPEndPoint(ip ?? throw new FormatException($"Failed to resolve {what}: no such host {GoQuote.Quote(host)}"), port);
     }
 
-    /// <summary>Returns why nothing accepts a connection there; null if something does.</summary>
+    /// <summary>Tries to connect. Returns the error, or null.</summary>
     public static async Task<string?> DialAsync(ListenAddress address, TimeProvider time)
     {
-        EndPoint target = address.EndPoint ?? (EndPoint)new UnixDomainSocketEndPoint(address.SocketPath!);
+        EndPoint target = address.ToEndPoint();
         using var limit = new CancellationTokenSource(s_dialTime, time);
         try
         {
