@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Praetor.Api.Grpc.Bootstrap;
 
-/// <summary>A listener that shows one page of the admin interface to others, and answers 404 for the rest (dataplane 3).</summary>
+/// <summary>A listener that exposes one page of the admin interface, and answers 404 for the rest (dataplane 3).</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Address">Where it listens.</param>
 /// <param name="Path">What callers ask for.</param>

@@ -25,7 +25,7 @@ internal sealed class BootstrapSettings(JsonElement config)
         return texts;
     }
 
-    /// <summary>Null if the key is not set. The object is Envoy's to judge, whose schema may be newer than ours.</summary>
+    /// <summary>Null if the key is not set. The object is not checked, since Envoy's schema may be newer than ours.</summary>
     public JsonObject? Object(string key) => Objects(key) switch
     {
         [] => null,

@@ -60,7 +60,7 @@ internal static class EnvoyBootstrap
         return Message(("name", "envoy.access_loggers.file"), ("typed_config", file));
     }
 
-    /// <summary>Without a time limit, since an Envoy that gave up waiting would call itself ready with no listeners.</summary>
+    /// <summary>Without a time limit, since an Envoy that gave up waiting would report ready with no listeners.</summary>
     private static JsonObject FromAgent() => Message(("ads", Message()), ("initial_fetch_timeout", "0s"), ("resource_api_version", "V3"));
 
     private static JsonObject Ads(string token) => Message(("api_type", "DELTA_GRPC"), ("transport_api_version", "V3"),

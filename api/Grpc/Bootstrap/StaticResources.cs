@@ -5,7 +5,7 @@ using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Bootstrap;
 
-/// <summary>The clusters and listeners that Envoy has before it asks an agent (dataplane 3).</summary>
+/// <summary>The clusters and listeners that Envoy has before it connects to an agent (dataplane 3).</summary>
 internal static class StaticResources
 {
     public const string AgentCluster = "local_agent";

@@ -6,12 +6,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>
-/// Bounds the memory of messages that have arrived in part. Flow control does not: the library takes bytes until a message is whole, and
-/// only then is a token looked at. Thread-safe.
+/// Bounds the memory of messages that have arrived in part. Flow control does not: the library buffers a whole message before
+/// the token is checked. Thread-safe.
 /// </summary>
 internal sealed class ArrivingMessages(int maxBytes)
 {
-    /// <summary>So much of each message does not count, so that long ones cannot shut out all others.</summary>
+    /// <summary>These bytes of each message do not count, so that long messages cannot block short ones.</summary>
     private const int FreeBytes = 16 * 1024;
 
     private long _heldBytes;
@@ -32,7 +32,7 @@ internal sealed class ArrivingMessages(int maxBytes)
 
         public PipeReader Reader => this;
 
-        /// <summary>Stops counting. A handler may leave a read behind.</summary>
+        /// <summary>Stops counting. A read may still be pending after the handler has ended.</summary>
         public void End()
         {
             lock (_gate)

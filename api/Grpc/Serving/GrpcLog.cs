@@ -4,7 +4,7 @@ using Praetor.Core;
 
 namespace Praetor.Api.Grpc.Serving;
 
-/// <summary>Log lines of the gRPC ports. Anybody can cause them, so their rate is limited. Thread-safe.</summary>
+/// <summary>Log lines of the gRPC ports. Any client can cause them, so their rate is limited. Thread-safe.</summary>
 internal sealed partial class GrpcLog(ILogger logger, TimeProvider time)
 {
     private const int KindsOfRefusals = 32;
@@ -12,12 +12,12 @@ internal sealed partial class GrpcLog(ILogger logger, TimeProvider time)
     private readonly LogPace _refusals = new(KindsOfRefusals, pauseMs: 60_000);
     private readonly LogPace _faults = new(1);
 
-    /// <summary>The log itself.</summary>
+    /// <summary>The logger without a rate limit.</summary>
     public ILogger Logger => logger;
 
     private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
-    /// <summary>A refused client returns without end. Reasons are paced by their length, so that one seldom hides another.</summary>
+    /// <summary>A refused client retries forever. Reasons are paced by their length, so that one seldom hides another.</summary>
     public void Refused(IPEndPoint? client, string reason)
     {
         if (_refusals.MayWrite(reason.Length % KindsOfRefusals, NowMs, out long leftOut))

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>
-/// Takes calls to the library's handlers. Paths are fixed, so a dictionary replaces the routing of ASP.NET. The library logs nothing: what
+/// Routes calls to the library's handlers. Paths are fixed, so a dictionary replaces the routing of ASP.NET. The library logs nothing: what
 /// matters is logged by <see cref="GuardedMethods"/>. Thread-safe.
 /// </summary>
 internal sealed class GrpcMethods : IEndpointRouteBuilder
@@ -33,7 +33,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
             library.MaxReceiveMessageSize = options.MaxMessageBytes;
             library.IgnoreUnknownServices = true;
             library.SuppressCreatingService = true;
-            // A short compressed message could unfold beyond the bound on arriving ones.
+            // A short compressed message could expand beyond the bound on arriving ones.
             library.CompressionProviders.Clear();
         });
         ServiceProvider = parts.BuildServiceProvider();

@@ -25,7 +25,7 @@ internal sealed record GrpcOptions
     /// <summary>Time for TLS and the first bytes of HTTP/2.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>False for the sockets of the runtime also where there are event loops.</summary>
+    /// <summary>False to use the runtime's sockets even where event loops are available.</summary>
     public bool UseEventLoops { get; init; } = true;
 
     /// <summary>Owner and mode of Unix sockets.</summary>

@@ -40,7 +40,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     /// <summary>Limits the connections per client address.</summary>
     public AddressLimit Connections { get; } = new(0);
 
-    /// <summary>Answers the requests that are no calls of gRPC. Optional.</summary>
+    /// <summary>Answers the requests that are not gRPC calls. Optional.</summary>
     public ProxyRoutes? ProxyRoutes { get; set; }
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
@@ -79,7 +79,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     {
         try
         {
-            // The caller accepts other connections.
+            // Frees the accept loop.
             await Task.Yield();
             if (await AdmitAsync(socket, tls).ConfigureAwait(false) is not { } ofPeer)
                 return;
@@ -137,7 +137,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the first message of TLS. Null if the client leaves before, or if it is too long to be looked at.</summary>
+    /// <summary>Waits for the first message of TLS. Null if the client disconnects first, or if the message is too long.</summary>
     private static async Task<PeekedSocket?> ReadHelloAsync(AcceptedSocket socket)
     {
         var hello = new PeekedSocket(socket, ClientHello.MaxBytes - 1);
@@ -159,7 +159,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         await new Http2Connection(peeked, AnswerAsync, _kestrel).RunAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the preface of HTTP/2. A client that sends something else is told so.</summary>
+    /// <summary>Waits for the preface of HTTP/2. Any other input gets an error in HTTP/1.1.</summary>
     private async Task<bool> BeginsHttp2Async(PeekedSocket socket)
     {
         while (Preface.StartsWith(socket.Seen.Span))

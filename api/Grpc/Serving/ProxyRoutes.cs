@@ -11,20 +11,20 @@ using Praetor.Runtime.Mesh.Local;
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>
-/// The part of the HTTP API that a built-in proxy asks, for one that has only Envoy's address. The HTTP ports may be closed to its caller,
-/// so it gets only what the plan of a registered proxy calls for. Thread-safe.
+/// The HTTP routes for a built-in proxy that knows only a gRPC address. The HTTP ports may be closed to the caller, so these routes answer
+/// only what the plan of a registered proxy needs. Thread-safe.
 /// </summary>
 internal sealed class ProxyRoutes
 {
     /// <summary>The id of the proxy follows.</summary>
     public const string PlanPath = "/v1/internal/mesh/plan/";
 
-    private static readonly Opening[] s_openings =
+    private static readonly AllowedRoute[] s_allowed =
     [
-        new("GET", PlanPath, ["node", "since", "index", "wait"], IsByPlan: false),
-        new("GET", NodeFacts.Path, [], IsByPlan: false),
-        new("PUT", LiveReports.Path, ["node"], IsByPlan: false),
-        new("GET", TrustedRoots.Path, ["index", "wait"], IsByPlan: false),
+        new("GET", PlanPath, ["node", "since", "index", "wait"], MustBeInPlan: false),
+        new("GET", NodeFacts.Path, [], MustBeInPlan: false),
+        new("PUT", LiveReports.Path, ["node"], MustBeInPlan: false),
+        new("GET", TrustedRoots.Path, ["index", "wait"], MustBeInPlan: false),
         new("PUT", LeafRequests.Target, []),
         new("GET", "/v1/config/", ["index", "wait"]),
         new("GET", "/v1/query/", ["connect", "dc"]),
@@ -38,7 +38,7 @@ internal sealed class ProxyRoutes
     private readonly RecentNeeds _needs;
     private readonly bool _isServer;
 
-    /// <summary>Takes these routes from all.</summary>
+    /// <summary>Copies the allowed routes.</summary>
     /// <param name="services">Those of the agent's HTTP ports, whose rules hold here, too.</param>
     /// <param name="all">The routes of these ports.</param>
     /// <param name="ask">Reads plans.</param>
@@ -47,12 +47,12 @@ internal sealed class ProxyRoutes
     public ProxyRoutes(ApiServices services, RouteTable all, DatacenterCall ask, IReadOnlyList<string> domains, bool isServer)
     {
         (_needs, _isServer) = (new RecentNeeds(ask, domains, services.Time), isServer);
-        foreach (Opening opening in s_openings)
+        foreach (AllowedRoute allowed in s_allowed)
         {
-            Route route = all.Find(opening.Path).Routes!.Find(opening.Method)!;
-            // The route's own rules would pass a request on to another datacenter before it was judged here.
+            Route route = all.Find(allowed.Path).Routes!.Find(allowed.Method)!;
+            // The route's own rules would pass a request on to another datacenter before the checks here.
             RouteRules rules = route.Rules.Forwarded() with { IsCheckedByServer = !route.Rules.IsPublic || route.Rules.IsCheckedByServer };
-            _routes.Map(opening.Method, opening.Path, request => AnswerAsync(request, opening, route), rules);
+            _routes.Map(allowed.Method, allowed.Path, request => AnswerAsync(request, allowed, route), rules);
         }
 
         _application = new ApiApplication(services, _routes);
@@ -71,32 +71,32 @@ internal sealed class ProxyRoutes
         return exchange.AnswerAsync(_application);
     }
 
-    private async ValueTask AnswerAsync(ApiRequest request, Opening opening, Route route)
+    private async ValueTask AnswerAsync(ApiRequest request, AllowedRoute allowed, Route route)
     {
         request.Caller = Caller.None;
-        if (await RefusalAsync(request, opening).ConfigureAwait(false) is { } refusal)
+        if (await RefusalAsync(request, allowed).ConfigureAwait(false) is { } refusal)
             await request.RespondErrorAsync(refusal.Status, refusal.Text).ConfigureAwait(false);
         else
             await route.RunAsync(request).ConfigureAwait(false);
     }
 
-    private async Task<Refusal?> RefusalAsync(ApiRequest request, Opening opening)
+    private async Task<Refusal?> RefusalAsync(ApiRequest request, AllowedRoute allowed)
     {
         QueryParameters query = request.Query;
-        if (opening.Parameters.Count(query.Has) != query.Count
-            || (opening.Parameters.Contains("connect") && query.Get("connect") != "true"))
+        if (allowed.Parameters.Count(query.Has) != query.Count
+            || (allowed.Parameters.Contains("connect") && query.Get("connect") != "true"))
             return new Refusal(403, "a proxy does not ask with these parameters; use the port of the HTTP API");
-        string node = opening.IsByPlan ? Uri.UnescapeDataString(request.Header(ProxyNeeds.NodeHeader)) : query.Get("node");
+        string node = allowed.MustBeInPlan ? Uri.UnescapeDataString(request.Header(ProxyNeeds.NodeHeader)) : query.Get("node");
         if (!_isServer && node.Length > 0 && !node.Equals(request.Options.NodeName, StringComparison.OrdinalIgnoreCase))
             return new Refusal(403, "a client agent serves only the proxies of its own node");
-        if (!opening.IsByPlan)
+        if (!allowed.MustBeInPlan)
             return null;
         string id = Uri.UnescapeDataString(request.Header(ProxyNeeds.ProxyHeader));
         if (id.Length == 0)
             return new Refusal(403, $"a gRPC port answers this only to a proxy that names itself in {ProxyNeeds.ProxyHeader}");
         try
         {
-            SigningRequest? csr = opening.Path == LeafRequests.Target
+            SigningRequest? csr = allowed.Path == LeafRequests.Target
                 ? SigningRequest.Parse(await AuthorityEndpoints.ReadCsrAsync(request).ConfigureAwait(false))
                 : null;
             (string path, string datacenter, string filter) = (request.Path, query.Get("dc"), query.Get("filter"));
@@ -111,6 +111,6 @@ internal sealed class ProxyRoutes
         }
     }
 
-    /// <summary>A route with the parameters that it may have, each once. Unless the plan decides, its handler checks enough.</summary>
-    private sealed record Opening(string Method, string Path, string[] Parameters, bool IsByPlan = true);
+    /// <summary>A route and its allowed parameters, each once. Without the check against the plan, only its own rights apply.</summary>
+    private sealed record AllowedRoute(string Method, string Path, string[] Parameters, bool MustBeInPlan = true);
 }

@@ -6,13 +6,13 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.Grpc.Serving;
 
 /// <summary>
-/// Tells whether a proxy needs something, by its plan as a token gets it. A proxy asks for all its inputs at once, so a plan that says yes
-/// is used again for a moment. Thread-safe.
+/// Checks a request against the proxy's plan, which is read with the request's token. A proxy asks for all its inputs at once, so plans
+/// are cached briefly. A request that the cached plan does not allow causes a new read. Thread-safe.
 /// </summary>
 internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> domains, TimeProvider time)
 {
-    /// <summary>For so long a proxy can get what its plan has ceased to name.</summary>
-    public static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
+    /// <summary>How long a proxy can still get what was removed from its plan.</summary>
+    private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(10);
 
     private const int MaxPlans = 1024;
 
@@ -26,7 +26,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
         Task<Outcome> reading;
         lock (_gate)
         {
-            if (!_plans.TryGetValue(key, out Plan? plan) || (plan.Outcome.IsCompleted && !SaysYes(plan, isNeeded)))
+            if (!_plans.TryGetValue(key, out Plan? plan) || (plan.Outcome.IsCompleted && !Allows(plan, isNeeded)))
             {
                 if (_plans.Count >= MaxPlans)
                     _plans.Clear();
@@ -39,15 +39,15 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
         (ProxyNeeds? needs, DatacenterAnswer? failure) = await reading.ConfigureAwait(false);
         if (needs is not null)
             return isNeeded(needs) ? null : new DatacenterAnswer(403, 0, "the plan of this proxy does not call for that"u8.ToArray());
-        // Anybody can cause a failure, with a key of any length.
+        // Failures are not cached: any client can cause them, with a key of any length.
         lock (_gate)
             _plans.Remove(key);
         // At 403 or 404 a proxy drops what it has, which a plan that is missing for a moment must not cause.
         return new DatacenterAnswer(failure!.Status == 403 ? 403 : 503, 0, failure.Body);
     }
 
-    private bool SaysYes(Plan plan, Func<ProxyNeeds, bool> isNeeded) =>
-        time.GetElapsedTime(plan.AskedAt) < Lifetime && plan.Outcome.Result.Needs is { } needs && isNeeded(needs);
+    private bool Allows(Plan plan, Func<ProxyNeeds, bool> isNeeded) =>
+        time.GetElapsedTime(plan.AskedAt) < s_lifetime && plan.Outcome.Result.Needs is { } needs && isNeeded(needs);
 
     private async Task<Outcome> ReadAsync(Key key)
     {

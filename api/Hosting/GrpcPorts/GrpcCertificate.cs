@@ -27,7 +27,7 @@ internal sealed class GrpcCertificate
     /// <summary>Null as long as the files were never usable.</summary>
     public TlsContext? Tls => _tls;
 
-    /// <summary>Why they are not.</summary>
+    /// <summary>Why the files are unusable.</summary>
     public string Fault => _fault;
 
     /// <summary>Loads the files again.</summary>

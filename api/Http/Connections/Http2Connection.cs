@@ -32,8 +32,8 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
     private volatile Action? _requestClose;
     private int _running;
 
-    /// <summary>With a clock, requests are carried out although the client has closed its side. Without one they end at once.</summary>
-    public TimeProvider? OutlivesInput { get; init; }
+    /// <summary>If set, running requests may finish after the client has closed its side. Otherwise they end at once.</summary>
+    public TimeProvider? HalfCloseClock { get; init; }
 
     public PipeReader Input => _input.Reader;
 
@@ -94,7 +94,7 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
             isRead = !(await _input.Writer.FlushAsync().ConfigureAwait(false)).IsCompleted;
         }
 
-        if (isRead && OutlivesInput is { } time)
+        if (isRead && HalfCloseClock is { } time)
         {
             do
                 await Task.Delay(s_interval, time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -99,7 +99,7 @@ public sealed class HttpServer : IAsyncDisposable
             IClientConnection connection = socket is TlsSocket { IsHttp2: true }
                 ? new Http2Connection(socket, (stream, client) => new Http2Exchange(stream, client).AnswerAsync(_application), _kestrel)
                 {
-                    OutlivesInput = _services.Time,
+                    HalfCloseClock = _services.Time,
                 }
                 : new Http1Connection(socket, _application, _exchanges);
             if (_open.TrySet(plain, connection))

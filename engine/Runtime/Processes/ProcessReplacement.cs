@@ -9,14 +9,14 @@ public static class ProcessReplacement
     /// <summary>Puts bytes into a pipe that the command inherits. They can be read once, and are never in a file.</summary>
     /// <returns>The path at which the command opens the pipe.</returns>
     /// <exception cref="ChildStartException">No pipe holds that much.</exception>
-    public static unsafe string Bequeath(ReadOnlySpan<byte> content)
+    public static unsafe string WriteToInheritedPipe(ReadOnlySpan<byte> content)
     {
         int* ends = stackalloc int[2];
         if (Native.Pipe2(ends, 0) != 0)
             throw Failure("pipe");
         using var reading = new SafeFileHandle(ends[0], ownsHandle: true);
         using var writing = new FileStream(new SafeFileHandle(ends[1], ownsHandle: true), FileAccess.Write, bufferSize: 0);
-        // Nobody reads yet, so the write would never end if the pipe were too small.
+        // There is no reader yet, so the write would block forever if the pipe were too small.
         if (Native.Control(ends[1], Native.SetPipeSize, content.Length) < 0)
             throw Failure(FormattableString.Invariant($"pipe for {content.Length} bytes"));
         writing.Write(content);
@@ -24,10 +24,10 @@ public static class ProcessReplacement
         return FormattableString.Invariant($"/dev/fd/{ends[0]}");
     }
 
-    /// <summary>Does not return.</summary>
+    /// <summary>Replaces this process with the command. Does not return.</summary>
     /// <param name="args">Program and arguments.</param>
     /// <exception cref="ChildStartException">The command cannot be started.</exception>
-    public static unsafe void Become(IReadOnlyList<string> args)
+    public static unsafe void Exec(IReadOnlyList<string> args)
     {
         string path = ChildPath.Find(args[0]);
         using var argv = new ChildSpawn.NativeStrings(args);

@@ -24,12 +24,12 @@ internal sealed class EnvoyCommand : ClientCommand
     private readonly StringFlag _oldVersion = new("envoy-version", "Has no effect: all supported versions get the same bootstrap.");
     private readonly BoolFlag _noCentral = new("no-central-config", "Ignores the keys of Proxy.Config that change the bootstrap.");
     private readonly BoolFlag _omitTags = new("omit-deprecated-tags", "Leaves out the tags that consul.destination.* has replaced.");
-    private readonly BoolFlag _logs = new("enable-config-gen-logging", "Tells each step on standard error.");
+    private readonly BoolFlag _logs = new("enable-config-gen-logging", "Logs each step on standard error.");
     private readonly StringFlag _readyAddress = new("envoy-ready-bind-address", "IP address at which Envoy answers /ready.");
     private readonly IntFlag _readyPort = new("envoy-ready-bind-port", "Port at which Envoy answers /ready.");
 
     private readonly StringFlag _adminBind = new("admin-bind",
-        "Address and port of Envoy's admin interface. Whoever reaches it controls the proxy.", unset: "localhost:19000");
+        "Address and port of Envoy's admin interface. It gives full control of the proxy, without a token.", unset: "localhost:19000");
 
     private readonly StringFlag _adminLog = new("admin-access-log-path",
         "Deprecated: file for the access log of the admin interface. Use AccessLogs of proxy-defaults.", unset: BootstrapRequest.NoLog);
@@ -75,7 +75,7 @@ internal sealed class EnvoyCommand : ClientCommand
         {
             CheckFlags(call);
             ProxyChoice choice = await ChooseAsync(call, client, cancellation).ConfigureAwait(false);
-            Tell(call, $"the proxy is {choice.Id}");
+            LogStep(call, $"the proxy is {choice.Id}");
             if (runs && !_anyVersion.Get(call.Flags))
                 await EnvoyProcess.CheckAsync(binary, call.Io.Time, cancellation).ConfigureAwait(false);
             BootstrapRequest request = await RequestAsync(call, client, choice, cancellation).ConfigureAwait(false);
@@ -86,11 +86,11 @@ internal sealed class EnvoyCommand : ClientCommand
                 return ExitCode.Success;
             }
 
-            // A printed bootstrap is not tried: it may be meant for another network.
+            // With -bootstrap the agent is not dialed, because the file may be meant for another network.
             if (await HostLookups.DialAsync(request.Agent, call.Io.Time).ConfigureAwait(false) is { } cause)
                 Warn(call, $"the agent's gRPC port {request.Agent} cannot be reached, and Envoy will wait for it: {cause}");
-            Tell(call, $"running {binary}");
-            EnvoyProcess.Become(binary, bootstrap, call.Arguments);
+            LogStep(call, $"running {binary}");
+            EnvoyProcess.Exec(binary, bootstrap, call.Arguments);
             return ExitCode.Failure;
         }
         catch (FormatException wrong)
@@ -101,7 +101,7 @@ internal sealed class EnvoyCommand : ClientCommand
 
     private static void Warn(CliCall call, string line) => call.Io.Error.WriteLine($"Warning: {line}");
 
-    private void Tell(CliCall call, string step)
+    private void LogStep(CliCall call, string step)
     {
         if (_logs.Get(call.Flags))
             call.Io.Error.WriteLine($"[DEBUG] {step}");
@@ -121,22 +121,22 @@ internal sealed class EnvoyCommand : ClientCommand
         if (error is not null)
             throw new FormatException(error);
 
-        Idle(true, "", _oldVersion);
-        Idle(prints, " with -bootstrap", _binary, _anyVersion);
-        Idle(!isGateway, " without -gateway", _service);
-        Idle(!registers && GivenId(call).Length > 0 && isGateway, " with -proxy-id and without -register", _service);
-        Idle(isGateway || GivenId(call).Length > 0, " beside a proxy's id or -gateway", _sidecarFor);
-        Idle(!registers, " without -register", _gateway.OnlyForRegistration);
-        Idle(_readyPort.Get(call.Flags) == 0, " without -envoy-ready-bind-port", _readyAddress);
-        Idle(_readyAddress.Get(call.Flags).Length == 0, " without -envoy-ready-bind-address", _readyPort);
+        NoEffect(true, "", _oldVersion);
+        NoEffect(prints, " with -bootstrap", _binary, _anyVersion);
+        NoEffect(!isGateway, " without -gateway", _service);
+        NoEffect(!registers && GivenId(call).Length > 0 && isGateway, " with -proxy-id and without -register", _service);
+        NoEffect(isGateway || GivenId(call).Length > 0, " beside a proxy's id or -gateway", _sidecarFor);
+        NoEffect(!registers, " without -register", _gateway.OnlyForRegistration);
+        NoEffect(_readyPort.Get(call.Flags) == 0, " without -envoy-ready-bind-port", _readyAddress);
+        NoEffect(_readyAddress.Get(call.Flags).Length == 0, " without -envoy-ready-bind-address", _readyPort);
         if (prints && call.Arguments.Count > 0)
             Warn(call, "arguments for Envoy have no effect with -bootstrap");
         if (_adminLog.Get(call.Flags) is not ("" or BootstrapRequest.NoLog))
             Warn(call, "-admin-access-log-path is deprecated; use AccessLogs of proxy-defaults");
 
-        void Idle(bool isIdle, string when, params CliFlag[] flags)
+        void NoEffect(bool applies, string when, params CliFlag[] flags)
         {
-            foreach (CliFlag flag in flags.Where(flag => isIdle && flag.IsSet(call.Flags)))
+            foreach (CliFlag flag in flags.Where(flag => applies && flag.IsSet(call.Flags)))
                 Warn(call, $"-{flag.Name} has no effect{when}");
         }
     }
@@ -151,7 +151,7 @@ internal sealed class EnvoyCommand : ClientCommand
             : throw new FormatException("No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required"));
     }
 
-    /// <summary>Registers only when the flags have been found right, so that a wrong one leaves nothing behind.</summary>
+    /// <summary>Checks all flags before it registers, so that a wrong one leaves no registration behind.</summary>
     private async Task<BootstrapRequest> RequestAsync(CliCall call, ConsulClient client, ProxyChoice choice, CancellationToken cancellation)
     {
         if (Client.Resolve(call, withToken: true, out ClientSettings http) is { } error)
@@ -166,7 +166,7 @@ internal sealed class EnvoyCommand : ClientCommand
             : throw new FormatException("The agent's gRPC port has TLS, and Envoy needs its authority: give -grpc-ca-file or -ca-file");
         ListenAddress agent = grpc.SocketPath is { } path ? new ListenAddress(null, path)
             : new(await HostLookups.ResolveAsync("agent address", grpc.Host, grpc.Port, cancellation).ConfigureAwait(false), null);
-        Tell(call, $"the agent's gRPC port is {agent}, {(grpc.UsesTls ? "with" : "without")} TLS");
+        LogStep(call, $"the agent's gRPC port is {agent}, {(grpc.UsesTls ? "with" : "without")} TLS");
 
         if (choice.Registration is { } registration)
         {
@@ -179,7 +179,7 @@ internal sealed class EnvoyCommand : ClientCommand
             Warn(call, "Envoy gets no token, and access control is on: it needs one with service:write for its service");
         string node = _nodeName.Get(call.Flags);
         RegisteredProxy proxy = await RegisteredProxy.ReadAsync(client, choice.Id, node, cancellation).ConfigureAwait(false);
-        Tell(call, $"it is a {proxy.Kind} for {proxy.Service} in {proxy.Datacenter}");
+        LogStep(call, $"it is a {proxy.Kind} for {proxy.Service} in {proxy.Datacenter}");
         if (_gateway.Kind(call) is { Length: > 0 } kind && kind != proxy.Kind)
             Warn(call, $"-gateway does not change what {GoQuote.Quote(choice.Id)} is registered as: {proxy.Kind}");
         if (choice.Registration is null && _gateway.Address.IsSet(call.Flags) && !IsReadyAtAddress(call, ReadyKind(call, proxy)))

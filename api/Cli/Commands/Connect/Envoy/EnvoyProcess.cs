@@ -40,7 +40,7 @@ internal static class EnvoyProcess
             throw new FormatException($"{refusal}; {Skip}");
     }
 
-    /// <summary>Judges what <c>--version</c> has printed, such as <c>envoy  version: HASH/1.36.2/Clean/RELEASE/BoringSSL</c>.</summary>
+    /// <summary>Checks what <c>--version</c> has printed, such as <c>envoy  version: HASH/1.36.2/Clean/RELEASE/BoringSSL</c>.</summary>
     public static string? Refusal(string printed)
     {
         // The built-in proxy can be called in Envoy's place.
@@ -63,13 +63,14 @@ internal static class EnvoyProcess
             ? [binary, "--config-path", configPath, .. own]
             : [binary, "--config-path", configPath, "--disable-hot-restart", .. own];
 
-    /// <summary>Does not return. The bootstrap holds the token, so it travels in a pipe.</summary>
+    /// <summary>Does not return. The bootstrap holds the token, so it is passed in a pipe.</summary>
     /// <exception cref="FormatException">The message is for the user.</exception>
-    public static void Become(string binary, string bootstrap, IReadOnlyList<string> arguments)
+    public static void Exec(string binary, string bootstrap, IReadOnlyList<string> arguments)
     {
         try
         {
-            ProcessReplacement.Become(Arguments(binary, ProcessReplacement.Bequeath(Encoding.UTF8.GetBytes(bootstrap)), arguments));
+            string configPath = ProcessReplacement.WriteToInheritedPipe(Encoding.UTF8.GetBytes(bootstrap));
+            ProcessReplacement.Exec(Arguments(binary, configPath, arguments));
         }
         catch (ChildStartException error)
         {

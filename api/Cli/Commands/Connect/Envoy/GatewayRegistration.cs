@@ -9,7 +9,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Cli.Commands.Connect.Envoy;
 
-/// <summary>What <c>connect envoy -register</c> registers (mesh 7.2). Its check dials Envoy, since the command does not stay.</summary>
+/// <summary>What <c>connect envoy -register</c> registers (mesh 7.2). Its check dials Envoy, since this process ends.</summary>
 internal static class GatewayRegistration
 {
     private const string TaggedBinds = """{"envoy_gateway_no_default_bind":true,"envoy_gateway_bind_tagged_addresses":true}""";

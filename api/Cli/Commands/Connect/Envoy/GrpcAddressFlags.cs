@@ -8,7 +8,7 @@ using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Connect.Envoy;
 
-/// <summary>The agent's gRPC port, as another program is to dial it.</summary>
+/// <summary>The agent's gRPC port, as Envoy or a gRPC program dials it.</summary>
 /// <param name="SocketPath">Null for TCP.</param>
 /// <param name="Host">A name or an IP address.</param>
 /// <param name="Port">0 for a socket.</param>
