@@ -34,8 +34,8 @@ STRETCHES = 6
 REST_SECONDS = 25
 # What grows with each write up to a bound, reaches that bound during the warm-up.
 SMALL_STORES = {"history": {"max_bytes": "256KB"}, "raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
-# The log of the record heap takes 8 MB before it reuses its pages. These rounds of writes fill it.
-FILLING_ROUNDS = 80
+# The record heap's log and Raft's tail take about 14 and 8 MB before they reuse memory. So many writes fill both.
+FILLING_WRITES = 100_000
 # What is sampled, and by how much it may rise.
 GAUGES: dict[str, tuple[Callable[[Server], float], float]] = {
     "own memory, MB": (lambda agent: agent.status("RssAnon") / 1024, 2),
@@ -208,11 +208,15 @@ def start_agents(lab: Lab, binary: Path) -> list[Server]:
     client.token = servers[0].token
     client.until_writable()
     data.put_keys(client, [*data.KEYS_READ, "woken", "quiet"])
-    for _ in range(FILLING_ROUNDS):
-        data.put_keys(client, data.KEYS_READ, new_value())
     data.put_list(client, megabytes=1)
     data.put_instances(client)
     return [*servers, client]
+
+
+def fill(agent: Server, token: str) -> None:
+    """Writes single keys, as the load does. Transactions would leave the stores with other sizes, which the load would slowly change."""
+    with contextlib.closing(Clients(token)) as clients, ThreadPoolExecutor(32) as threads:
+        list(threads.map(clients.write, [agent] * FILLING_WRITES))
 
 
 def repeat(kind: Callable[[Server], None], rate: float, agents: list[Server], stop: threading.Event) -> Counter[str]:
@@ -274,6 +278,7 @@ def soak(lab: Lab, binary: Path, minutes: float, rate: float) -> bool:
     for agent in agents:
         # A default read waits until the agent's server has the new token.
         agent.ask("GET", "/v1/kv/quiet")
+    fill(agents[0], token)
     # The arenas of malloc grow fastest in the first tens of thousands of visits.
     total = load(agents, token, minutes * 60 / 10, rate * 10)
     rests = []
