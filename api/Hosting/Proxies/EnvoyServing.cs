@@ -2,6 +2,7 @@ using Grpc.Core;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.Grpc.Proxyless;
 using Praetor.Api.Hosting.GrpcPorts;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Gossip;
@@ -68,9 +69,11 @@ internal sealed class EnvoyServing : IAsyncDisposable
             Time = context.Time,
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
         };
+        var services = new FollowedServices(envoys.Ask, context.Time, context.LogOf("agent.grpc.xds"));
         return AggregatedDiscoveryService.BindService(new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
         {
             DeltaFeeds = client => new EnvoyFeed(client, envoys),
+            WorldFeeds = client => new ProxylessFeed(client, services),
         });
     }
 

@@ -1,0 +1,94 @@
+using Praetor.Api.Client;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Plans.Direct;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Proxyless;
+
+/// <summary>Follows the chain and the instances of one service through the HTTP API, as one token sees them.</summary>
+internal sealed class FollowedService(string service, Followers follow, SharedResources shared, TimeProvider time, ProxylessLog log)
+{
+    private volatile ServiceResources? _resources;
+    private EncodedService? _encoded;
+    private HashSet<string> _problems = [];
+
+    /// <summary>Null until all is known. Thread-safe.</summary>
+    public ServiceResources? Resources => _resources;
+
+    /// <summary>Runs until it is cancelled.</summary>
+    /// <param name="changed">Called after new resources, and after a failure, which may mean that the token is gone.</param>
+    /// <param name="stopping">Ends it.</param>
+    public async Task RunAsync(Action changed, CancellationToken stopping)
+    {
+        var inputs = new FollowedInputs(time);
+        await using (inputs.ConfigureAwait(false))
+        {
+            while (true)
+            {
+                inputs.BeginRound();
+                HashSet<string> problems = [];
+                ServiceResources? next = Compose(inputs, problems);
+                await inputs.EndRoundAsync().ConfigureAwait(false);
+                problems.UnionWith(inputs.Failures);
+                Note(problems);
+                bool isNew = next is not null && (next.Layout != _resources?.Layout || !next.Endpoints.SequenceEqual(_resources.Endpoints));
+                if (isNew)
+                    _resources = next;
+                if (isNew || inputs.Failures.Any())
+                    changed();
+                await inputs.ChangeAsync(stopping).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>True if asking again will not help. An unknown token ends the streams instead, and their clients keep all.</summary>
+    private static bool IsRefused(Followed input) => input.Failure is { Status: >= 300 and < 500 and not 429 } failure
+        && !failure.Text.Contains("ACL not found", StringComparison.Ordinal);
+
+    /// <summary>Returns null while clients are better off with what they have.</summary>
+    private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)
+    {
+        string path = $"/v1/discovery-chain/{Uri.EscapeDataString(service)}";
+        Followed input = inputs.Get("its discovery chain", path, follow.Blocking(path, static answer => ChainReader.Read(answer.Span)));
+        DiscoveryChain? chain = IsRefused(input) ? null : (DiscoveryChain?)input.Value;
+        if (chain is null && !IsRefused(input))
+            return null;
+        if (_encoded is null || !Equals(_encoded.Chain, chain))
+            _encoded = new EncodedService(service, chain, shared);
+        problems.UnionWith(_encoded.Problems);
+        Dictionary<string, TargetInstances?> found = [];
+        bool lacksLocal = false;
+        foreach (ChainTarget target in _encoded.Targets)
+        {
+            bool isFar = target.Name.Datacenter != chain!.Datacenter;
+            TargetInstances? instances = found[target.Id] = InstancesOf(inputs, target, isFar);
+            lacksLocal |= instances is null && !isFar;
+            if (instances?.Problem is { } problem)
+                problems.Add($"target {GoQuote.Quote(target.Id)}: {problem}");
+        }
+
+        // A datacenter that does not answer counts as empty after a moment. It must not hold back the instances here.
+        return lacksLocal || inputs.IsWaiting ? null : _encoded.With(target => found[target.Id] ?? TargetInstances.None);
+    }
+
+    private TargetInstances? InstancesOf(FollowedInputs inputs, ChainTarget target, bool isFar)
+    {
+        bool onlyPassing = target.Subset?.OnlyPassing == true;
+        string path = new ApiQuery($"/v1/health/service/{Uri.EscapeDataString(target.Name.Service)}")
+            .WithOptional("dc", isFar ? target.Name.Datacenter : null).WithOptional("filter", target.Subset?.Filter).ToString();
+        Followed input = inputs.Get(
+            $"instances of {GoQuote.Quote(target.Id)}",
+            $"{path} {onlyPassing}",
+            follow.Blocking(path, answer => new TargetInstances(FoundInstances.OfHealth(answer, onlyPassing, isFar).Endpoints)));
+        return IsRefused(input) ? TargetInstances.None : (TargetInstances?)input.Value;
+    }
+
+    private void Note(HashSet<string> problems)
+    {
+        foreach (string problem in problems.Where(problem => !_problems.Contains(problem)))
+            log.Problem(service, problem);
+        _problems = problems;
+    }
+}

@@ -1,0 +1,144 @@
+using System.Globalization;
+using Grpc.Core;
+using Praetor.Api.Grpc.Ads;
+using Praetor.Core.Mesh.Xds;
+
+namespace Praetor.Api.Grpc.Proxyless;
+
+/// <summary>What one gRPC client gets: the resources of each service that it names as a listener (dataplane 2.6).</summary>
+internal sealed class ProxylessFeed(AdsClient client, FollowedServices services) : IAdsFeed
+{
+    public const int MaxServices = 256;
+    public const int MaxNameLength = 256;
+
+    private const int LastCoreWithBrokenRing = 29;
+
+    private readonly Dictionary<string, Called> _called = new(StringComparer.Ordinal);
+    private readonly Action _wake = client.Wake;
+    private HashSet<string>? _wanted;
+    private bool _isConfigured;
+    private bool _hasNewLayout;
+
+    public bool Receive(XdsRequest request)
+    {
+        if (client.Node.UserAgent == "envoy")
+            throw Refusal(StatusCode.InvalidArgument, "this method serves gRPC clients; Envoy must use DELTA_GRPC");
+        if (request is not WorldRequest { Names: var names } || XdsTypes.Of(request.TypeUrl) != XdsType.Listener)
+            return false;
+        if (names.Count > MaxServices)
+            throw Refusal(StatusCode.ResourceExhausted, $"a client can call {MaxServices} services at most");
+        if (names.Any(static name => name is "" or "*" or { Length: > MaxNameLength }))
+            throw Refusal(StatusCode.InvalidArgument, $"a listener must name one service, with 1 to {MaxNameLength} characters");
+        if (_wanted?.SetEquals(names) == true)
+            return false;
+        _wanted = new HashSet<string>(names, StringComparer.Ordinal);
+        return true;
+    }
+
+    public async ValueTask UpdateAsync(CancellationToken ending)
+    {
+        if (_wanted is null)
+            return;
+        foreach ((string name, Called called) in _called)
+        {
+            if (_wanted.Contains(name))
+                continue;
+            await LeaveAsync(name, called).ConfigureAwait(false);
+            _hasNewLayout |= _called.Remove(name);
+        }
+
+        List<XdsResource> endpoints = [];
+        foreach (string name in _wanted)
+        {
+            Called called = _called.GetValueOrDefault(name) ?? (_called[name] = new Called());
+            if (await LatestAsync(name, called).ConfigureAwait(false) is not { } latest || ReferenceEquals(latest, called.Resources))
+                continue;
+            _hasNewLayout |= latest.Layout != called.Resources?.Layout;
+            endpoints.AddRange(latest.Endpoints);
+            called.Resources = latest;
+        }
+
+        Deliver(endpoints);
+    }
+
+    /// <summary>Rights are those of each service, and <see cref="UpdateAsync"/> applies them.</summary>
+    public void Authorize()
+    {
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach ((string name, Called called) in _called)
+            await LeaveAsync(name, called).ConfigureAwait(false);
+    }
+
+    private static RpcException Refusal(StatusCode code, string text) => new(new Status(code, text));
+
+    private void Deliver(List<XdsResource> endpoints)
+    {
+        // After a reconnect, a client would delete each listener and cluster that the first responses lack.
+        if (!_isConfigured && _called.Values.Any(static called => called.Resources is null))
+            return;
+        if (_hasNewLayout)
+        {
+            List<XdsResource> all = [];
+            foreach ((string name, Called called) in _called)
+            {
+                if (called.Resources is { } known)
+                    all.AddRange(LayoutOf(name, known).Concat(known.Endpoints));
+            }
+
+            client.Configure(all);
+            (_isConfigured, _hasNewLayout) = (true, false);
+        }
+        else if (endpoints.Count > 0)
+        {
+            client.Change(endpoints);
+        }
+    }
+
+    /// <summary>A ring ends the process of gRPC 1.51 (C-core 29) with a segmentation fault.</summary>
+    private IReadOnlyList<XdsResource> LayoutOf(string name, ServiceResources resources)
+    {
+        if (resources.WithoutRings is not { } plain || client.Node.UserAgentVersion.Split(' ', '.') is not ["C-core", string major, ..]
+            || !int.TryParse(major, CultureInfo.InvariantCulture, out int version) || version > LastCoreWithBrokenRing)
+            return resources.Layout;
+        services.Log.Problem(name, "clients with gRPC 1.51 or older get round_robin in place of a ring, which can crash them");
+        return plain;
+    }
+
+    /// <summary>The HTTP API decides what the token sees. Asking here first only spares it queries that it would refuse.</summary>
+    private async ValueTask<ServiceResources?> LatestAsync(string name, Called called)
+    {
+        if (client.Caller.Authorizer.ServiceRead(name))
+        {
+            called.IsDenied = false;
+            return (called.Followed ??= services.Join(client.Token, name, _wake)).Resources;
+        }
+
+        if (called.IsDenied)
+            return called.Resources;
+        called.IsDenied = true;
+        await LeaveAsync(name, called).ConfigureAwait(false);
+        services.Log.Denied(client.Node.Id, name, client.Caller.AccessorId);
+        return services.Closed(name);
+    }
+
+    private ValueTask LeaveAsync(string name, Called called)
+    {
+        if (called.Followed is null)
+            return default;
+        called.Followed = null;
+        return services.LeaveAsync(client.Token, name, _wake);
+    }
+
+    private sealed class Called
+    {
+        public FollowedService? Followed { get; set; }
+
+        /// <summary>What the stream has, or gets with its first configuration.</summary>
+        public ServiceResources? Resources { get; set; }
+
+        public bool IsDenied { get; set; }
+    }
+}
