@@ -44,6 +44,7 @@ public static class ConsulCommands
         new("connect envoy", "Runs Envoy as a sidecar or a gateway, or prints its bootstrap", () => new EnvoyCommand()),
         new("connect explain", "Tells whether a service reaches another one, and why", () => new ConnectExplainCommand()),
         new("connect expose", "Expose a Connect-enabled service through an Ingress gateway", () => new ExposeCommand()),
+        new("connect grpc-bootstrap", "Prints the file with which gRPC programs find services", () => new GrpcBootstrapCommand()),
         new("connect proxy", "Runs a sidecar or a gateway of the mesh", () => new ProxyCommand()),
         new("connect redirect-traffic", "Lead all TCP connections through a transparent proxy", () => new RedirectTrafficCommand()),
         new("debug", "Records a debugging archive for operators", () => new DebugCommand()),
