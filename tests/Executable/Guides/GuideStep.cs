@@ -52,7 +52,7 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
     [GeneratedRegex(@" # exit code (\d+)$")]
     private static partial Regex ExitComment();
 
-    /// <summary>The pages define <c>visit</c>, a GET, and <c>east</c>, the command line of a second cluster.</summary>
+    /// <summary>The pages define <c>visit</c>, calls that change nothing, and <c>east</c>, the command line of a second cluster.</summary>
     [GeneratedRegex("""
         ^( (dig|grep|visit)\b
          | cat\ [^>]*$

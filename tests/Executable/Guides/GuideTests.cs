@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Tests.Grpc.Proxyless;
 using Praetor.Tests.Tidy;
 
 namespace Praetor.Tests.Executable.Guides;
@@ -23,6 +24,7 @@ public sealed class GuideTests
     {
         string[] missing = [.. GuideShell.Tools.Where(tool => !GuideShell.IsInstalled(tool))];
         Assert.SkipWhen(missing.Length > 0, "needs " + string.Join(' ', missing));
+        Assert.SkipWhen(Path.GetFileName(page) == "grpc.md" && !RealClient.HasPython, "needs python3-grpcio");
         List<GuideStep> steps = GuideStep.Parse(await File.ReadAllLinesAsync(Path.Combine(TreeTests.Top(), page)));
         Assert.NotEmpty(steps);
 
