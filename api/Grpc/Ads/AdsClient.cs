@@ -41,6 +41,19 @@ internal sealed class AdsClient : IDisposable
     /// <summary>The rights of the token when it was last checked.</summary>
     public Caller Caller { get; set; } = Caller.None;
 
+    /// <summary>Set by a feed when the stream has shown its right to a registered proxy.</summary>
+    public bool IsAdmitted { get; set; }
+
+    /// <inheritdoc cref="XdsStream.SizeBytes"/>
+    public long SubscriptionBytes
+    {
+        get
+        {
+            lock (_gate)
+                return _wire.Stream.SizeBytes;
+        }
+    }
+
     /// <summary>Microseconds of a steady clock, which all streams share.</summary>
     public long NowUs => _time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond;
 

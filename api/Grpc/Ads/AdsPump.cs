@@ -11,7 +11,8 @@ namespace Praetor.Api.Grpc.Ads;
 /// Runs one call of either method. One loop reads requests, the other updates the feed, and they take turns. A turn ends when its
 /// responses are written, so a client that reads nothing stops both, and nothing piles up.
 /// </summary>
-internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, ServerCallContext call, GrpcCaller callers, AdsLog log)
+internal sealed class AdsPump(
+    AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, ServerCallContext call, GrpcCaller callers, AnonymousStreams anonymous, AdsLog log)
 {
     /// <summary>No event tells of a deleted token or of changed rights. A stream at rest notices them after this time.</summary>
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
@@ -20,6 +21,7 @@ internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, 
     public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
 
     private IAdsFeed? _feed;
+    private long _anonymousBytes;
     private volatile bool _isCheckDue;
 
     /// <summary>Completes when the client has ended the call.</summary>
@@ -43,6 +45,7 @@ internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, 
         }
         finally
         {
+            anonymous.Resize(ref _anonymousBytes, 0);
             if (_feed is not null)
                 await _feed.DisposeAsync().ConfigureAwait(false);
         }
@@ -122,6 +125,9 @@ internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, 
     private bool Receive(AdsClient client)
     {
         XdsRequest request = wire.Request();
+        // A client has the token in its bootstrap, and can quote it.
+        if (request.Error is { } words && client.Token is { Length: > 0 } token)
+            request = request with { Error = words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) };
         XdsType? type = XdsTypes.Of(request.TypeUrl);
         // In the other method, clients repeat old nonces as a matter of course.
         bool hasWrongNonce = request is DeltaRequest { Nonce.Length: > 0 } && type is { } known
@@ -139,6 +145,7 @@ internal sealed class AdsPump(AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, 
 
     private async ValueTask SendAsync(AdsClient client, TimeProvider time, CancellationToken ending)
     {
+        anonymous.Resize(ref _anonymousBytes, AnonymousStreams.BytesOf(client));
         XdsResponse? response = client.TakeResponse();
         if (response is null)
             return;

@@ -28,6 +28,9 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     /// <summary>Makes the feed of a client of the state-of-the-world method. Without it, that method is not served.</summary>
     public Func<AdsClient, IAdsFeed>? WorldFeeds { get; init; }
 
+    /// <summary>Bounds the streams that anybody can open.</summary>
+    public AnonymousStreams Anonymous { get; init; } = new();
+
     public override Task DeltaAggregatedResources(
         IAsyncStreamReader<DeltaDiscoveryRequest> requestStream,
         IServerStreamWriter<DeltaDiscoveryResponse> responseStream,
@@ -49,7 +52,7 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
         Interlocked.Add(ref _streamsWithoutToken, withoutToken);
         try
         {
-            await new AdsPump(wire, feeds, context, _callers, _log).RunAsync(_time).ConfigureAwait(false);
+            await new AdsPump(wire, feeds, context, _callers, Anonymous, _log).RunAsync(_time).ConfigureAwait(false);
         }
         finally
         {

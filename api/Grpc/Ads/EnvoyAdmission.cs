@@ -131,7 +131,11 @@ internal sealed class EnvoyAdmission : IDisposable
         }
     }
 
-    private void Admit(string service) => _parts.Connected.Add(Envoy = new(_client, Request.Node, service, _parts.Time.GetUtcNow()));
+    private void Admit(string service)
+    {
+        _client.IsAdmitted = true;
+        _parts.Connected.Add(Envoy = new(_client, Request.Node, service, _parts.Time.GetUtcNow()));
+    }
 
     private void Require(string service)
     {

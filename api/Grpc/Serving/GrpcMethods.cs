@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
 
@@ -21,11 +22,12 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
 
     private readonly Dictionary<string, RequestDelegate> _byPath = new(StringComparer.Ordinal);
     private readonly ArrivingMessages _arriving;
+    private readonly AddressLimit _calls;
 
     /// <summary>Creates the services, and maps their methods.</summary>
-    public GrpcMethods(IEnumerable<Func<ServerServiceDefinition>> services, GrpcOptions options, GrpcLog log)
+    public GrpcMethods(IEnumerable<Func<ServerServiceDefinition>> services, GrpcOptions options, AddressLimit calls, GrpcLog log)
     {
-        _arriving = new ArrivingMessages(options.MaxArrivingBytes);
+        (_arriving, _calls) = (new ArrivingMessages(options.MaxArrivingBytes), calls);
         var parts = new ServiceCollection();
         parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         parts.AddGrpc(library =>
@@ -61,9 +63,13 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
         var context = new DefaultHttpContext(stream) { RequestServices = ServiceProvider };
         if (!_byPath.TryGetValue(context.Request.Path.Value ?? "", out RequestDelegate? method))
         {
-            context.Response.ContentType = ContentType;
-            context.Response.Headers.GrpcStatus = ((int)StatusCode.Unimplemented).ToString(CultureInfo.InvariantCulture);
-            context.Response.Headers.GrpcMessage = $"unknown service or method {context.Request.Path.ToUriComponent()}";
+            Refuse(context.Response, StatusCode.Unimplemented, $"unknown service or method {context.Request.Path.ToUriComponent()}");
+            return;
+        }
+
+        if (client is not null && !_calls.TryEnter(client.Address))
+        {
+            Refuse(context.Response, StatusCode.ResourceExhausted, "too many open calls from this address for grpc_max_conns_per_client");
             return;
         }
 
@@ -77,6 +83,15 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
         finally
         {
             body.End();
+            if (client is not null)
+                _calls.Leave(client.Address);
         }
+    }
+
+    private static void Refuse(HttpResponse response, StatusCode code, string text)
+    {
+        response.ContentType = ContentType;
+        response.Headers.GrpcStatus = ((int)code).ToString(CultureInfo.InvariantCulture);
+        response.Headers.GrpcMessage = text;
     }
 }

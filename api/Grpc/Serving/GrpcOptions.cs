@@ -10,8 +10,8 @@ internal sealed record GrpcOptions
     private const int MaxStreams = 2048;
     private const int MaxHeaderBytes = 32 * 1024;
 
-    /// <summary>Longest message that is received.</summary>
-    public int MaxMessageBytes { get; init; } = 50 << 20;
+    /// <summary>Longest message that is received. Decoding needs no token, and can take over 20 times its size.</summary>
+    public int MaxMessageBytes { get; init; } = 8 << 20;
 
     /// <summary>Most bytes that all long messages may hold while they arrive.</summary>
     public int MaxArrivingBytes { get; init; } = 128 << 20;

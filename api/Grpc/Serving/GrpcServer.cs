@@ -18,6 +18,9 @@ internal sealed class GrpcServer : IAsyncDisposable
     private const string OnlyHttp2 = "This is a gRPC port of Praetor. It speaks only HTTP/2; the HTTP API has a port of its own.";
     private const string NotTheApi = "This is a gRPC port of Praetor. The HTTP API has a port of its own.\n";
 
+    /// <summary>On average. A call takes memory before it shows a token, and consul-dataplane needs about four.</summary>
+    private const int CallsPerConnection = 8;
+
     private readonly GrpcOptions _options;
     private readonly TimeProvider _time;
     private readonly GrpcLog _log;
@@ -25,6 +28,8 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly Lazy<GrpcMethods> _methods;
     private readonly List<Func<ServerServiceDefinition>> _services = [];
     private readonly List<(SocketListener Socket, GrpcTls? Tls)> _listeners = [];
+    private readonly AddressLimit _connections = new(0);
+    private readonly AddressLimit _calls = new(0);
     private readonly OpenConnections _open = new();
     private readonly CancellationTokenSource _stopping = new();
     private int _isDisposed;
@@ -34,11 +39,14 @@ internal sealed class GrpcServer : IAsyncDisposable
     {
         (_options, _time, _log) = (options, time, new GrpcLog(log, time));
         _kestrel = new KestrelHost(options.Limit);
-        _methods = new(() => new GrpcMethods(_services, options, _log));
+        _methods = new(() => new GrpcMethods(_services, options, _calls, _log));
     }
 
-    /// <summary>Limits the connections per client address.</summary>
-    public AddressLimit Connections { get; } = new(0);
+    /// <summary>Limits the connections per client address, and with them its calls. 0 means no limit.</summary>
+    public int MaxConnectionsPerAddress
+    {
+        set => (_connections.MaxPerAddress, _calls.MaxPerAddress) = (value, (int)Math.Min((long)value * CallsPerConnection, int.MaxValue));
+    }
 
     /// <summary>Answers the requests that are not gRPC calls. Optional.</summary>
     public ProxyRoutes? ProxyRoutes { get; set; }
@@ -103,7 +111,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private async Task<Stream?> AdmitAsync(AcceptedSocket socket, GrpcTls? tls)
     {
         IPAddress? source = socket.Client?.Address;
-        if (source is not null && !Connections.TryEnter(source))
+        if (source is not null && !_connections.TryEnter(source))
         {
             _log.Refused(socket.Client, "its address has limits.grpc_max_conns_per_client connections");
             return null;
@@ -132,7 +140,7 @@ internal sealed class GrpcServer : IAsyncDisposable
         finally
         {
             if (source is not null)
-                Connections.Leave(source);
+                _connections.Leave(source);
             _open.Remove(socket);
         }
     }

@@ -91,7 +91,7 @@ internal sealed class GrpcApi
     /// <summary>agent/self lists only ports that serve. Otherwise an Envoy might send its token to another program.</summary>
     private void Apply(AgentConfig config, AgentDependencies agent)
     {
-        Server.Connections.MaxPerAddress = config.Limits.GrpcMaxConnsPerClient;
+        Server.MaxConnectionsPerAddress = config.Limits.GrpcMaxConnsPerClient;
         agent.GrpcPort = _hasPlainListener ? Config.Ports.Grpc : -1;
         if (!_hasTlsListener)
             return;

@@ -74,16 +74,55 @@ public sealed class AdsPumpTests : IDisposable
         Assert.Equal((StatusCode.InvalidArgument, "a text in the node is longer than 4096 characters"), await envoy.EndAsync());
     }
 
+    [Fact]
+    public async Task Streams_without_a_token_share_a_bound_that_does_not_concern_the_others()
+    {
+        await using GrpcRig rig = Start(bytes: 0, new AnonymousStreams(maxBytes: 1 << 20));
+        async Task<ScriptedEnvoy> OpenAsync(string token)
+        {
+            var envoy = new ScriptedEnvoy(rig.Address, "web", token);
+            await envoy.SubscribeAsync(XdsType.Route, [.. Enumerable.Range(0, 1000).Select(static i => $"{i}")]);
+            await envoy.SubscribeAsync(XdsType.Cluster);
+            return envoy;
+        }
+
+        await using ScriptedEnvoy first = await OpenAsync("");
+        await first.StartAsync();
+        await using ScriptedEnvoy second = await OpenAsync(""), known = await OpenAsync("token");
+
+        Assert.Equal((StatusCode.ResourceExhausted, "too many xDS streams without a token; send an ACL token"), await second.EndAsync());
+        await known.StartAsync();
+        await first.Call.CompleteAsync();
+        Assert.Equal(StatusCode.OK, (await first.EndAsync()).Code);
+        await using ScriptedEnvoy later = await OpenAsync("");
+        await later.StartAsync();
+    }
+
+    [Fact]
+    public async Task A_token_that_a_refusal_quotes_stays_out_of_the_log()
+    {
+        await using GrpcRig rig = Start(bytes: 0);
+        await using var envoy = new ScriptedEnvoy(rig.Address, "web", "token")
+        {
+            Refuse = static response => response.Resources.Count > 0 ? "cannot use token here" : null,
+        };
+
+        await envoy.StartAsync();
+
+        Assert.EndsWith("cannot use <hidden> here", Assert.Single(_log.All), StringComparison.Ordinal);
+    }
+
     public void Dispose()
     {
         _meter.Dispose();
         _log.Dispose();
     }
 
-    private GrpcRig Start(int bytes) => GrpcRig.Start(AggregatedDiscoveryService.BindService(
+    private GrpcRig Start(int bytes, AnonymousStreams? anonymous = null) => GrpcRig.Start(AggregatedDiscoveryService.BindService(
         new AdsService(new GrpcCaller(_callers), new AdsLog(_log.CreateLogger("xds"), _time), _time, _meter)
         {
             DeltaFeeds = client => new OneCluster(client, new XdsResource(XdsType.Cluster, "c", new byte[bytes]), _disposed),
+            Anonymous = anonymous ?? new(),
         }));
 
     private sealed class OneCluster(AdsClient client, XdsResource cluster, TaskCompletionSource disposed) : IAdsFeed
@@ -102,7 +141,7 @@ public sealed class AdsPumpTests : IDisposable
 
         public ValueTask DisposeAsync()
         {
-            disposed.SetResult();
+            disposed.TrySetResult();
             return default;
         }
     }

@@ -79,8 +79,8 @@ public sealed class GrpcServerTests
     [InlineData(Each, "00000000020AFF", StatusCode.Internal, "the request cannot be decoded")]
     [InlineData(Once, "00000000090A", StatusCode.Internal, "Incomplete message")]
     [InlineData(Once, "0100000000", StatusCode.Internal, "grpc-encoding")]
-    [InlineData(Once, "0003200001", StatusCode.ResourceExhausted, "exceeds the maximum")]
-    [InlineData(Each, "0003200001", StatusCode.ResourceExhausted, "exceeds the maximum")]
+    [InlineData(Once, "0000800001", StatusCode.ResourceExhausted, "exceeds the maximum")]
+    [InlineData(Each, "0000800001", StatusCode.ResourceExhausted, "exceeds the maximum")]
     public async Task A_bad_message_ends_only_its_call(string method, string bytes, StatusCode code, string text)
     {
         await using GrpcRig rig = Start();
@@ -180,11 +180,31 @@ public sealed class GrpcServerTests
     public async Task Connections_beyond_the_limit_of_an_address_are_closed()
     {
         await using GrpcRig rig = Start();
-        rig.Server.Connections.MaxPerAddress = 1;
+        rig.Server.MaxConnectionsPerAddress = 1;
         await using GrpcCall first = await OpenStreamAsync(rig);
 
         Assert.Equal(StatusCode.Unavailable, (await GrpcCall.UnaryAsync(rig.Address, Once, Text("a"))).Code);
         Assert.True(_log.Contains("limits.grpc_max_conns_per_client"));
+    }
+
+    [Fact]
+    public async Task Calls_beyond_the_limit_of_an_address_are_refused_until_one_ends()
+    {
+        await using GrpcRig rig = Start();
+        rig.Server.MaxConnectionsPerAddress = 1;
+        var connection = new SocketsHttpHandler { UseProxy = false };
+        List<GrpcCall> calls = [];
+        for (int i = 0; i < 8; i++)
+            calls.Add(await OpenStreamAsync(rig, connection));
+
+        calls.Add(GrpcCall.Open(rig.Address, Each, handler: connection));
+
+        Assert.Equal(StatusCode.ResourceExhausted, (await calls[^1].EndAsync()).Code);
+        await calls[0].CompleteAsync();
+        Assert.Equal(StatusCode.OK, (await calls[0].EndAsync()).Code);
+        calls.Add(await OpenStreamAsync(rig, connection));
+        foreach (GrpcCall call in calls)
+            await call.DisposeAsync();
     }
 
     [Fact]

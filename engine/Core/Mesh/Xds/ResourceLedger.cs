@@ -32,6 +32,9 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
 
     public int RetiredCount { get; private set; }
 
+    /// <summary>An estimate of its memory. A resource counts as much as an entry, because most are shared.</summary>
+    public long SizeBytes => _unknownBytes + (2L * BytesOfAnEntry * _entries.Count);
+
     /// <summary>Changes with any resource of the type, and is the same on all streams that have the same.</summary>
     public ulong Fingerprint { get; private set; }
 

@@ -34,6 +34,9 @@ public abstract class XdsStream
     /// <summary>The client's identity. Null before its first request.</summary>
     public XdsNode? Node { get; private set; }
 
+    /// <summary>An estimate of the memory of its subscriptions.</summary>
+    public long SizeBytes => _senders.Sum(static sender => sender.Ledger.SizeBytes);
+
     /// <summary>Sets all that the proxy should have. Nothing is sent before the first call.</summary>
     /// <exception cref="ArgumentException">Two resources have the same type and name. The stream is as it was.</exception>
     public XdsStep Configure(IReadOnlyList<XdsResource> resources)
