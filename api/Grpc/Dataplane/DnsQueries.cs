@@ -7,7 +7,7 @@ using Praetor.Api.Grpc.Serving;
 
 namespace Praetor.Api.Grpc.Dataplane;
 
-/// <summary>Answers DNS messages as the DNS port does, with the token of the call if it has one (dataplane 1.1). Thread-safe.</summary>
+/// <summary>Answers DNS messages as the DNS port does, but with the token of the call (dataplane 1.1). Thread-safe.</summary>
 internal sealed class DnsQueries(IDnsListener dns, GrpcCaller callers) : DNSService.DNSServiceBase
 {
     public override async Task<DnsQueryResponse> Query(DnsQueryRequest request, ServerCallContext context)
@@ -20,9 +20,8 @@ internal sealed class DnsQueries(IDnsListener dns, GrpcCaller callers) : DNSServ
             _ => throw GrpcStatus.Of(StatusCode.InvalidArgument, $"error protocol type not set: {(int)request.Protocol}"),
         };
         string? token = GrpcCaller.TokenOf(context) is { Length: > 0 } given ? given : null;
-        // DNS would answer an unknown token that no name exists, and resolvers would keep that.
-        if (token is not null)
-            await callers.RightsAsync(context).ConfigureAwait(false);
+        // The TLS port may be open to other clusters, which must get neither the rights of the DNS token nor the recursors.
+        await callers.AnyValidAsync(context).ConfigureAwait(false);
         byte[] reply = await dns.QueryAsync(request.Msg.Memory, transport, ApiCalls.ClientOf(context), token, context.CancellationToken)
             .ConfigureAwait(false)
             ?? throw GrpcStatus.Of(StatusCode.InvalidArgument, "failure decoding dns request: not a DNS query");

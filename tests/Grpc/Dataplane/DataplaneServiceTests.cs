@@ -186,13 +186,14 @@ public sealed class DataplaneServiceTests(DataplaneCluster cluster)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task DNS_answers_with_the_token_of_the_call_or_else_with_that_of_DNS(bool isServer)
+    public async Task DNS_answers_with_the_token_of_the_call_and_never_with_that_of_the_agent(bool isServer)
     {
         string ofDb = await cluster.TokenAsync("""node_prefix "" { policy = "read" } service "db" { policy = "read" }""");
+        (string ofWeb, HostedAgent agent) = (DataplaneCluster.DnsToken, isServer ? cluster.Follower : cluster.Client);
+        AssertEnd(StatusCode.Unauthenticated, TokenNeeded, await cluster.CallAsync(Methods.Query, Question("web"), "", agent));
         async Task<string> CodeAsync(string service, string token)
         {
-            GrpcReply reply =
-                await cluster.CallAsync(Methods.Query, Question(service), token, isServer ? cluster.Follower : cluster.Client);
+            GrpcReply reply = await cluster.CallAsync(Methods.Query, Question(service), token, agent);
             return AnswerPreview.Of(reply.As(DnsQueryResponse.Parser).Msg.Span, [], null).Code;
         }
 
@@ -200,7 +201,7 @@ public sealed class DataplaneServiceTests(DataplaneCluster cluster)
         for (int i = 0; i < 3; i++)
         {
             string[] codes =
-                [await CodeAsync("web", ""), await CodeAsync("db", ""), await CodeAsync("web", ofDb), await CodeAsync("db", ofDb)];
+                [await CodeAsync("web", ofWeb), await CodeAsync("db", ofWeb), await CodeAsync("web", ofDb), await CodeAsync("db", ofDb)];
             Assert.Equal(["NOERROR", "NXDOMAIN", "NXDOMAIN", "NOERROR"], codes);
         }
     }
@@ -211,7 +212,7 @@ public sealed class DataplaneServiceTests(DataplaneCluster cluster)
         var junk = new DnsQueryRequest { Protocol = DnsProtocol.Tcp, Msg = ByteString.CopyFrom(1, 2, 3) };
 
         AssertEnd(StatusCode.InvalidArgument, "error protocol type not set: ", await cluster.CallAsync(Methods.Query, new Empty()));
-        AssertEnd(StatusCode.InvalidArgument, "failure decoding dns request", await cluster.CallAsync(Methods.Query, junk));
+        AssertEnd(StatusCode.InvalidArgument, "failure decoding dns request", await cluster.CallAsync(Methods.Query, junk, "root"));
         AssertEnd(StatusCode.Unauthenticated, "ACL not found", await cluster.CallAsync(Methods.Query, Question("web"), "unknown"));
     }
 
