@@ -2,6 +2,7 @@ using System.Globalization;
 using Grpc.Core;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
@@ -116,6 +117,9 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
             return (called.Followed ??= services.Join(client.Token, name, _wake)).Resources;
         }
 
+        // The client keeps what it has and tries again. A closed service would fail its calls throughout the outage.
+        if (client.Caller.AccessorId == RemoteCallers.Unresolved)
+            throw Refusal(StatusCode.Unavailable, "no server can tell the rights of the token");
         if (called.IsDenied)
             return called.Resources;
         called.IsDenied = true;

@@ -4,6 +4,7 @@ using Praetor.Api.Grpc.Proxyless;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Tests.Grpc.Serving;
 using Praetor.Tests.Grpc.Xds;
+using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
 
 namespace Praetor.Tests.Grpc.Proxyless;
@@ -105,6 +106,19 @@ public sealed class ProxylessStreamTests(ProxylessCluster cluster) : IClassFixtu
         await cluster.Server.WriteAsync($"/v1/acl/token/{JsonNode.Parse(self)!["AccessorID"]}", method: "DELETE");
         Assert.Null(await client.Call.ReceiveAsync());
         Assert.Equal(StatusCode.Unauthenticated, (await client.Call.EndAsync()).Code);
+    }
+
+    [Fact]
+    public async Task An_agent_that_reaches_no_server_ends_the_stream_and_takes_nothing_away()
+    {
+        await using AgentCluster alone = AgentCluster.Empty();
+        HostedAgent agent = await alone.AddAsync(isServer: false, settings: GrpcCall.Ports,
+            more: """{"acl": {"enabled": true, "default_policy": "deny"}, "performance": {"rpc_hold_timeout": "10ms"}}""");
+        await using var client = new ScriptedClient(agent, "root");
+        await client.AskAsync(XdsType.Listener, "web");
+        Assert.Null(await client.Call.ReceiveAsync());
+        GrpcReply end = await client.Call.EndAsync();
+        Assert.Equal((StatusCode.Unavailable, "no server can tell the rights of the token"), (end.Code, end.Text));
     }
 
     [Fact]
