@@ -5,8 +5,8 @@ using Praetor.Core.Mesh.Xds;
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
-/// Log events of streams. Anybody can cause them, so a window of time has one line for each proxy and kind of event, and a limited
-/// number in all. Event ids 9400 to 9499. Thread-safe.
+/// Log events of streams. Any client can cause them, so each window of time allows one line for each proxy and kind of event, and
+/// a limited number in all. Event ids 9400 to 9499. Thread-safe.
 /// </summary>
 internal sealed partial class AdsLog(ILogger log, TimeProvider time)
 {
@@ -47,6 +47,18 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
             WriteProblem(log, XdsRefusal.Clean(proxy), XdsRefusal.Clean(problem) + more);
     }
 
+    public void ServiceProblem(string service, string problem)
+    {
+        if (Admit(service, problem) is { } more)
+            WriteServiceProblem(log, XdsRefusal.Clean(service), XdsRefusal.Clean(problem) + more);
+    }
+
+    public void Denied(string client, string service, string accessor)
+    {
+        if (Admit(service, accessor) is { } more)
+            WriteDenied(log, XdsRefusal.Clean(client), XdsRefusal.Clean(service), accessor + more);
+    }
+
     [LoggerMessage(9400, LogLevel.Warning, "an xDS stream was ended: proxy={Proxy} cause={Cause}")]
     private static partial void WriteEnded(ILogger log, string proxy, string cause);
 
@@ -59,8 +71,14 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
     [LoggerMessage(9403, LogLevel.Warning, "a part of an Envoy's configuration is missing or not current: proxy={Proxy} problem={Problem}")]
     private static partial void WriteProblem(ILogger log, string proxy, string problem);
 
-    /// <summary>Returns the end of a line that may be written, or null.</summary>
-    public string? Admit(string proxy, string kind)
+    [LoggerMessage(9404, LogLevel.Warning, "gRPC clients do not get all that is set for a service: service={Service} problem={Problem}")]
+    private static partial void WriteServiceProblem(ILogger log, string service, string problem);
+
+    [LoggerMessage(9405, LogLevel.Warning, "a gRPC client's token lacks service:read: client={Client} service={Service} accessorID={Id}")]
+    private static partial void WriteDenied(ILogger log, string client, string service, string id);
+
+    /// <summary>Returns null if the line must be left out; otherwise its suffix, which counts the lines left out.</summary>
+    private string? Admit(string proxy, string kind)
     {
         lock (_gate)
         {

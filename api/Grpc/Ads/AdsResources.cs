@@ -18,7 +18,7 @@ internal sealed class AdsResources
     /// <exception cref="ArgumentException">It has no name.</exception>
     public XdsResource Share(XdsType type, JsonObject message) => _shared.Share(Encode(type, message));
 
-    /// <summary>The same for a message with runs of bytes that others have, too. These are not kept again.</summary>
+    /// <summary>The same, but the given runs of bytes are referenced instead of copied.</summary>
     public XdsResource Share(XdsType type, JsonObject message, IReadOnlyList<byte[]> runs)
     {
         XdsResource encoded = Encode(type, message);
@@ -32,6 +32,10 @@ internal sealed class AdsResources
         return _shared.Get(
             XdsType.Endpoints, cluster, set.Hash, () => Encode(XdsType.Endpoints, EndpointResources.Assignment(cluster, set)));
     }
+
+    /// <summary>The same for any assignment. It is made only if there is none yet for this source.</summary>
+    public XdsResource Endpoints(string cluster, string source, Func<JsonObject> make) =>
+        _shared.Get(XdsType.Endpoints, cluster, source, () => Encode(XdsType.Endpoints, make()));
 
     private static XdsResource Encode(XdsType type, JsonObject message)
     {

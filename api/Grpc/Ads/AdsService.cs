@@ -25,8 +25,8 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     /// <summary>Makes the feed of an Envoy.</summary>
     public required Func<AdsClient, IAdsFeed> DeltaFeeds { get; init; }
 
-    /// <summary>Makes the feed of a client of the state-of-the-world method. Without it, that method is not served.</summary>
-    public Func<AdsClient, IAdsFeed>? WorldFeeds { get; init; }
+    /// <summary>Makes the feed of a client of the state-of-the-world method.</summary>
+    public required Func<AdsClient, IAdsFeed> WorldFeeds { get; init; }
 
     /// <summary>Bounds the streams that anybody can open.</summary>
     public AnonymousStreams Anonymous { get; init; } = new();
@@ -41,9 +41,7 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
         IAsyncStreamReader<DiscoveryRequest> requestStream,
         IServerStreamWriter<DiscoveryResponse> responseStream,
         ServerCallContext context) =>
-        WorldFeeds is null
-            ? base.StreamAggregatedResources(requestStream, responseStream, context)
-            : RunAsync(new WorldWire(requestStream, responseStream), WorldFeeds, context);
+        RunAsync(new WorldWire(requestStream, responseStream), WorldFeeds, context);
 
     private async Task RunAsync(AdsWire wire, Func<AdsClient, IAdsFeed> feeds, ServerCallContext context)
     {

@@ -1,5 +1,4 @@
-using System.Text.Json.Nodes;
-using Praetor.Api.Grpc.Schema;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Xds;
 
@@ -14,27 +13,23 @@ internal sealed record ServiceResources(IReadOnlyList<XdsResource> Layout, IRead
     public IReadOnlyList<XdsResource>? WithoutRings { get; init; }
 }
 
-/// <summary>A layout that is encoded, and waits for the instances of its targets. It keeps no JSON.</summary>
+/// <summary>The encoded layout of a service, to which endpoints are added. It keeps no JSON.</summary>
 internal sealed class EncodedService
 {
-    private readonly SharedResources _shared;
+    private readonly AdsResources _shared;
     private readonly List<XdsResource> _layout;
     private readonly List<XdsResource>? _withoutRings;
     private readonly List<Cluster> _clusters = [];
 
     /// <summary>Translates a chain. Without one, all calls fail.</summary>
-    public EncodedService(string service, DiscoveryChain? chain, SharedResources shared)
+    public EncodedService(string service, DiscoveryChain? chain, AdsResources shared)
     {
         var layout = new ServiceLayout(service, chain);
         (_shared, Chain, Problems) = (shared, chain, layout.Problems);
-        _layout =
-        [
-            shared.Share(Encode(XdsType.Listener, service, layout.Listener, layout.Name)),
-            shared.Share(Encode(XdsType.Route, layout.Name, layout.Routes)),
-        ];
+        _layout = [shared.Share(XdsType.Listener, layout.Listener), shared.Share(XdsType.Route, layout.Routes)];
         foreach (ServiceCluster cluster in layout.Clusters)
         {
-            _layout.Add(shared.Share(Encode(XdsType.Cluster, cluster.Name, cluster.Resource, cluster.Name)));
+            _layout.Add(shared.Share(XdsType.Cluster, cluster.Resource));
             _clusters.Add(new Cluster(cluster.Name, cluster.IsHashed, cluster.Targets));
         }
 
@@ -42,7 +37,7 @@ internal sealed class EncodedService
             return;
         _withoutRings = _layout.ConvertAll(each => each.Type != XdsType.Cluster
             ? each
-            : shared.Share(Encode(each.Type, each.Name, ServiceLayout.RoundRobin(each.Name), each.Name)));
+            : shared.Share(each.Type, ServiceLayout.RoundRobin(each.Name)));
     }
 
     public DiscoveryChain? Chain { get; }
@@ -52,7 +47,7 @@ internal sealed class EncodedService
     /// <summary>The targets of all clusters. One may be there twice.</summary>
     public IEnumerable<ChainTarget> Targets => _clusters.SelectMany(static cluster => cluster.Targets);
 
-    /// <summary>Adds the endpoints. Those that any token has in the same form are not encoded again.</summary>
+    /// <summary>Adds the endpoints. Equal ones are encoded once, also for different tokens.</summary>
     public ServiceResources With(Func<ChainTarget, TargetInstances> instancesOf) =>
         new(_layout, _clusters.ConvertAll(cluster => EndpointsOf(cluster, instancesOf))) { WithoutRings = _withoutRings };
 
@@ -60,12 +55,8 @@ internal sealed class EncodedService
     {
         TargetInstances[] found = [.. cluster.Targets.Select(instancesOf)];
         string source = $"{cluster.IsHashed} {string.Join(' ', found.Select(static each => each.Hash))}";
-        return _shared.Get(XdsType.Endpoints, cluster.Name, source, () =>
-            Encode(XdsType.Endpoints, cluster.Name, Localities.Of(cluster.Name, cluster.IsHashed, found)));
+        return _shared.Endpoints(cluster.Name, source, () => Localities.Of(cluster.Name, cluster.IsHashed, found));
     }
-
-    private static XdsResource Encode(XdsType type, string name, JsonObject message, params IReadOnlyList<string> children) =>
-        new(type, name, ProtoJson.Encode(type.Url().Split('/')[1], message), children);
 
     private sealed record Cluster(string Name, bool IsHashed, IReadOnlyList<ChainTarget> Targets);
 }

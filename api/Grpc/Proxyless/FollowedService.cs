@@ -1,14 +1,14 @@
 using Praetor.Api.Client;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans.Direct;
-using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
 /// <summary>Follows the chain and the instances of one service through the HTTP API, as one token sees them.</summary>
-internal sealed class FollowedService(string service, Followers follow, SharedResources shared, TimeProvider time, ProxylessLog log)
+internal sealed class FollowedService(string service, Followers follow, AdsResources shared, TimeProvider time, AdsLog log)
 {
     private volatile ServiceResources? _resources;
     private EncodedService? _encoded;
@@ -88,7 +88,7 @@ internal sealed class FollowedService(string service, Followers follow, SharedRe
     private void Note(HashSet<string> problems)
     {
         foreach (string problem in problems.Where(problem => !_problems.Contains(problem)))
-            log.Problem(service, problem);
+            log.ServiceProblem(service, problem);
         _problems = problems;
     }
 }

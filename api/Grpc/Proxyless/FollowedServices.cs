@@ -1,7 +1,8 @@
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Grpc.Ads;
+using Praetor.Api.Grpc.Serving;
 using Praetor.Api.ProxyFeed;
-using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 
@@ -14,13 +15,13 @@ namespace Praetor.Api.Grpc.Proxyless;
 internal sealed class FollowedServices(DatacenterCall ask, TimeProvider time, ILogger log)
 {
     private readonly Lock _gate = new();
-    private readonly SharedResources _shared = new();
+    private readonly AdsResources _shared = new();
     private readonly Dictionary<string, Dictionary<string, Entry>> _byToken = new(StringComparer.Ordinal);
 
     /// <summary>For each token, so that no caller takes the room of another.</summary>
     public int MaxForToken { get; init; } = 4096;
 
-    public ProxylessLog Log { get; } = new(log, time);
+    public AdsLog Log { get; } = new(log, time);
 
     /// <summary>Returns the resources with which all calls fail. They tell nothing about the service.</summary>
     public ServiceResources Closed(string service) => new EncodedService(service, null, _shared).With(static _ => TargetInstances.None);
@@ -35,7 +36,7 @@ internal sealed class FollowedServices(DatacenterCall ask, TimeProvider time, IL
             if (!entries.TryGetValue(service, out Entry? entry))
             {
                 if (entries.Count >= MaxForToken)
-                    throw new RpcException(new Status(StatusCode.ResourceExhausted, $"a token can follow {MaxForToken} services at most"));
+                    throw GrpcStatus.Of(StatusCode.ResourceExhausted, $"a token can follow {MaxForToken} services at most");
                 entries.Add(service, entry = Start(token, service));
             }
 

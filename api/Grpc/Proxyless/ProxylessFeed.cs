@@ -1,6 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
 using Praetor.Api.Grpc.Ads;
+using Praetor.Api.Grpc.Serving;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
 
@@ -23,13 +24,13 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
     public bool Receive(XdsRequest request)
     {
         if (client.Node.UserAgent == "envoy")
-            throw Refusal(StatusCode.InvalidArgument, "this method serves gRPC clients; Envoy must use DELTA_GRPC");
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, "this method serves gRPC clients; Envoy must use DELTA_GRPC");
         if (request is not WorldRequest { Names: var names } || XdsTypes.Of(request.TypeUrl) != XdsType.Listener)
             return false;
         if (names.Count > MaxServices)
-            throw Refusal(StatusCode.ResourceExhausted, $"a client can call {MaxServices} services at most");
+            throw GrpcStatus.Of(StatusCode.ResourceExhausted, $"a client can call {MaxServices} services at most");
         if (names.Any(static name => name is "" or "*" or { Length: > MaxNameLength }))
-            throw Refusal(StatusCode.InvalidArgument, $"a listener must name one service, with 1 to {MaxNameLength} characters");
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, $"a listener must name one service, with 1 to {MaxNameLength} characters");
         if (_wanted?.SetEquals(names) == true)
             return false;
         _wanted = new HashSet<string>(names, StringComparer.Ordinal);
@@ -73,8 +74,6 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
             await LeaveAsync(name, called).ConfigureAwait(false);
     }
 
-    private static RpcException Refusal(StatusCode code, string text) => new(new Status(code, text));
-
     private void Deliver(List<XdsResource> endpoints)
     {
         // After a reconnect, a client would delete each listener and cluster that the first responses lack.
@@ -104,7 +103,7 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
         if (resources.WithoutRings is not { } plain || client.Node.UserAgentVersion.Split(' ', '.') is not ["C-core", string major, ..]
             || !int.TryParse(major, CultureInfo.InvariantCulture, out int version) || version > LastCoreWithBrokenRing)
             return resources.Layout;
-        services.Log.Problem(name, "clients with gRPC 1.51 or older get round_robin in place of a ring, which can crash them");
+        services.Log.ServiceProblem(name, "clients with gRPC 1.51 or older get round_robin in place of a ring, which can crash them");
         return plain;
     }
 
@@ -119,7 +118,7 @@ internal sealed class ProxylessFeed(AdsClient client, FollowedServices services)
 
         // The client keeps what it has and tries again. A closed service would fail its calls throughout the outage.
         if (client.Caller.AccessorId == RemoteCallers.Unresolved)
-            throw Refusal(StatusCode.Unavailable, "no server can tell the rights of the token");
+            throw GrpcStatus.Of(StatusCode.Unavailable, "no server can tell the rights of the token");
         if (called.IsDenied)
             return called.Resources;
         called.IsDenied = true;

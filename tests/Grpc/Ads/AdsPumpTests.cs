@@ -122,6 +122,7 @@ public sealed class AdsPumpTests : IDisposable
         new AdsService(new GrpcCaller(_callers), new AdsLog(_log.CreateLogger("xds"), _time), _time, _meter)
         {
             DeltaFeeds = client => new OneCluster(client, new XdsResource(XdsType.Cluster, "c", new byte[bytes]), _disposed),
+            WorldFeeds = static _ => throw new NotSupportedException(),
             Anonymous = anonymous ?? new(),
         }));
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Proxyless;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
@@ -150,7 +151,7 @@ public sealed class ServiceLayoutTests
         DiscoveryChain compiled = _mesh.Root.ConfigEntries.Compile(new ChainRequest("web", "dc1", "td")).Chain!;
         DiscoveryChain chain = ChainReader.Read(AnswerOf(compiled));
         Assert.Equal(AnswerOf(compiled), AnswerOf(chain));
-        ServiceResources encoded = new EncodedService("web", chain, new SharedResources()).With(static _ => At(1, 2));
+        ServiceResources encoded = new EncodedService("web", chain, new AdsResources()).With(static _ => At(1, 2));
         foreach (XdsResource resource in encoded.Layout.Concat(encoded.Endpoints))
             ScriptedClient.Decode(resource.Type, resource.Bytes);
         return new ServiceLayout("web", chain);
