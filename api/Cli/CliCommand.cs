@@ -18,6 +18,10 @@ public sealed record CliCall(ParseResult Flags, IReadOnlyList<string> Arguments,
         return ExitCode.Failure;
     }
 
+    /// <summary>Returns the value of a flag, or else that of an environment variable; null if both are empty.</summary>
+    public string? FlagOrVariable(StringFlag flag, string variable) =>
+        flag.Get(Flags) is { Length: > 0 } value ? value : Io.Environment(variable);
+
     /// <summary>Writes the refusal of surplus words; null if there are at most <paramref name="expected"/>.</summary>
     /// <param name="expected">How many words the command takes.</param>
     /// <param name="prefix">Put before the text, such as <c>"Error! "</c>.</param>

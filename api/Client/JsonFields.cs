@@ -40,6 +40,19 @@ internal static class JsonFields
     /// <summary>A field; undefined if absent.</summary>
     public static JsonElement Field(this JsonElement element, string name) =>
         element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var field) ? field : default;
+
+    /// <summary>The field at a path of snake_case names in protobuf's JSON form, which also allows lowerCamelCase.</summary>
+    public static JsonElement At(this JsonElement message, params ReadOnlySpan<string> path)
+    {
+        foreach (string name in path)
+        {
+            message = message.Field(name) is { ValueKind: not JsonValueKind.Undefined } found
+                ? found
+                : message.Field(name.Split('_').Aggregate(static (start, word) => start + char.ToUpperInvariant(word[0]) + word[1..]));
+        }
+
+        return message;
+    }
 }
 
 /// <summary>A member of an object.</summary>

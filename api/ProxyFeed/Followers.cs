@@ -27,12 +27,12 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     /// <summary>Follows the plan of a proxy.</summary>
     public Follower Plan(ProxySource source)
     {
-        string target = $"/v1/internal/mesh/plan/{Uri.EscapeDataString(source.Id)}{source.PlanQuery}";
+        string target = ProxySource.PlanPath + Uri.EscapeDataString(source.Id) + source.PlanQuery;
         return Plan(source.IsForEnvoy ? With(target, "envoy") : target, source.Sets);
     }
 
     /// <summary>Follows a plan by its changes (mesh 14).</summary>
-    public Follower Plan(string target, SharedSets? shared) => (publish, stopping) =>
+    private Follower Plan(string target, SharedSets? shared) => (publish, stopping) =>
     {
         var copy = new PlanCopy(shared);
         return Repeated(

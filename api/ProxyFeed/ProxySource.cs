@@ -10,6 +10,9 @@ namespace Praetor.Api.ProxyFeed;
 /// <param name="Ask">Sends requests to the HTTP API, always with the token of the proxy.</param>
 internal sealed record ProxySource(string Id, DatacenterCall Ask)
 {
+    /// <summary>The path of plans. The id of the proxy follows.</summary>
+    public const string PlanPath = "/v1/internal/mesh/plan/";
+
     /// <summary>The agent does not run a proxy whose service meta has <see cref="External"/> under this key.</summary>
     public const string MetaKey = "proxy";
 

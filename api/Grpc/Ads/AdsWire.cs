@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Praetor.Api.Grpc.Protos.Discovery;
+using Praetor.Api.Grpc.Serving;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -39,7 +40,7 @@ internal abstract class AdsWire
     {
         if (node is null || Stream.Node is not null)
             return null;
-        (NodeName, NodeToken) = (Metadata("node_name"), takesToken ? Metadata("x-consul-token") : "");
+        (NodeName, NodeToken) = (Metadata("node_name"), takesToken ? Metadata(GrpcCaller.TokenKey) : "");
         string[] texts = [node.Id, node.UserAgentName, node.UserAgentVersion, NodeName, NodeToken];
         if (Array.Exists(texts, static text => text.Length > MaxNameLength))
             throw new XdsRequestException($"a text in the node is longer than {MaxNameLength} characters");

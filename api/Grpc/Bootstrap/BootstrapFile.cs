@@ -10,20 +10,20 @@ internal sealed class BootstrapFile
 {
     private BootstrapFile(JsonElement root)
     {
-        JsonElement node = root.Field("node"), statics = At(root, "static_resources");
+        JsonElement node = root.Field("node"), statics = root.At("static_resources");
         ProxyId = node.Text("id") is { Length: > 0 } id ? id : throw new FormatException("node.id is missing");
         NodeName = node.Field("metadata").Text("node_name");
-        JsonElement service = First(At(root, "dynamic_resources", "ads_config", "grpc_services"));
-        Token = Named(At(service, "initial_metadata"), GrpcCaller.TokenKey, "key").Text("value");
+        JsonElement service = First(root.At("dynamic_resources", "ads_config", "grpc_services"));
+        Token = Named(service.At("initial_metadata"), GrpcCaller.TokenKey, "key").Text("value");
 
-        JsonElement agent = Named(statics.Field("clusters"), At(service, "envoy_grpc", "cluster_name").AsText());
-        JsonElement tls = At(agent, "transport_socket", "typed_config"), address = AddressOf(agent);
+        JsonElement agent = Named(statics.Field("clusters"), service.At("envoy_grpc", "cluster_name").AsText());
+        JsonElement tls = agent.At("transport_socket", "typed_config"), address = AddressOf(agent);
         UsesTls = tls.ValueKind == JsonValueKind.Object;
-        CaPem = At(tls, "common_tls_context", "validation_context", "trusted_ca", "inline_string").AsText();
+        CaPem = tls.At("common_tls_context", "validation_context", "trusted_ca", "inline_string").AsText();
         AgentAddress = address.Field("pipe").Text("path") is { Length: > 0 } path ? $"unix://{path}"
             : EndPointOf(address) is { } endPoint ? $"{(UsesTls ? "https" : "http")}://{endPoint}"
             : throw new FormatException("the cluster of dynamic_resources.ads_config has no IP address and port, and no socket");
-        Admin = EndPointOf(At(root, "admin", "address"));
+        Admin = EndPointOf(root.At("admin", "address"));
 
         foreach (JsonElement listener in statics.Field("listeners").Elements())
         {
@@ -34,7 +34,7 @@ internal sealed class BootstrapFile
         }
 
         string[] others = ["stats_sinks", "tracing"];
-        OnlyForEnvoy = [.. OnlyForEnvoy, .. others.Where(name => At(root, name).ValueKind != JsonValueKind.Undefined)];
+        OnlyForEnvoy = [.. OnlyForEnvoy, .. others.Where(name => root.At(name).ValueKind != JsonValueKind.Undefined)];
     }
 
     public string ProxyId { get; }
@@ -83,11 +83,11 @@ internal sealed class BootstrapFile
 
     private static AdminListener? ListenerOf(JsonElement listener, JsonElement clusters)
     {
-        JsonElement chain = First(At(listener, "filter_chains"));
-        JsonElement host = First(At(First(chain.Field("filters")), "typed_config", "route_config", "virtual_hosts"));
+        JsonElement chain = First(listener.At("filter_chains"));
+        JsonElement host = First(First(chain.Field("filters")).At("typed_config", "route_config", "virtual_hosts"));
         JsonElement route = First(host.Field("routes"));
         string cluster = route.Field("route").Text("cluster"), path = route.Field("match").Text("path");
-        string prefix = route.Field("match").Text("prefix"), rewritten = At(route, "route", "prefix_rewrite").AsText();
+        string prefix = route.Field("match").Text("prefix"), rewritten = route.At("route", "prefix_rewrite").AsText();
         if (cluster is not (AdminListener.AdminCluster or AdminListener.BackendCluster)
             || rewritten is not ("/ready" or "/stats" or "/stats/prometheus")
             || (path + prefix).Length == 0 || EndPointOf(listener.Field("address")) is not { } address)
@@ -98,16 +98,16 @@ internal sealed class BootstrapFile
         return new AdminListener(listener.Text("name"), address, path + prefix, IsPrefix: path.Length == 0, rewritten)
         {
             BackendPort = cluster == AdminListener.BackendCluster ? EndPointOf(AddressOf(Named(clusters, cluster)))?.Port : null,
-            UsesTls = At(chain, "transport_socket").ValueKind == JsonValueKind.Object,
+            UsesTls = chain.At("transport_socket").ValueKind == JsonValueKind.Object,
         };
     }
 
     private static JsonElement AddressOf(JsonElement cluster) =>
-        At(First(At(First(At(cluster, "load_assignment", "endpoints")), "lb_endpoints")), "endpoint", "address");
+        First(First(cluster.At("load_assignment", "endpoints")).At("lb_endpoints")).At("endpoint", "address");
 
     private static IPEndPoint? EndPointOf(JsonElement address) =>
-        IPAddress.TryParse(At(address, "socket_address", "address").AsText(), out IPAddress? ip)
-        && ushort.TryParse(At(address, "socket_address", "port_value").AsText(), null, out ushort port) ? new IPEndPoint(ip, port) : null;
+        IPAddress.TryParse(address.At("socket_address", "address").AsText(), out IPAddress? ip)
+        && ushort.TryParse(address.At("socket_address", "port_value").AsText(), null, out ushort port) ? new IPEndPoint(ip, port) : null;
 
     private static JsonElement Named(JsonElement list, string name, string key = "name")
     {
@@ -123,19 +123,4 @@ internal sealed class BootstrapFile
     /// <summary>Consul writes a list of one without its brackets.</summary>
     private static JsonElement First(JsonElement list) =>
         list.ValueKind == JsonValueKind.Array && list.GetArrayLength() > 0 ? list[0] : list;
-
-    /// <summary>Protobuf's JSON form has two spellings for each name.</summary>
-    private static JsonElement At(JsonElement message, params ReadOnlySpan<string> path)
-    {
-        foreach (string name in path)
-        {
-            message = message.Field(name) is { ValueKind: not JsonValueKind.Undefined } field ? field
-                : message.Field(LowerCamelCase(name));
-        }
-
-        return message;
-    }
-
-    private static string LowerCamelCase(string name) =>
-        string.Concat(name.Split('_').Select(static (word, index) => index == 0 ? word : char.ToUpperInvariant(word[0]) + word[1..]));
 }

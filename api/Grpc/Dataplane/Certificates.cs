@@ -8,6 +8,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Grpc.Dataplane;
@@ -15,12 +16,10 @@ namespace Praetor.Api.Grpc.Dataplane;
 /// <summary>The roots of the mesh, and the signing of leaf certificates (dataplane 1.1, mesh 1.5). Thread-safe.</summary>
 internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRuntime server) : ConnectCAService.ConnectCAServiceBase
 {
-    private const string SignPath = "/v1/internal/connect/sign";
-
     public override async Task WatchRoots(
         WatchRootsRequest request, IServerStreamWriter<WatchRootsResponse> responseStream, ServerCallContext context)
     {
-        api.NeedFeatureOf(SignPath);
+        api.NeedFeatureOf(LeafRequests.Target);
         Caller caller = await streams.AdmitAsync(context).ConfigureAwait(false);
         WatchTopic topic = WatchTopic.Table(WatchTable.CertificateAuthority);
         await streams.SendAsync(context, caller, responseStream, () => RootsOf(server.Root.CertificateAuthority), topic, null)
@@ -29,11 +28,11 @@ internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRun
 
     public override async Task<SignResponse> Sign(SignRequest request, ServerCallContext context)
     {
-        api.NeedFeatureOf(SignPath);
+        api.NeedFeatureOf(LeafRequests.Target);
         if (request.Csr.Length == 0)
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "CSR is required");
-        var sign =
-            new DatacenterRequest("PUT", SignPath) { Token = GrpcCaller.TokenOf(context), Body = Encoding.UTF8.GetBytes(request.Csr) };
+        byte[] csr = Encoding.UTF8.GetBytes(request.Csr);
+        var sign = new DatacenterRequest("PUT", LeafRequests.Target) { Token = GrpcCaller.TokenOf(context), Body = csr };
         (DatacenterAnswer answer, _) = await api.SendAsync(context, sign).ConfigureAwait(false);
         if (answer.Status != 200)
             throw IsAboutRequest(answer) ? GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text) : GrpcStatus.Of(answer);

@@ -16,12 +16,9 @@ namespace Praetor.Api.Grpc.Serving;
 /// </summary>
 internal sealed class ProxyRoutes
 {
-    /// <summary>The id of the proxy follows.</summary>
-    public const string PlanPath = "/v1/internal/mesh/plan/";
-
     private static readonly AllowedRoute[] s_allowed =
     [
-        new("GET", PlanPath, ["node", "since", "index", "wait"], MustBeInPlan: false),
+        new("GET", ProxySource.PlanPath, ["node", "since", "index", "wait"], MustBeInPlan: false),
         new("GET", NodeFacts.Path, [], MustBeInPlan: false),
         new("PUT", LiveReports.Path, ["node"], MustBeInPlan: false),
         new("GET", TrustedRoots.Path, ["index", "wait"], MustBeInPlan: false),

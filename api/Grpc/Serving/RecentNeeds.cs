@@ -51,7 +51,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
 
     private async Task<Outcome> ReadAsync(Key key)
     {
-        string target = new ApiQuery(ProxyRoutes.PlanPath + Uri.EscapeDataString(key.Id)).WithOptional("node", key.Node).ToString();
+        string target = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(key.Id)).WithOptional("node", key.Node).ToString();
         try
         {
             DatacenterAnswer answer = await ask(new DatacenterRequest("GET", target) { Token = key.Token }, default).ConfigureAwait(false);

@@ -14,8 +14,7 @@ internal static class EnvoyText
     public static bool IsEnvoy(JsonElement proxy) => proxy.Field("Envoy").ValueKind == JsonValueKind.Object;
 
     /// <summary>True if it refuses any resource.</summary>
-    public static bool HasRefused(JsonElement envoy) =>
-        envoy.Field("Counts").Elements().Select(static counts => $"{counts.Number("Refused")}").Any(static count => count != "0");
+    public static bool HasRefused(JsonElement envoy) => envoy.Field("Counts").Elements().Any(static each => each.Number("Refused") != 0);
 
     /// <summary>Adds the lines of one report.</summary>
     public static void Add(AclPage page, JsonElement proxy)

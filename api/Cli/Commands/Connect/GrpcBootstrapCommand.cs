@@ -36,8 +36,8 @@ internal sealed class GrpcBootstrapCommand : ClientCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        if (call.Arguments.Count > 0)
-            return call.Io.Fail($"Too many arguments (expected 0, got {call.Arguments.Count})");
+        if (call.TooMany(0) is { } surplus)
+            return call.Io.Fail(surplus);
         string name = _name.Get(call.Flags);
         if (name.Length == 0)
             return call.Io.Fail("-name must not be empty");

@@ -69,12 +69,7 @@ internal sealed class ConfigDump
         return entries;
     }
 
-    /// <summary>Envoy spells fields as its schema does, but dumps a TypedStruct as it came, perhaps in lowerCamelCase.</summary>
-    private static JsonElement Get(JsonElement message, string name) =>
-        message.Field(name) is { ValueKind: not JsonValueKind.Undefined } found
-            ? found
-            : message.Field(name.Split('_').Aggregate(static (start, word) => start + char.ToUpperInvariant(word[0]) + word[1..]));
-
+    /// <summary>Envoy dumps a TypedStruct as it was sent, so its fields may be in lowerCamelCase.</summary>
     private static JsonElement SettingsOf(JsonElement extension)
     {
         JsonElement settings = extension.Field("typed_config");
@@ -86,13 +81,13 @@ internal sealed class ConfigDump
     {
         if (action.Field("cluster") is { ValueKind: JsonValueKind.String } only)
             clusters.Add(only.AsText());
-        clusters.AddRange(Get(action, "weighted_clusters").Field("clusters").Elements().Select(static share => share.Text("name")));
+        clusters.AddRange(action.At("weighted_clusters").Field("clusters").Elements().Select(static share => share.Text("name")));
     }
 
     private static List<string> ClustersOfRoutes(JsonElement routes)
     {
         var clusters = new List<string>();
-        foreach (JsonElement host in Get(routes, "virtual_hosts").Elements())
+        foreach (JsonElement host in routes.At("virtual_hosts").Elements())
         {
             foreach (JsonElement route in host.Field("routes").Elements())
                 AddTargets(clusters, route.Field("route"));
@@ -131,9 +126,9 @@ internal sealed class ConfigDump
         foreach (JsonElement filter in chain.Field("filters").Elements())
         {
             JsonElement settings = SettingsOf(filter);
-            if (Get(settings.Field("rds"), "route_config_name").AsText() is { Length: > 0 } routes)
+            if (settings.At("rds", "route_config_name").AsText() is { Length: > 0 } routes)
                 return new(ranges, routes, _routes.GetValueOrDefault(routes));
-            clusters.AddRange(ClustersOfRoutes(Get(settings, "route_config")));
+            clusters.AddRange(ClustersOfRoutes(settings.At("route_config")));
             AddTargets(clusters, settings);
         }
 

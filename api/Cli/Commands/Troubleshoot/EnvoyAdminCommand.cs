@@ -1,10 +1,10 @@
-using System.Globalization;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Api.Grpc.Bootstrap;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
-/// <summary>A command that reads the admin address of an Envoy (cli 8.22). It has the flags for an agent because Consul's has.</summary>
+/// <summary>A command that reads the admin address of an Envoy (cli 8.22). It accepts the client flags, as Consul's does.</summary>
 internal abstract class EnvoyAdminCommand : ClientCommand
 {
     private readonly StringFlag _endpoint;
@@ -17,19 +17,15 @@ internal abstract class EnvoyAdminCommand : ClientCommand
     /// <inheritdoc/>
     public override string? FlagErrorTrailer(string error) => $"Failed to parse args: {error}";
 
-    /// <summary>Returns the value of a flag, or else that of its environment variable.</summary>
-    protected static string? Given(CliCall call, StringFlag flag, string variable) =>
-        flag.Get(call.Flags) is { Length: > 0 } value ? value : call.Io.Environment(variable);
-
-    /// <summary>Prints what is made of Envoy's answers, and returns the exit code.</summary>
+    /// <summary>Prints the result of <paramref name="read"/>, and returns the exit code.</summary>
     /// <param name="call">The call.</param>
-    /// <param name="errorPrefix">Stands before the text if Envoy cannot be read.</param>
+    /// <param name="errorPrefix">Precedes the error if Envoy cannot be read.</param>
     /// <param name="read">Asks Envoy, and returns the output.</param>
     protected async Task<int> PrintAsync(CliCall call, string errorPrefix, Func<EnvoyAdmin, Task<string>> read)
     {
         if (call.TooMany(0) is { } surplus)
             return call.Io.Fail(surplus);
-        string address = Given(call, _endpoint, "ENVOY_ADMIN_ENDPOINT") ?? "localhost:19000";
+        string address = call.FlagOrVariable(_endpoint, "ENVOY_ADMIN_ENDPOINT") ?? "localhost:19000";
         if (!IsHostAndPort(address) || ConsulClient.Create(new ClientSettings { Address = address }, out ConsulClient client) is not null)
             return call.Io.Fail($"Invalid Envoy Admin endpoint: address {address}: it must be a host and a port");
         using (client)
@@ -48,7 +44,6 @@ internal abstract class EnvoyAdminCommand : ClientCommand
         }
     }
 
-    private static bool IsHostAndPort(string address) => address.LastIndexOf(':') is > 0 and int colon
-        && !address.AsSpan().ContainsAny("/@?#")
-        && ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
+    private static bool IsHostAndPort(string address) =>
+        BootstrapAddresses.TrySplit(address, out _, out _) && !address.AsSpan().ContainsAny("/@?#");
 }

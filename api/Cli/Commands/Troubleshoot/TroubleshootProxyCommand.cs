@@ -34,7 +34,7 @@ internal sealed class TroubleshootProxyCommand : EnvoyAdminCommand
     /// <inheritdoc/>
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        string? id = Given(call, _id, "UPSTREAM_ENVOY_ID"), ip = Given(call, _ip, "UPSTREAM_IP");
+        string? id = call.FlagOrVariable(_id, "UPSTREAM_ENVOY_ID"), ip = call.FlagOrVariable(_ip, "UPSTREAM_IP");
         if (id is null && ip is null)
         {
             call.Io.Error.WriteLine("-upstream-envoy-id OR -upstream-ip is required.");

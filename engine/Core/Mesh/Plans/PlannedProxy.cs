@@ -161,7 +161,7 @@ public sealed class PlannedProxy
     internal EndpointSet SetAt(int cluster) => _parts[_partOfCluster[cluster]].Set;
 
     /// <summary>Returns the endpoints of a cluster; null if there is none of this name.</summary>
-    public EndpointSet? SetOf(string cluster, int likelyAt) =>
+    internal EndpointSet? SetOf(string cluster, int likelyAt) =>
         likelyAt < ClusterNames.Length && ClusterNames[likelyAt] == cluster ? SetAt(likelyAt)
         : Array.BinarySearch(ClusterNames, cluster, StringComparer.Ordinal) is >= 0 and int at ? SetAt(at)
         : null;

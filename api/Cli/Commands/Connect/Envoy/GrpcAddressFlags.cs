@@ -43,11 +43,11 @@ internal sealed class GrpcAddressFlags
     /// <exception cref="FormatException">The message is for the user.</exception>
     public async Task<AgentGrpc> FindAsync(CliCall call, ConsulClient client, ClientSettings http, CancellationToken cancellation)
     {
-        string? file = Given(call, _caFile, "CONSUL_GRPC_CACERT"), path = Given(call, _caPath, "CONSUL_GRPC_CAPATH");
+        string? file = call.FlagOrVariable(_caFile, "CONSUL_GRPC_CACERT"), path = call.FlagOrVariable(_caPath, "CONSUL_GRPC_CAPATH");
         bool hasOwnCa = (file ?? path) is not null;
         if (!hasOwnCa)
             (file, path) = (http.CaFile, http.CaPath);
-        AgentGrpc found = Given(call, _address, "CONSUL_GRPC_ADDR") is { } given ? Parse(given, hasOwnCa)
+        AgentGrpc found = call.FlagOrVariable(_address, "CONSUL_GRPC_ADDR") is { } given ? Parse(given, hasOwnCa)
             : await DiscoverAsync(call.Io, client, hasCa: (file ?? path) is not null, cancellation).ConfigureAwait(false);
         if (found.UsesTls)
             return found with { CaFile = file, CaPath = path };
@@ -55,9 +55,6 @@ internal sealed class GrpcAddressFlags
             call.Io.Error.WriteLine("Warning: the gRPC authority has no effect, because that gRPC address has no TLS (https://)");
         return found;
     }
-
-    private static string? Given(CliCall call, StringFlag flag, string variable) =>
-        Texts.FirstOf(flag.Get(call.Flags), call.Io.Environment(variable)) is { Length: > 0 } value ? value : null;
 
     private static AgentGrpc Parse(string address, bool hasSocketTls)
     {
