@@ -16,7 +16,7 @@ internal sealed class EnvoyAdmission : IDisposable
     private readonly AdsClient _client;
     private readonly EnvoyParts _parts;
     private readonly bool _isOwnNode;
-    private CatalogSeats.Seat? _seat;
+    private StreamSlots.Slot? _slot;
     private Authorizer? _allowed;
 
     public EnvoyAdmission(AdsClient client, EnvoyParts parts)
@@ -43,7 +43,7 @@ internal sealed class EnvoyAdmission : IDisposable
     /// <exception cref="PermissionDeniedException">The stream may not act for the proxy.</exception>
     public async ValueTask<(string Token, Caller? Reader)> FindAsync(CancellationToken ending)
     {
-        if (_seat is { IsDrained: true })
+        if (_slot is { IsDrained: true })
             throw EnvoyStatus.Exhausted();
         if (_isOwnNode && _parts.Agent.Snapshot.Services.GetValueOrDefault(Request.Id) is { Record.Kind.Length: > 0 } local)
             return await OfLocalAsync(local, ending).ConfigureAwait(false);
@@ -75,7 +75,7 @@ internal sealed class EnvoyAdmission : IDisposable
 
     public void Dispose()
     {
-        LeaveSeat();
+        LeaveSlot();
         if (_isOwnNode)
         {
             _parts.Agent.ServiceChanged -= OnServiceChanged;
@@ -102,7 +102,7 @@ internal sealed class EnvoyAdmission : IDisposable
         }
 
         IsLocal = true;
-        LeaveSeat();
+        LeaveSlot();
         try
         {
             Caller reader = await _parts.Callers.CallerAsync(token, ending).ConfigureAwait(false);
@@ -115,14 +115,14 @@ internal sealed class EnvoyAdmission : IDisposable
         }
     }
 
-    /// <summary>A stream takes a seat only after it has shown its right, or anybody could have the others drained.</summary>
+    /// <summary>A stream takes a slot only after it has shown its right, or anybody could have the others drained.</summary>
     private void AdmitFromCatalog(ServiceRecord? record)
     {
         if (record is { Kind.Length: > 0 })
         {
             Require(ProxyRights.ServiceOf(record));
-            if (_parts.Seats is { } seats)
-                _seat = seats.Take(_client.Wake) ?? throw EnvoyStatus.Exhausted();
+            if (_parts.Slots is { } slots)
+                _slot = slots.Take(_client.Wake) ?? throw EnvoyStatus.Exhausted();
             Admit(ProxyRights.ServiceOf(record));
         }
         else if (ProxyRights.Known(record, _client.Caller.Authorizer) is not null)
@@ -144,11 +144,11 @@ internal sealed class EnvoyAdmission : IDisposable
         _allowed = caller.Authorizer;
     }
 
-    private void LeaveSeat()
+    private void LeaveSlot()
     {
-        if (_seat is not null)
-            _parts.Seats!.Leave(_seat);
-        _seat = null;
+        if (_slot is not null)
+            _parts.Slots!.Leave(_slot);
+        _slot = null;
     }
 
     private void OnServiceChanged(string id)

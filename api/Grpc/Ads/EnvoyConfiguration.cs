@@ -26,15 +26,15 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
         bool isPatched = envoy.Extensions.Count > 0 || envoy.Called.Any(static called => called.Extensions.Count > 0)
             || envoy.Upstreams.Any(static upstream => new OverrideConfig(upstream.ConfigJson).Has(OverrideKey.Cluster));
         // Endpoints that other streams have already are not translated again.
-        var apart = new Dictionary<string, PlanCluster>(StringComparer.Ordinal);
-        PlanCluster Lighten(PlanCluster cluster) =>
-            !isPatched && EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints) && apart.TryAdd(cluster.Name, cluster)
+        var separate = new Dictionary<string, PlanCluster>(StringComparer.Ordinal);
+        PlanCluster WithoutEndpoints(PlanCluster cluster) =>
+            !isPatched && EndpointResources.AreDiscovered(cluster.Name, cluster.Endpoints) && separate.TryAdd(cluster.Name, cluster)
                 ? cluster with { Endpoints = [] }
                 : cluster;
 
-        EnvoyResources all = ProxyResources.Of(setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(Lighten)] } });
+        EnvoyResources all = ProxyResources.Of(setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } });
         EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
-        XdsResource Endpoints(JsonObject assignment) => apart.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
+        XdsResource Endpoints(JsonObject assignment) => separate.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
             ? shared.Endpoints(cluster.Name, cluster.Endpoints)
             : shared.Share(XdsType.Endpoints, assignment);
 

@@ -68,7 +68,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         await StopFollowingAsync().ConfigureAwait(false);
         _admission.Dispose();
         if (_hasTakenOver)
-            parts.OwnProxies!.EndGivingWay(client.Node.Id);
+            parts.OwnProxies!.Resume(client.Node.Id);
     }
 
     private async ValueTask StopFollowingAsync()
@@ -144,12 +144,12 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             return;
         _admission.ActFor(complete.Plan.Service);
         Configure(complete);
-        Note(inputs);
+        UpdateProblems(inputs);
         // The responses leave after this.
         if (!_hasTakenOver && _admission.IsLocal && parts.OwnProxies is { } own)
         {
             _hasTakenOver = true;
-            await own.GiveWayAsync(client.Node.Id).WaitAsync(ending).ConfigureAwait(false);
+            await own.SuspendAsync(client.Node.Id).WaitAsync(ending).ConfigureAwait(false);
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         (_isStale, _builtFor) = (false, client.Caller);
         ProxySetup? setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
         if (setup is null)
-            Note(inputs);
+            UpdateProblems(inputs);
         // A proxy that was registered a moment ago is admitted by the next update.
         if (setup is null || _admission.Envoy is not null)
             return setup;
@@ -207,7 +207,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         Envoy = null,
     };
 
-    private void Note(EnvoyInputs inputs)
+    private void UpdateProblems(EnvoyInputs inputs)
     {
         if (_admission.Envoy is not { } envoy)
             return;

@@ -26,7 +26,7 @@ internal sealed class EnvoyParts
     public required ServerRuntime? Server { get; init; }
 
     /// <summary>Null on a client agent, and on a server that takes any number of streams.</summary>
-    public required CatalogSeats? Seats { get; init; }
+    public required StreamSlots? Slots { get; init; }
 
     /// <summary>Null if the agent runs no proxies.</summary>
     public required IOwnProxies? OwnProxies { get; init; }
@@ -60,9 +60,9 @@ internal sealed class EnvoyParts
 /// <summary>The proxies that an agent runs by itself. They listen where their Envoys would. Thread-safe.</summary>
 internal interface IOwnProxies
 {
-    /// <summary>Stops a proxy until <see cref="EndGivingWay"/> is called as often. Completes when its ports are free.</summary>
-    Task GiveWayAsync(string id);
+    /// <summary>Stops a proxy until <see cref="Resume"/> is called as often. Completes when its ports are free.</summary>
+    Task SuspendAsync(string id);
 
     /// <summary>Runs the proxy again. An Envoy that has only lost its stream still holds the ports, and the proxy waits for them.</summary>
-    void EndGivingWay(string id);
+    void Resume(string id);
 }

@@ -32,7 +32,7 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
                 ServiceResources? next = Compose(inputs, problems);
                 await inputs.EndRoundAsync().ConfigureAwait(false);
                 problems.UnionWith(inputs.Failures);
-                Note(problems);
+                LogNew(problems);
                 bool isNew = next is not null && (next.Layout != _resources?.Layout || !next.Endpoints.SequenceEqual(_resources.Endpoints));
                 if (isNew)
                     _resources = next;
@@ -85,7 +85,7 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
         return IsRefused(input) ? TargetInstances.None : (TargetInstances?)input.Value;
     }
 
-    private void Note(HashSet<string> problems)
+    private void LogNew(HashSet<string> problems)
     {
         foreach (string problem in problems.Where(problem => !_problems.Contains(problem)))
             log.ServiceProblem(service, problem);

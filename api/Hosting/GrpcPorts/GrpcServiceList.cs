@@ -1,7 +1,6 @@
 using Praetor.Api.Grpc.Dataplane;
 using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
-using Praetor.Api.Hosting.Proxies;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
 
@@ -13,7 +12,7 @@ internal static class GrpcServiceList
     /// <summary>Adds xDS and DNS, and on a server also the services that need the state.</summary>
     public static void Add(GrpcServer server, GrpcParts parts)
     {
-        server.Add(EnvoyServing.Start(parts).Bind);
+        server.Add(XdsServing.Start(parts).Bind);
         if (parts.Agent.Dns is { } dns)
             server.Add(() => DNSService.BindService(new DnsQueries(dns, parts.Caller)));
         if (!parts.Context.Config.Server)

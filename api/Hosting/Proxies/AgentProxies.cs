@@ -69,7 +69,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
     }
 
-    public Task GiveWayAsync(string id)
+    public Task SuspendAsync(string id)
     {
         Task matched;
         lock (_gate)
@@ -83,7 +83,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         return matched;
     }
 
-    public void EndGivingWay(string id)
+    public void Resume(string id)
     {
         lock (_gate)
         {

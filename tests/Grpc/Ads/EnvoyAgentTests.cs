@@ -10,7 +10,7 @@ namespace Praetor.Tests.Grpc.Ads;
 /// <summary>Agents with settings of their own: capacity, pacing, and built-in proxies beside Envoys.</summary>
 public sealed class EnvoyAgentTests
 {
-    /// <summary>Row 15 of the checklist, with three proxies. <see cref="CatalogSeatsTests"/> has it with 300.</summary>
+    /// <summary>Row 15 of the checklist, with three proxies. <see cref="StreamSlotsTests"/> has it with 300.</summary>
     [Fact]
     public async Task A_server_refuses_and_drains_the_streams_above_its_share()
     {

@@ -5,7 +5,7 @@ using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Grpc.Ads;
 
-public sealed class CatalogSeatsTests
+public sealed class StreamSlotsTests
 {
     /// <summary>Row 15 of the checklist (dataplane 14).</summary>
     [Fact]
@@ -13,17 +13,17 @@ public sealed class CatalogSeatsTests
     {
         (var time, int servers, int drained) = (new ManualTime(), 1, 0);
         using var meter = new Meter("test");
-        using var seats = new CatalogSeats(() => new XdsCapacity(300, servers), time, meter);
-        CatalogSeats.Seat[] taken = [.. Enumerable.Range(0, 300).Select(_ => seats.Take(() => drained++)!)];
+        using var slots = new StreamSlots(() => new XdsCapacity(300, servers), time, meter);
+        StreamSlots.Slot[] taken = [.. Enumerable.Range(0, 300).Select(_ => slots.Take(() => drained++)!)];
 
         servers = 3;
         time.Advance(TimeSpan.FromSeconds(10.5));
         Assert.Equal(10, drained);
         time.Advance(TimeSpan.FromMinutes(10));
 
-        Assert.Equal(110, taken.Count(static seat => !seat.IsDrained));
-        Assert.Null(seats.Take(static () => { }));
-        seats.Leave(taken.First(static seat => !seat.IsDrained));
-        Assert.NotNull(seats.Take(static () => { }));
+        Assert.Equal(110, taken.Count(static slot => !slot.IsDrained));
+        Assert.Null(slots.Take(static () => { }));
+        slots.Leave(taken.First(static slot => !slot.IsDrained));
+        Assert.NotNull(slots.Take(static () => { }));
     }
 }

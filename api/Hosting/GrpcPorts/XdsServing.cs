@@ -3,7 +3,6 @@ using Praetor.Api.Config;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Api.Grpc.Proxyless;
-using Praetor.Api.Hosting.GrpcPorts;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Gossip;
 using Praetor.Core.Mesh.Plans;
@@ -11,29 +10,28 @@ using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Server;
 
-namespace Praetor.Api.Hosting.Proxies;
+namespace Praetor.Api.Hosting.GrpcPorts;
 
 /// <summary>Serves xDS on the gRPC ports (dataplane 2). Nothing runs before the first connection.</summary>
-internal sealed class EnvoyServing : IAsyncDisposable
+internal sealed class XdsServing : IAsyncDisposable
 {
     private readonly GrpcParts _parts;
+    private readonly ConnectedEnvoys _connected = new();
     private readonly XdsPacing _pacing = new();
     private readonly SharedFollowers _followers;
-    private CatalogSeats? _seats;
+    private StreamSlots? _slots;
     private (long Index, int Count) _proxies = (-1, 0);
 
-    private EnvoyServing(GrpcParts parts) => (_parts, _followers) = (parts, new(parts.Datacenter.AskAsync, parts.Context.Time));
-
-    public ConnectedEnvoys Connected { get; } = new();
+    private XdsServing(GrpcParts parts) => (_parts, _followers) = (parts, new(parts.Datacenter.AskAsync, parts.Context.Time));
 
     /// <summary>Call it during the start of the agent.</summary>
-    public static EnvoyServing Start(GrpcParts parts)
+    public static XdsServing Start(GrpcParts parts)
     {
-        EnvoyServing serving = parts.Context.Keep(new EnvoyServing(parts));
+        XdsServing serving = parts.Context.Keep(new XdsServing(parts));
         serving.SetRate(parts.Context.Config);
         parts.Context.OnReload(serving.SetRate);
         var reports = new EnvoyReports(parts.Context.Config.NodeName, parts.Datacenter.AskAsync, parts.Context.Time);
-        serving.Connected.Connected += reports.Add;
+        serving._connected.Added += reports.Add;
         parts.Context.RunInBackground("envoy reports", reports.RunAsync);
         return serving;
     }
@@ -44,7 +42,7 @@ internal sealed class EnvoyServing : IAsyncDisposable
         (AgentContext context, AgentConfig config) = (_parts.Context, _parts.Context.Config);
         ServerRuntime? server = config.Server ? _parts.Http.Runtime : null;
         if (server is not null && config.Mesh.BalancesXds)
-            _seats = new CatalogSeats(() => Measure(server), context.Time, context.Meter);
+            _slots = new StreamSlots(() => Measure(server), context.Time, context.Meter);
         var envoys = new EnvoyParts
         {
             Agent = _parts.Agent.Agent,
@@ -52,7 +50,7 @@ internal sealed class EnvoyServing : IAsyncDisposable
             Callers = _parts.Datacenter.Callers,
             Ask = _parts.Datacenter.AskAsync,
             Server = server,
-            Seats = _seats,
+            Slots = _slots,
             OwnProxies = _parts.Proxies,
             Request = new PlanRequest(config.NodeName, "", config.Datacenter, config.DefaultIntention.IsAllowed)
             {
@@ -64,7 +62,7 @@ internal sealed class EnvoyServing : IAsyncDisposable
             Followers = _followers,
             Pacing = _pacing,
             Resources = new AdsResources(),
-            Connected = Connected,
+            Connected = _connected,
             Log = new AdsLog(context.LogOf("agent.envoy.xds"), context.Time),
             Time = context.Time,
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
@@ -79,15 +77,15 @@ internal sealed class EnvoyServing : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        _seats?.Dispose();
+        _slots?.Dispose();
         return _followers.DisposeAsync();
     }
 
     private void SetRate(AgentConfig config)
     {
         _pacing.SetRate(config.Mesh.XdsMaxPerSecond);
-        // Those that wait for a turn at the old rate take a new one.
-        Array.ForEach(Connected.All(), static envoy => envoy.Wake());
+        // Envoys that wait for a turn at the old rate take a new one.
+        Array.ForEach(_connected.All(), static envoy => envoy.Wake());
     }
 
     /// <summary>Only the leader has autopilot's view, so a server counts as healthy while it is alive in gossip.</summary>

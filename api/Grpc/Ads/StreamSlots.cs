@@ -4,16 +4,16 @@ using Praetor.Core.Mesh.Xds;
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>Keeps the streams of proxies from the catalog within one server's share (dataplane 2.5). Thread-safe.</summary>
-internal sealed class CatalogSeats : IDisposable
+internal sealed class StreamSlots : IDisposable
 {
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
     private readonly Func<XdsCapacity> _measure;
     private readonly TimeProvider _time;
     private readonly Counter<long> _drained;
     private readonly ITimer _timer;
     private readonly Lock _gate = new();
-    private readonly HashSet<Seat> _taken = [];
+    private readonly HashSet<Slot> _taken = [];
     private XdsCapacity _capacity;
     private long _measuredAt;
     private long? _drainedUs;
@@ -22,36 +22,36 @@ internal sealed class CatalogSeats : IDisposable
     /// <param name="measure">Counts proxies and servers. It is called only while there are streams, and by one thread at a time.</param>
     /// <param name="time">Clock.</param>
     /// <param name="meter">Gets the metrics.</param>
-    public CatalogSeats(Func<XdsCapacity> measure, TimeProvider time, Meter meter)
+    public StreamSlots(Func<XdsCapacity> measure, TimeProvider time, Meter meter)
     {
         (_measure, _time, _drained) = (measure, time, meter.CreateCounter<long>("xds.server.streamDrained"));
-        _timer = time.CreateTimer(_ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         meter.CreateObservableGauge("xds.server.idealStreamsMax", () => _capacity.Limit ?? double.NaN);
     }
 
-    /// <summary>Returns a seat, or null if the server has enough streams.</summary>
-    /// <param name="drained">Called on any thread when the stream has lost its seat.</param>
-    public Seat? Take(Action drained)
+    /// <summary>Returns a slot, or null if the server has enough streams.</summary>
+    /// <param name="drained">Called on any thread when the stream has lost its slot.</param>
+    public Slot? Take(Action drained)
     {
         lock (_gate)
         {
-            // The proxy that asks may have been registered since the last look.
+            // The proxy that asks may have been registered since the last check.
             if (_taken.Count == 0 || !_capacity.Admits(_taken.Count))
                 Measure();
             if (!_capacity.Admits(_taken.Count))
                 return null;
             if (_taken.Count == 0 && !_isDisposed)
-                _timer.Change(s_lookInterval, Timeout.InfiniteTimeSpan);
-            var seat = new Seat(drained);
-            _taken.Add(seat);
-            return seat;
+                _timer.Change(s_checkInterval, Timeout.InfiniteTimeSpan);
+            var slot = new Slot(drained);
+            _taken.Add(slot);
+            return slot;
         }
     }
 
-    public void Leave(Seat seat)
+    public void Leave(Slot slot)
     {
         lock (_gate)
-            _taken.Remove(seat);
+            _taken.Remove(slot);
     }
 
     public void Dispose()
@@ -63,31 +63,31 @@ internal sealed class CatalogSeats : IDisposable
 
     private void Measure() => (_capacity, _measuredAt) = (_measure(), _time.GetTimestamp());
 
-    private void Look()
+    private void Check()
     {
         lock (_gate)
         {
             if (_taken.Count == 0 || _isDisposed)
                 return;
-            if (_time.GetElapsedTime(_measuredAt) >= s_lookInterval / 2)
+            if (_time.GetElapsedTime(_measuredAt) >= s_checkInterval / 2)
                 Measure();
             long nowUs = _time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond;
             if (_capacity.DrainAt(_taken.Count, nowUs, _drainedUs) <= nowUs)
             {
-                Seat seat = _taken.ElementAt(Random.Shared.Next(_taken.Count));
-                _taken.Remove(seat);
+                Slot slot = _taken.ElementAt(Random.Shared.Next(_taken.Count));
+                _taken.Remove(slot);
                 _drainedUs = nowUs;
                 _drained.Add(1);
-                seat.Drain();
+                slot.Drain();
             }
 
             long? nextUs = _capacity.DrainAt(_taken.Count, nowUs, _drainedUs);
-            _timer.Change(nextUs is { } at ? TimeSpan.FromMicroseconds(at - nowUs + 999) : s_lookInterval, Timeout.InfiniteTimeSpan);
+            _timer.Change(nextUs is { } at ? TimeSpan.FromMicroseconds(at - nowUs + 999) : s_checkInterval, Timeout.InfiniteTimeSpan);
         }
     }
 
     /// <summary>The place of one stream.</summary>
-    internal sealed class Seat(Action drained)
+    internal sealed class Slot(Action drained)
     {
         private volatile bool _isDrained;
 
