@@ -7,7 +7,7 @@ public sealed class CliOutput(Stream stream)
 {
     private bool _closed;
 
-    /// <summary>Returns a text that others have written without the characters that would control the terminal.</summary>
+    /// <summary>Removes control characters from an untrusted text, so that it cannot control the terminal.</summary>
     public static string Plain(string text) => string.Concat(text.Where(static each => !char.IsControl(each)));
 
     /// <summary>Writes text without a line end.</summary>

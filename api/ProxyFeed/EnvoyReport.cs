@@ -13,10 +13,10 @@ internal interface IEnvoyStream
     /// <summary>The node that the proxy is registered on.</summary>
     string Node { get; }
 
-    /// <summary>The secret that the stream has shown.</summary>
+    /// <summary>The token of the stream. Secret.</summary>
     string Token { get; }
 
-    /// <summary>Empty if Envoy has not told it.</summary>
+    /// <summary>Such as 1.35.2; empty if Envoy has not sent it.</summary>
     string Version { get; }
 
     DateTimeOffset Since { get; }
@@ -24,7 +24,7 @@ internal interface IEnvoyStream
     /// <summary>What is left out of its configuration, or keeps it from being built.</summary>
     IReadOnlyList<string> Problems { get; }
 
-    /// <summary>Null while the stream is open, and empty if Envoy has closed it.</summary>
+    /// <summary>Why the agent has ended the stream. Null while it is open, and empty if Envoy or the network has ended it.</summary>
     string? EndCause { get; }
 
     /// <summary>Changes whenever problems or status may have, but not for endpoints that are sent and accepted. Cheap.</summary>
@@ -33,7 +33,7 @@ internal interface IEnvoyStream
     IReadOnlyList<XdsStatus> Status();
 }
 
-/// <summary>What an agent tells the leader about one Envoy (mesh 14). Its size is bounded.</summary>
+/// <summary>What an agent reports to the leader about one Envoy (mesh 14). Its size is bounded.</summary>
 internal static class EnvoyReport
 {
     /// <summary>The id of the proxy follows.</summary>

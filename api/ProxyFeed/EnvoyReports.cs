@@ -6,7 +6,7 @@ using Praetor.Runtime.Datacenters;
 namespace Praetor.Api.ProxyFeed;
 
 /// <summary>
-/// Tells the leader about all Envoys of an agent (mesh 14). It sends one report at a time, and only the newest state of a proxy, so
+/// Reports all Envoys of an agent to the leader (mesh 14). It sends one report at a time, and only the newest state of a proxy, so
 /// nothing piles up behind a slow leader. A lost report changes nothing for the traffic. Thread-safe.
 /// </summary>
 /// <param name="agent">The name of this agent.</param>
@@ -14,7 +14,7 @@ namespace Praetor.Api.ProxyFeed;
 /// <param name="time">The clock.</param>
 internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvider time)
 {
-    /// <summary>An unchanged report is repeated within this time, for a new leader and to show that the agent lives.</summary>
+    /// <summary>An unchanged report is repeated within this time, for a new leader and to show that the agent is alive.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     /// <summary>Changes within this time make one report.</summary>
@@ -92,7 +92,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         if (!isDue && entry.Seen == stream && (entry.Failures > 0 || (entry.Revision == revision && !hasEnded)))
             return;
         IReadOnlyList<XdsStatus> status = stream.Status();
-        // No revision tells when pending endpoints are accepted.
+        // The revision does not change when pending endpoints are accepted.
         (entry.Seen, entry.Revision) = (stream, status.Any(static each => each.Pending.Count > 0) ? null : revision);
         byte[] report = EnvoyReport.Of(stream, status, agent);
         byte[] hash = SHA256.HashData(report);
@@ -110,7 +110,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         entry.Due = time.GetElapsedTime(_start) + pause;
     }
 
-    /// <summary>One proxy. Its streams are guarded by the gate; the rest belongs to the look.</summary>
+    /// <summary>One proxy. Its streams are guarded by the gate; only <see cref="LookAsync"/> uses the rest.</summary>
     private sealed class Entry(string target)
     {
         public string Target => target;
@@ -127,7 +127,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
 
         public int Failures { get; set; }
 
-        /// <summary>Returns the stream that counts, and lets go of the others that have ended.</summary>
+        /// <summary>Returns the stream that counts, and drops the others that have ended.</summary>
         public IEnvoyStream Current()
         {
             for (int i = 0; i < Streams.Count && Streams.Count > 1; i++)

@@ -23,7 +23,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     /// <summary>True if a new input of this round may still get its first value in time.</summary>
     public bool IsWaiting => _patience is { IsCancellationRequested: false } && _inputs.Values.Any(static input => input is { IsNew: true, IsUsed: true } && input.State == Followed.Pending);
 
-    /// <summary>False if another round would see the same. An input that fails in the same way again is no news.</summary>
+    /// <summary>False if another round would see the same. A repeated failure is no change.</summary>
     public bool HasNews => _patience is not null || _inputs.Values.Any(static input => !input.Latest.IsSameAs(input.State));
 
     /// <summary>Why inputs are not current.</summary>

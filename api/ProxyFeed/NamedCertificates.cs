@@ -25,7 +25,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
     /// <param name="roots">Says which key signs.</param>
     /// <param name="hosts">DNS names for the proxy's leaf.</param>
     /// <param name="inUse">The setup in use. Optional.</param>
-    /// <param name="isPending">True if one is missing only because the first answer has not come yet; for an Envoy, a good one.</param>
+    /// <param name="isPending">True if one still awaits its first answer. For an Envoy, also after any failure but a refusal.</param>
     public SortedList<string, ProxyCertificate> Of(ProxyPlan plan, TrustedRoots roots, IReadOnlyList<string> hosts, ProxySetup? inUse, out bool isPending)
     {
         bool isRotation = _roots?.TrustDomain == roots.TrustDomain && _roots.SigningKeyId != roots.SigningKeyId;
@@ -47,7 +47,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
             if (((ProxyCertificate?)input.Value ?? (input.IsRefused ? null : held)) is { } certificate)
                 found[name] = certificate;
             else
-                // An Envoy that reconnects has certificates at work, which a configuration without them would take away.
+                // An Envoy that reconnects has certificates in use, which a configuration without them would take away.
                 isPending |= input == Followed.Pending || (source.IsForEnvoy && !input.IsRefused);
         }
 

@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
 
-/// <summary>One stream as its feed sees it: who asks, what it is to have, and when the feed wants to run again. Thread-safe.</summary>
+/// <summary>A feed's handle on its stream: the caller, the wanted resources, and the time of the next update. Thread-safe.</summary>
 internal sealed class AdsClient : IDisposable
 {
     private readonly AdsWire _wire;
@@ -29,7 +29,7 @@ internal sealed class AdsClient : IDisposable
         _timer = time.CreateTimer(static client => ((AdsClient)client!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>What the first request has said. A feed is made after that.</summary>
+    /// <summary>The node of the first request, which always precedes the feed.</summary>
     public XdsNode Node => _wire.Stream.Node!;
 
     /// <summary>The node that the client names in its metadata; empty for none.</summary>
@@ -41,7 +41,7 @@ internal sealed class AdsClient : IDisposable
     /// <summary>The rights of the token when it was last checked.</summary>
     public Caller Caller { get; set; } = Caller.None;
 
-    /// <summary>Set by a feed when the stream has shown its right to a registered proxy.</summary>
+    /// <summary>Set by a feed once the stream is authorized for a registered proxy.</summary>
     public bool IsAdmitted { get; set; }
 
     /// <inheritdoc cref="XdsStream.SizeBytes"/>
@@ -59,13 +59,13 @@ internal sealed class AdsClient : IDisposable
 
     public TimeSpan Age => _time.GetElapsedTime(_openedAt);
 
-    /// <summary>Rises when <see cref="Status"/> may have changed, unless by the exchange of endpoints alone.</summary>
+    /// <summary>Rises when <see cref="Status"/> may have changed. Sending and accepting endpoints does not count.</summary>
     public int Revision => Volatile.Read(ref _revision);
 
     /// <summary>Why this side has ended the stream; empty if it has not. It is set before the feed is disposed.</summary>
     public string EndCause { get; set; } = "";
 
-    /// <summary>Has the feed updated soon.</summary>
+    /// <summary>Schedules an update of the feed.</summary>
     public void Wake() => _wakes.Writer.TryWrite("");
 
     /// <summary>The same at a time. Only the earliest time is kept, so an update that comes too early must ask again.</summary>
@@ -119,7 +119,7 @@ internal sealed class AdsClient : IDisposable
             return _wire.Stream.Status();
     }
 
-    /// <summary>For the pump: enters a request. Returns a line for the log, if the client has refused something new.</summary>
+    /// <summary>For the pump: processes a request. Returns a line for the log, if the client has refused something new.</summary>
     public string? Receive(XdsRequest request)
     {
         lock (_gate)

@@ -14,8 +14,8 @@ namespace Praetor.Api.Grpc.Ads;
 internal sealed class AdsPump(
     AdsWire wire, Func<AdsClient, IAdsFeed> makeFeed, ServerCallContext call, GrpcCaller callers, AnonymousStreams anonymous, AdsLog log)
 {
-    /// <summary>No event tells of a deleted token or of changed rights. A stream at rest notices them after this time.</summary>
-    public static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
+    /// <summary>There is no event for a deleted token or changed rights. An idle stream notices them after this time.</summary>
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The longest that a client may take to read one response.</summary>
     public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
@@ -41,7 +41,7 @@ internal sealed class AdsPump(
         }
         catch (Exception gone) when (gone is IOException || call.CancellationToken.IsCancellationRequested || client.EndCause.Length > 0)
         {
-            // The stream was reset. Nobody would read a status.
+            // The stream was reset, so no status can be sent.
         }
         finally
         {
@@ -67,7 +67,7 @@ internal sealed class AdsPump(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
         using var turn = new SemaphoreSlim(1);
         client.Caller = await callers.RightsAsync(client.Token, ending.Token).ConfigureAwait(false);
-        using ITimer checks = time.CreateTimer(_ => OnCheckDue(client), null, CheckInterval, CheckInterval);
+        using ITimer checks = time.CreateTimer(_ => OnCheckDue(client), null, s_checkInterval, s_checkInterval);
         Task reading = ReadAsync(client, turn, time, ending.Token), updating = UpdateAsync(client, turn, time, ending.Token);
         Task first = await Task.WhenAny(reading, updating).ConfigureAwait(false);
         // The server reuses the objects of a call, so neither loop may outlive it.
@@ -129,7 +129,7 @@ internal sealed class AdsPump(
         if (request.Error is { } words && client.Token is { Length: > 0 } token)
             request = request with { Error = words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) };
         XdsType? type = XdsTypes.Of(request.TypeUrl);
-        // In the other method, clients repeat old nonces as a matter of course.
+        // In the state-of-the-world method, clients normally repeat old nonces.
         bool hasWrongNonce = request is DeltaRequest { Nonce.Length: > 0 } && type is { } known
             && !wire.Stream.Awaits(known, request.Nonce);
         if (client.Receive(request) is { } refusal)

@@ -28,7 +28,7 @@ internal sealed class AdsService : AggregatedDiscoveryService.AggregatedDiscover
     /// <summary>Makes the feed of a client of the state-of-the-world method.</summary>
     public required Func<AdsClient, IAdsFeed> WorldFeeds { get; init; }
 
-    /// <summary>Bounds the streams that anybody can open.</summary>
+    /// <summary>Bounds the streams that need no token.</summary>
     public AnonymousStreams Anonymous { get; init; } = new();
 
     public override Task DeltaAggregatedResources(

@@ -9,7 +9,7 @@ namespace Praetor.Api.Grpc.Ads;
 /// <summary>The messages of one call, as the values of its step function. One read and one write may run at a time.</summary>
 internal abstract class AdsWire
 {
-    /// <summary>A stream keeps these texts before its token has shown any right.</summary>
+    /// <summary>Bounded, because a stream keeps these texts before its rights are checked.</summary>
     private const int MaxNameLength = 4096;
 
     public abstract XdsStream Stream { get; }
@@ -44,8 +44,8 @@ internal abstract class AdsWire
         string[] texts = [node.Id, node.UserAgentName, node.UserAgentVersion, NodeName, NodeToken];
         if (Array.Exists(texts, static text => text.Length > MaxNameLength))
             throw new XdsRequestException($"a text in the node is longer than {MaxNameLength} characters");
-        Version? version = node.UserAgentBuildVersion?.Version is { } told
-            ? new Version(Part(told.MajorNumber), Part(told.MinorNumber), Part(told.Patch))
+        Version? version = node.UserAgentBuildVersion?.Version is { } numbers
+            ? new Version(Part(numbers.MajorNumber), Part(numbers.MinorNumber), Part(numbers.Patch))
             : null;
         return new XdsNode(node.Id, node.UserAgentName, version) { UserAgentVersion = node.UserAgentVersion };
 

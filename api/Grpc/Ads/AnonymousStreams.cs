@@ -6,8 +6,8 @@ using Praetor.Runtime.Acl;
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
-/// Bounds the memory of all streams that have neither a valid token nor the right to a proxy. Anybody can open them, and subscribe to
-/// names in each. Thread-safe.
+/// Bounds the memory of all streams that have neither a valid token nor the right to a proxy. Any client can open them, and subscribe
+/// to names in each. Thread-safe.
 /// </summary>
 internal sealed class AnonymousStreams(long maxBytes = 128 << 20)
 {

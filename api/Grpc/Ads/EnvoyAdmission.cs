@@ -58,7 +58,7 @@ internal sealed class EnvoyAdmission : IDisposable
         return (_client.Token, _client.Caller);
     }
 
-    /// <summary>Makes the stream stand for a service. A new registration with the same id may be for another one.</summary>
+    /// <summary>Binds the stream to a service. A new registration with the same id may be for another one.</summary>
     /// <exception cref="PermissionDeniedException">The stream's token may not write it.</exception>
     public void ActFor(string service)
     {
@@ -115,7 +115,7 @@ internal sealed class EnvoyAdmission : IDisposable
         }
     }
 
-    /// <summary>A stream takes a slot only after it has shown its right, or anybody could have the others drained.</summary>
+    /// <summary>Rights are checked before a slot is taken. Otherwise any client could get other streams drained.</summary>
     private void AdmitFromCatalog(ServiceRecord? record)
     {
         if (record is { Kind.Length: > 0 })

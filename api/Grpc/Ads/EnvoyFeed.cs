@@ -11,8 +11,8 @@ using Praetor.Core.Mesh.Xds;
 namespace Praetor.Api.Grpc.Ads;
 
 /// <summary>
-/// Supplies the stream of an Envoy. Changed endpoints leave alone and soon. For all else the configuration is built anew, when it is
-/// this proxy's turn (dataplane 2.5). Whatever is missing, Envoy keeps what it has.
+/// Supplies the stream of an Envoy. Changed endpoints are sent alone, without waiting for a turn. Any other change rebuilds the
+/// configuration in this proxy's turn (dataplane 2.5). While an input is missing, Envoy keeps its last configuration.
 /// </summary>
 internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 {
@@ -145,7 +145,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         _admission.ActFor(complete.Plan.Service);
         Configure(complete);
         UpdateProblems(inputs);
-        // The responses leave after this.
+        // The responses are sent after this, so Envoy finds the ports free.
         if (!_hasTakenOver && _admission.IsLocal && parts.OwnProxies is { } own)
         {
             _hasTakenOver = true;
@@ -169,7 +169,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     private void Configure(ProxySetup setup)
     {
-        // A terminating gateway has the leaves of other services, which the token of its registration has had signed.
+        // A terminating gateway has the leaves of other services, which were signed with the token of its registration.
         string[] denied = [.. setup.Certificates.Keys.Where(name => name.StartsWith(LeafPrefix, StringComparison.Ordinal)
             && !client.Caller.Authorizer.Allows(ProxyRights.Needed(name[LeafPrefix.Length..])))];
         if (denied.Length > 0)

@@ -3,7 +3,7 @@ using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
 
-/// <summary>The ends of an Envoy's stream (dataplane 2.4).</summary>
+/// <summary>The statuses that end an Envoy's stream (dataplane 2.4).</summary>
 internal static class EnvoyStatus
 {
     /// <param name="cause">Only for the log: it may be about another token than the stream's.</param>

@@ -7,7 +7,7 @@ namespace Praetor.Api.Grpc.Ads;
 /// </summary>
 internal interface IAdsFeed : IAsyncDisposable
 {
-    /// <summary>Sees a request after the stream has. True if <see cref="UpdateAsync"/> must run before the responses leave.</summary>
+    /// <summary>Called after the stream has processed a request. True if <see cref="UpdateAsync"/> must run before sending.</summary>
     bool Receive(XdsRequest request);
 
     /// <summary>Runs after the first request, after each wake, and once a minute. The caller's rights are current.</summary>

@@ -13,7 +13,7 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Grpc.Dataplane;
 
 /// <summary>
-/// Takes calls of gRPC along the way of a server's HTTP requests, with their token and client address. So tokens, rates, fairness,
+/// Passes gRPC calls through a server's HTTP pipeline, with their token and client address. So tokens, rates, fairness,
 /// forwarding and the audit log are the same for both. Thread-safe.
 /// </summary>
 /// <param name="services">What the server's endpoints use.</param>

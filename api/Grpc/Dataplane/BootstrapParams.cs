@@ -14,7 +14,7 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Grpc.Dataplane;
 
-/// <summary>Tells a client what this server can do, and what belongs into the bootstrap of a proxy (dataplane 1.1). Thread-safe.</summary>
+/// <summary>Serves the supported features, and the parameters for the bootstrap of a proxy (dataplane 1.1). Thread-safe.</summary>
 internal sealed class BootstrapParams(ApiCalls api, GrpcCaller callers) : DataplaneService.DataplaneServiceBase
 {
     private const string DefaultScope = "default";

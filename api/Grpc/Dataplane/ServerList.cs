@@ -5,7 +5,7 @@ using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Grpc.Dataplane;
 
-/// <summary>Tells clients which servers they may connect to (dataplane 1.1). Thread-safe.</summary>
+/// <summary>Streams the list of servers that clients may connect to (dataplane 1.1). Thread-safe.</summary>
 internal sealed class ServerList(WatchStreams streams, ReadyServers ready) : ServerDiscoveryService.ServerDiscoveryServiceBase
 {
     public override async Task WatchServers(

@@ -15,7 +15,7 @@ internal sealed class WatchStreams(ApiCalls api, GrpcCaller callers, WatchHub wa
     /// <summary>No watch reports that a token has expired, or that the primary datacenter has deleted one that is not copied.</summary>
     private static readonly TimeSpan s_tokenCheckPeriod = TimeSpan.FromSeconds(30);
 
-    /// <summary>Returns the caller of a stream, who needs any valid token.</summary>
+    /// <summary>Returns the caller of a stream. Any valid token is enough.</summary>
     /// <exception cref="RpcException">The call was refused.</exception>
     public Task<Caller> AdmitAsync(ServerCallContext call) => api.ReadAsync(call, _ => callers.AnyValidAsync(call).AsTask());
 

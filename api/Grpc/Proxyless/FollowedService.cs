@@ -47,7 +47,7 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     private static bool IsRefused(Followed input) => input.Failure is { Status: >= 300 and < 500 and not 429 } failure
         && !failure.Text.Contains("ACL not found", StringComparison.Ordinal);
 
-    /// <summary>Returns null while clients are better off with what they have.</summary>
+    /// <summary>Returns null while inputs are missing, so that clients keep their resources.</summary>
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)
     {
         string path = $"/v1/discovery-chain/{Uri.EscapeDataString(service)}";

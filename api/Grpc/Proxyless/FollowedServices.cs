@@ -18,12 +18,12 @@ internal sealed class FollowedServices(DatacenterCall ask, TimeProvider time, IL
     private readonly AdsResources _shared = new();
     private readonly Dictionary<string, Dictionary<string, Entry>> _byToken = new(StringComparer.Ordinal);
 
-    /// <summary>For each token, so that no caller takes the room of another.</summary>
+    /// <summary>For each token, so that one caller cannot use up the limit of others.</summary>
     public int MaxForToken { get; init; } = 4096;
 
     public AdsLog Log { get; } = new(log, time);
 
-    /// <summary>Returns the resources with which all calls fail. They tell nothing about the service.</summary>
+    /// <summary>Returns the resources with which all calls fail. They reveal nothing about the service.</summary>
     public ServiceResources Closed(string service) => new EncodedService(service, null, _shared).With(static _ => TargetInstances.None);
 
     /// <summary>Follows a service until <see cref="LeaveAsync"/> is called with the same arguments.</summary>

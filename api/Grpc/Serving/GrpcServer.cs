@@ -18,7 +18,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private const string OnlyHttp2 = "This is a gRPC port of Praetor. It speaks only HTTP/2; the HTTP API has a port of its own.";
     private const string NotTheApi = "This is a gRPC port of Praetor. The HTTP API has a port of its own.\n";
 
-    /// <summary>On average. A call takes memory before it shows a token, and consul-dataplane needs about four.</summary>
+    /// <summary>On average. A call takes memory before its token is checked, and consul-dataplane needs about four.</summary>
     private const int CallsPerConnection = 8;
 
     private readonly GrpcOptions _options;

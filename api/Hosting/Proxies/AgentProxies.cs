@@ -25,7 +25,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     /// <summary>For each proxy, the streams of Envoys that take its place.</summary>
     private readonly Dictionary<string, int> _envoys = new(StringComparer.Ordinal);
 
-    /// <summary>Completes when the next match is over. Null while nobody waits for that.</summary>
+    /// <summary>Completes when the next match is over. Null while no caller waits for it.</summary>
     private TaskCompletionSource? _matched;
 
     /// <summary>Services that have changed since the last match; null if all must be matched.</summary>

@@ -5,16 +5,16 @@ using Praetor.Core.Mesh.Plans;
 
 namespace Praetor.Api.Http.Mesh;
 
-/// <summary>What the leader makes of an <see cref="EnvoyReport"/> (mesh 14). Owners of services can send any object. Pure.</summary>
+/// <summary>How the leader keeps and shows an <see cref="EnvoyReport"/> (mesh 14). Owners of services can send any object. Pure.</summary>
 internal static class EnvoyReportRules
 {
-    /// <summary>Long, so that someone who looks for a lost Envoy still finds how it ended.</summary>
+    /// <summary>Long, so that the cause of a disconnect can still be looked up.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(15);
 
     /// <summary>An agent may miss one report.</summary>
     private static readonly TimeSpan s_silence = EnvoyReports.Interval * 2.5;
 
-    /// <summary>When an Envoy moves to another agent, the one before may notice it late. Its reports then do not count.</summary>
+    /// <summary>When an Envoy moves to another agent, the previous agent may notice it late. Its reports then do not count.</summary>
     public static bool Replaces(ProxyReport report, ProxyReport? before)
     {
         if (before?.Read() is not { } held || !IsConnected(before, held, report.Arrived))

@@ -5,7 +5,7 @@ using static Praetor.Api.Cli.CliOutput;
 
 namespace Praetor.Api.Cli.Commands.Connect;
 
-/// <summary>What its agent last reported about an Envoy, for <c>connect explain</c> (mesh 14). All texts are those of others.</summary>
+/// <summary>What its agent last reported about an Envoy, for <c>connect explain</c> (mesh 14). All its texts are untrusted.</summary>
 internal static class EnvoyText
 {
     private static readonly string[] s_states = ["Accepted", "Pending", "Missing", "Refused"];

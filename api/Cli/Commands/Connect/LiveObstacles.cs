@@ -56,7 +56,7 @@ internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement>
         return false;
     }
 
-    /// <summary>It never decides whether the call arrives: an Envoy goes on with what it has accepted before.</summary>
+    /// <summary>This never changes the verdict, because an Envoy keeps using its last accepted configuration.</summary>
     private string? ObstacleOf(JsonElement proxy)
     {
         JsonElement envoy = proxy.Field("Envoy");

@@ -36,7 +36,7 @@ public sealed class XdsResource
 
     public string Name { get; }
 
-    /// <summary>After <see cref="Referring"/>, each use puts them together anew.</summary>
+    /// <summary>After <see cref="Referring"/>, each read allocates and joins the parts.</summary>
     public ReadOnlyMemory<byte> Bytes => _cuts.Length == 0 ? _own : Joined();
 
     public IReadOnlyList<string> Children { get; }

@@ -66,7 +66,9 @@ public static class CatalogRights
     public static AclRight? OfService(Authorizer rights, ServiceRecord service, ServiceRecord? before) =>
         OfService(rights, service.Name)
         ?? (before is null ? null : OfService(rights, before.Name))
-        ?? (service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceName: { Length: > 0 } destination } ? OfService(rights, destination) : null)
+        ?? (service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceName: { Length: > 0 } destination }
+            ? OfService(rights, destination)
+            : null)
         ?? ProxyPatch.MissingRight(rights, ProxyPatch.AddedBy(service, before));
 
     /// <summary>Returns the right to write a check if it is missing. It is that of its service or node.</summary>

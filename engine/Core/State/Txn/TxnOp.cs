@@ -139,7 +139,8 @@ public sealed record TxnOp
     internal string Missing => $"{Subject} doesn't exist";
 
     /// <summary>True if it sets a node, service or check.</summary>
-    public bool IsCatalogSet => Verb is TxnVerb.NodeSet or TxnVerb.NodeCas or TxnVerb.ServiceSet or TxnVerb.ServiceCas or TxnVerb.CheckSet or TxnVerb.CheckCas;
+    public bool IsCatalogSet =>
+        Verb is TxnVerb.NodeSet or TxnVerb.NodeCas or TxnVerb.ServiceSet or TxnVerb.ServiceCas or TxnVerb.CheckSet or TxnVerb.CheckCas;
 
     /// <summary>The names, in upper case, by which a get finds the node, service or check.</summary>
     internal string[] Names => Node is { Id.Length: > 0 } node ? [Subject.ToUpperInvariant(), $"ID {node.Id.ToUpperInvariant()}"] : [Subject.ToUpperInvariant()];

@@ -67,7 +67,11 @@ internal sealed record OwnRegistration(ServiceRecord Service, string DeregisterA
         json.Name("TaggedAddresses"u8);
         CatalogJson.TaggedAddresses(json, Service.TaggedAddresses ?? new Dictionary<string, ServiceAddress>());
         json.Name("Meta"u8);
-        json.StringMap(new Dictionary<string, string>(Service.Meta ?? new Dictionary<string, string>()) { [ProxySource.MetaKey] = ProxySource.External });
+        var meta = new Dictionary<string, string>(Service.Meta ?? new Dictionary<string, string>())
+        {
+            [ProxySource.MetaKey] = ProxySource.External,
+        };
+        json.StringMap(meta);
         json.Name("Proxy"u8);
         json.BeginObject();
         json.MemberIfNotEmpty("DestinationServiceName"u8, Service.MeshDestination ?? "");

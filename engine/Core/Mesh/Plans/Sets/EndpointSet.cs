@@ -30,7 +30,7 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
     /// <summary>Returns the set of some endpoints.</summary>
     public static EndpointSet Of(IEnumerable<PlanEndpoint> endpoints) => endpoints.ToArray() is { Length: > 0 } all ? new(all) : Empty;
 
-    /// <summary>True if an endpoint passes a pure test. All callers of a service ask the same, so the last no is remembered.</summary>
+    /// <summary>True if an endpoint passes a pure test. All callers of a service use the same test, so a miss is cached.</summary>
     public bool Has(Func<PlanEndpoint, bool> test)
     {
         if (ReferenceEquals(_failedByAll, test))
