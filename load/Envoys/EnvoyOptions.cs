@@ -32,7 +32,7 @@ public sealed record EnvoyOptions(int Proxies, int Services, int Upstreams, int 
 
         var proxies = Take("--proxies", 5000, 10, 50_000);
         var services = Take("--services", proxies / 5, 2, proxies);
-        // An instance that changed twice within a second could be back in its old state before a proxy is told.
+        // An instance that changed twice within a second could be back in its old state before a proxy is updated.
         var options = new EnvoyOptions(
             proxies, services, Take("--upstreams", 20, 1, Math.Min(services - 1, 1000)), Take("--rate", proxies / 10, 1, proxies),
             Take("--seconds", 20, 1, 600), Take("--settle", 30, 0, 600), left.Remove("--repeat-node"));

@@ -1,6 +1,6 @@
 namespace Praetor.Load.Envoys;
 
-/// <summary>Who calls whom. Proxy i is a sidecar of the service i modulo their number, on a node of its own. Immutable.</summary>
+/// <summary>The call graph. Proxy i is a sidecar of the service i modulo their number, on a node of its own. Immutable.</summary>
 public sealed class MeshLayout
 {
     /// <summary>The port of an instance is this plus its number.</summary>

@@ -15,7 +15,7 @@ namespace Praetor.Api.Http.Pipeline;
 /// <summary>Takes requests to their handlers, in the order of processing that clients see (http-core 1.2). Thread-safe.</summary>
 /// <param name="services">What the handlers use.</param>
 /// <param name="routes">The routes.</param>
-/// <param name="listener">Settings for who may ask what, if they are not those of the HTTP listeners.</param>
+/// <param name="listener">Restrictions of hosts, writes and endpoints, if they are not those of the HTTP listeners.</param>
 internal sealed class ApiApplication(ApiServices services, RouteTable routes, HttpOptions? listener = null)
 {
     private const string UiDisabledText =

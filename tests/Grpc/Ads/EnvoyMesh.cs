@@ -19,7 +19,8 @@ public sealed class EnvoyMesh : IAsyncLifetime
 {
     internal const string Settings = """
         {"ports": {"grpc": 8502}, "gossip_lan": {"probe_interval": "5s", "probe_timeout": "3s", "suspicion_mult": 6},
-         "connect": {"test_ca_leaf_root_change_spread": "100ms"}, "telemetry": {"prometheus_retention_time": "1h", "disable_hostname": true},
+         "connect": {"test_ca_leaf_root_change_spread": "100ms"},
+         "telemetry": {"prometheus_retention_time": "1h", "disable_hostname": true},
          "acl": {"enabled": true, "default_policy": "deny", "token_ttl": "1ms",
                  "tokens": {"initial_management": "root", "default": "root"}}}
         """;

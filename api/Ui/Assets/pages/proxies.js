@@ -46,6 +46,7 @@ const anyCard = proxy => proxy.Envoy ? envoyCard(proxy) : card(proxy);
 
 /** The part of the service page. */
 export const proxyCards = reports => reports.length
-  ? html`${reports.toSorted((a, b) => troubles(b) - troubles(a)).slice(0, most).map(anyCard)}${reports.length > most ? html`<p class="dim">The worst ${most} of ${reports.length}.</p>` : ''}`
+  ? html`${reports.toSorted((a, b) => troubles(b) - troubles(a)).slice(0, most).map(anyCard)}
+    ${reports.length > most ? html`<p class="dim">The worst ${most} of ${reports.length}.</p>` : ''}`
   : html`<p class="empty">No Envoy of this service is connected, and no built-in proxy has reported.
     An agent runs these with connect { proxy = "built-in" }.</p>`;
