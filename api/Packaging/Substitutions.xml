@@ -6,6 +6,22 @@
       <method signature="System.Void Serialize(&amp;)" body="remove" />
       <method signature="System.Void Deserialize(&amp;)" body="remove" />
     </type>
+    <!-- It prints the method of an Action, for which the compiler would keep the metadata of every such method. -->
+    <type fullname="FASTER.core.LightEpoch/EpochActionPair">
+      <method signature="System.String ToString()" body="remove" />
+    </type>
+  </assembly>
+  <!-- No message of gRPC is printed. Printing needs descriptors, whose types every agent would unpack at its start. -->
+  <assembly fullname="Google.Protobuf">
+    <type fullname="Google.Protobuf.JsonFormatter">
+      <method signature="System.String ToDiagnosticString(Google.Protobuf.IMessage)" body="remove" />
+    </type>
+    <type fullname="Google.Protobuf.Collections.RepeatedField`1">
+      <method signature="System.String ToString()" body="remove" />
+    </type>
+    <type fullname="Google.Protobuf.Collections.MapField`2">
+      <method signature="System.String ToString()" body="remove" />
+    </type>
   </assembly>
   <!-- HTTP checks accept gzip only, but the handler that unpacks it also refers to Brotli, whose code and dictionaries take 0.7 MB. -->
   <assembly fullname="System.Net.Http">

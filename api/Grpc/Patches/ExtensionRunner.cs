@@ -89,7 +89,7 @@ internal static class ExtensionRunner
         List<JsonObject>[] from = Patchable(patched), to = Patchable(resources);
         for (int i = 0; i < from.Length; i++)
         {
-            if (from[i].SequenceEqual(to[i], EqualityComparer<JsonObject>.Create(JsonNode.DeepEquals)))
+            if (from[i].Count == to[i].Count && !from[i].Where((each, at) => !JsonNode.DeepEquals(each, to[i][at])).Any())
                 continue;
             isChanged = true;
             to[i].Clear();
