@@ -47,6 +47,12 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
             WriteProblem(log, XdsRefusal.Clean(proxy), XdsRefusal.Clean(problem) + more);
     }
 
+    public void Unregistered(string proxy, string node)
+    {
+        if (Admit(proxy, "unregistered") is { } more)
+            WriteUnregistered(log, XdsRefusal.Clean(proxy), XdsRefusal.Clean(node) + more);
+    }
+
     public void ServiceProblem(string service, string problem)
     {
         if (Admit(service, problem) is { } more)
@@ -76,6 +82,9 @@ internal sealed partial class AdsLog(ILogger log, TimeProvider time)
 
     [LoggerMessage(9405, LogLevel.Warning, "a gRPC client's token lacks service:read: client={Client} service={Service} accessorID={Id}")]
     private static partial void WriteDenied(ILogger log, string client, string service, string id);
+
+    [LoggerMessage(9406, LogLevel.Warning, "an Envoy waits, because no proxy is registered with its id: proxy={Proxy} node={Node}")]
+    private static partial void WriteUnregistered(ILogger log, string proxy, string node);
 
     /// <summary>Returns null if the line must be left out; otherwise its suffix, which counts the lines left out.</summary>
     private string? Admit(string proxy, string kind)

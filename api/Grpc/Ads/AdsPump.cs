@@ -21,6 +21,7 @@ internal sealed class AdsPump(
     public static readonly TimeSpan WriteLimit = TimeSpan.FromMinutes(1);
 
     private IAdsFeed? _feed;
+    private string? _proxyId;
     private long _anonymousBytes;
     private volatile bool _isCheckDue;
 
@@ -36,7 +37,7 @@ internal sealed class AdsPump(
         catch (Exception failure) when (!call.CancellationToken.IsCancellationRequested && StatusOf(failure) is { } status)
         {
             client.EndCause = status.DebugException is { } cause ? $"{status.Detail}: {cause.Message}" : status.Detail;
-            log.Ended(wire.Stream.Node?.Id ?? call.Peer, client.EndCause);
+            log.Ended(_proxyId is { Length: > 0 } ? _proxyId : call.Peer, client.EndCause);
             throw new RpcException(new Status(status.StatusCode, status.Detail));
         }
         catch (Exception gone) when (gone is IOException || call.CancellationToken.IsCancellationRequested || client.EndCause.Length > 0)
@@ -125,6 +126,8 @@ internal sealed class AdsPump(
     private bool Receive(AdsClient client)
     {
         XdsRequest request = wire.Request();
+        // For the log: a stream that refuses its first request keeps no node.
+        _proxyId ??= request.Node?.Id;
         // A client has the token in its bootstrap, and can quote it.
         if (request.Error is { } words && client.Token is { Length: > 0 } token)
             request = request with { Error = words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) };

@@ -28,6 +28,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private bool _isPatched;
     private bool _isStale;
     private bool _hasTakenOver;
+    private bool _hasWaited;
     private long? _turnUs;
     private int _turnEpoch;
     private long _endpointsSentUs = long.MinValue;
@@ -42,6 +43,12 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         _admission.Authorize();
         (string token, Caller? reader) = await _admission.FindAsync(ending).ConfigureAwait(false);
+        if (_admission.Envoy is null && !_hasWaited)
+        {
+            _hasWaited = true;
+            parts.Log.Unregistered(_admission.Request.Id, _admission.Request.Node);
+        }
+
         if (_inputs is not null && (reader is null || !_inputs.AreFor(token, reader)))
             await StopFollowingAsync().ConfigureAwait(false);
         if (reader is null)

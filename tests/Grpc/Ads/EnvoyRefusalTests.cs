@@ -127,10 +127,27 @@ public sealed class EnvoyRefusalTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>
     [InlineData("any", 20, "Envoy 1.20.2 is too old and is not supported by Consul")]
     public async Task A_first_request_that_cannot_be_served_ends_the_stream(string type, uint minor, string text)
     {
-        await using var envoy = new ScriptedEnvoy(GrpcCall.At(mesh.Client), "any", "", minor: minor);
+        string id = EnvoyMesh.Fresh("any");
+        await using var envoy = new ScriptedEnvoy(GrpcCall.At(mesh.Client), id, "", minor: minor);
         await envoy.SendAsync(new DeltaDiscoveryRequest { TypeUrl = type });
 
         Assert.Equal((StatusCode.InvalidArgument, text), await envoy.EndAsync());
+        Assert.Single(await mesh.LinesAsync("xDS stream was ended", id, text));
+    }
+
+    [Theory]
+    [MemberData(nameof(Places))]
+    public async Task An_Envoy_that_waits_for_its_registration_is_logged_once(Place place)
+    {
+        MeshedProxy web = await mesh.ProxyAsync(place);
+        await using ScriptedEnvoy envoy = web.Connect();
+        await envoy.SubscribeAsync(XdsType.Cluster);
+        await mesh.LinesAsync("no proxy is registered", web.Id);
+
+        await web.RegisterAsync();
+        await envoy.StartAsync();
+
+        Assert.Single(await mesh.LinesAsync("no proxy is registered", web.Id));
     }
 
     [Fact]
