@@ -241,8 +241,10 @@ public sealed class CommandTests : IDisposable
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
         HostedAgent agent = cluster.Agents[0];
-        Task<(int Code, string Output, string Error)> held = agent.RunAsync("lock", "-verbose", "app", "sleep 60");
-        await agent.UntilAsync(async () => (await agent.GetAsync("/v1/kv/app/.lock")).Body.Contains("Session", StringComparison.Ordinal), "the lock");
+        string began = Path.Combine(_files.Path, "began");
+        Task<(int Code, string Output, string Error)> held = agent.RunAsync("lock", "-verbose", "app", $"touch {began}; sleep 60");
+        // A key that is deleted before the command has confirmed its lock is just acquired again.
+        await agent.UntilAsync(() => Task.FromResult(File.Exists(began)), "the child");
 
         await agent.SendAsync("DELETE", "/v1/kv/app/.lock");
 
