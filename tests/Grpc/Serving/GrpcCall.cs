@@ -99,8 +99,10 @@ internal sealed class GrpcCall : IAsyncDisposable
         {
             return _end is null ? await ReadAsync().WaitAsync(s_patience) : null;
         }
-        catch (Exception lost) when (lost is IOException or HttpRequestException)
+        catch (Exception lost) when (lost is IOException or HttpRequestException
+            || (lost is OperationCanceledException && !_ending.IsCancellationRequested))
         {
+            // If the connection ends while the body is being sent, the handler may report only that it has cancelled the body.
             _end = new GrpcReply(StatusCode.Unavailable, lost.Message, _last);
             return null;
         }
