@@ -1,3 +1,5 @@
+using Praetor.Core.Codec;
+
 namespace Praetor.Api.Client;
 
 /// <summary>The agent's address taken apart (cli 4).</summary>
@@ -30,6 +32,8 @@ public sealed record ClientEndpoint(Uri BaseUri, string PathPrefix, string? Sock
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
         var prefix = slash < 0 ? "" : rest[slash..].TrimEnd('/');
         var authority = slash < 0 ? rest : rest[..slash];
+        if (GoAddress.Ambiguity(authority) is { } reason)
+            return reason;
         if (!Uri.TryCreate($"{scheme}://{authority}", UriKind.Absolute, out var uri))
             return $"parse \"{scheme}://{authority}\": invalid address";
         endpoint = new ClientEndpoint(uri, prefix, null);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Config;
 
@@ -82,7 +83,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
         if (IsSocket(parts[0]))
             return "bind_addr cannot be a unix socket";
         if (ConfigReader.ParseAddress(parts[0]) is not { } bind)
-            return "bind_addr must be an ip address";
+            return "bind_addr must be an ip address" + (GoAddress.Ambiguity(parts[0]) is { } reason ? $": {reason}" : "");
         if (IsAnyText(keys.Text("advertise_addr")))
             return "Advertise address cannot be 0.0.0.0, :: or [::]";
         if (IsAnyText(keys.Text("advertise_addr_wan")))
@@ -107,7 +108,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             reader.Warn($"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
         Recursors = [.. Recursors.Where(recursor => !IsOwnListener(recursor))];
 
-        bool IsOwnListener(string recursor) => IPEndPoint.TryParse(recursor, out var target) && Dns.Any(listener =>
+        bool IsOwnListener(string recursor) => GoAddress.TryParseEndPoint(recursor, out var target) && Dns.Any(listener =>
             listener.EndPoint is { } own && own.Port == (target.Port == 0 ? DefaultPort : target.Port)
             && Reaches(target.Address, own.Address));
 
@@ -115,6 +116,8 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             ? IPAddress.IsLoopback(target) || reader.Host.Addresses().Any(own => own.Address.Equals(target))
             : bound.Equals(target);
     }
+
+    private static string Invalid(string key, string text) => $"{key}: invalid ip address: {GoAddress.Explained(text)}";
 
     private static bool IsSocket(string text) => text.StartsWith(ConfigReader.UnixPrefix, StringComparison.Ordinal);
 
@@ -141,7 +144,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             if (ConfigReader.ParseAddress(part) is { } address)
                 addresses.Add(address);
             else
-                keys.Report(IsSocket(part) ? "client_addr cannot be a unix socket" : $"client_addr: invalid ip address: {part}");
+                keys.Report(IsSocket(part) ? "client_addr cannot be a unix socket" : Invalid("client_addr", part));
         }
 
         if (addresses.Count == 0 && keys.Errors.Count == 0)
@@ -163,7 +166,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
             else if (ConfigReader.ParseAddress(part) is { } address)
                 listeners.Add(new ListenAddress(new IPEndPoint(address, port), null));
             else
-                keys.Report($"addresses.{name}: invalid ip address: {part}");
+                keys.Report(Invalid($"addresses.{name}", part));
         }
 
         return listeners;

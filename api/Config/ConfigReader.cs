@@ -123,7 +123,7 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
         else if (ParseAddress(parts[0]) is { } address)
             return address;
         else
-            Report($"{path}: invalid ip address: {parts[0]}");
+            Report($"{path}: invalid ip address: {GoAddress.Explained(parts[0])}");
         return null;
     }
 
@@ -150,19 +150,8 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
     /// <summary>Adds a warning.</summary>
     public void Warn(string warning) => warnings.Add(warning);
 
-    /// <summary>Parses an address as Go does: "1" and "0x7f.1" are addresses for .NET alone.</summary>
-    public static IPAddress? ParseAddress(string text) =>
-        (text.Contains(':', StringComparison.Ordinal) || text.Split('.') is [_, _, _, _]) && IPAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;
+    /// <summary>Parses an address, with or without brackets.</summary>
+    public static IPAddress? ParseAddress(string text) => GoAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;
 
-    /// <summary>Bits of the host part are allowed and ignored. <see cref="IPNetwork"/> itself refuses them.</summary>
-    private static IPNetwork? ParseNetwork(string text)
-    {
-        if (text.Split('/') is not [var addressText, var bitsText] || ParseAddress(addressText) is not { } address
-            || !int.TryParse(bitsText, NumberStyles.None, CultureInfo.InvariantCulture, out var bits) || bits > (AddressKinds.IsIPv4(address) ? 32 : 128))
-            return null;
-        var bytes = address.GetAddressBytes();
-        for (var i = 0; i < bytes.Length; i++)
-            bytes[i] &= (byte)(0xff00 >> Math.Clamp(bits - (i * 8), 0, 8));
-        return new IPNetwork(new IPAddress(bytes), bits);
-    }
+    private static IPNetwork? ParseNetwork(string text) => GoAddress.TryParseNetwork(text, out var network) ? network : null;
 }

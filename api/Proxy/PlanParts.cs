@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -8,6 +7,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries.Rates;
@@ -134,7 +134,7 @@ internal sealed class PlanParts(ProxyServices services)
             .OfType<X509Certificate2>()]);
 
     private ListenerRules MetricsListener() => RulesOf(new PageListener("envoy_prometheus_metrics_listener",
-        IPEndPoint.Parse(Plan.PrometheusAddress), request => MetricsPage.AnswerTo(request, Stats)));
+        GoAddress.ParseEndPoint(Plan.PrometheusAddress), request => MetricsPage.AnswerTo(request, Stats)));
 
     private ListenerRules RulesOf(PageListener page)
     {

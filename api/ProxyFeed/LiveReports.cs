@@ -7,6 +7,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -116,7 +117,8 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             using Socket socket = app.Port == 0
                 ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
                 : new(SocketType.Stream, ProtocolType.Tcp);
-            EndPoint target = app.Port == 0 ? new UnixDomainSocketEndPoint(app.Address) : new DnsEndPoint(app.Address, app.Port);
+            EndPoint target = app.Port == 0 ? new UnixDomainSocketEndPoint(app.Address)
+                : SystemResolver.EndPointOf(app.Address, app.Port);
             await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
             return true;
         }

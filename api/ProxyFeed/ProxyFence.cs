@@ -46,7 +46,8 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
             Clusters = [.. plan.Clusters.Select(Confined)],
             TokenProviders = [.. plan.TokenProviders.Where(provider => Passes(RefusalOf(provider.JsonWebKeySet)))],
             AccessLogs = Passes(RefusalOf(plan.AccessLogs?.Path)) ? plan.AccessLogs : null,
-            PrometheusAddress = !IPEndPoint.TryParse(plan.PrometheusAddress, out IPEndPoint? metrics) || Passes(RefusalOfPort(metrics.Port)) ? plan.PrometheusAddress : "",
+            PrometheusAddress = !GoAddress.TryParseEndPoint(plan.PrometheusAddress, out IPEndPoint? metrics)
+                || Passes(RefusalOfPort(metrics.Port)) ? plan.PrometheusAddress : "",
             Problems = problems,
         };
     }
@@ -56,7 +57,8 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
     /// <summary>A host name may stand for this machine.</summary>
     private string? RefusalOf(PlanEndpoint endpoint, string kind) => endpoint.Port <= 0 ? RefusalOf(endpoint.Address)
         : !isReserved(endpoint.Port) ? null
-        : (kind == ServiceKinds.MeshGateway && IsForGateways(endpoint.Port)) || (IPAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
+        : (kind == ServiceKinds.MeshGateway && IsForGateways(endpoint.Port))
+            || (GoAddress.TryParse(endpoint.Address, out IPAddress? address) && !LeadsToLoopback(address)) ? null
         : RefusalOfPort(endpoint.Port);
 
     private static bool LeadsToLoopback(IPAddress address) => address.IsIPv4MappedToIPv6 ? LeadsToLoopback(address.MapToIPv4())

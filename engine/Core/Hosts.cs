@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Codec;
 
 namespace Praetor.Core;
 
@@ -21,7 +22,7 @@ public static class Hosts
 
     /// <summary>True for an IPv6 address that is not an IPv4 address in another form.</summary>
     public static bool IsIPv6(string? host) => host?.Contains(':', StringComparison.Ordinal) == true
-        && IPAddress.TryParse(host, out IPAddress? ip) && ip is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false };
+        && GoAddress.TryParse(host, out IPAddress? ip) && ip is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false };
 
     /// <summary>Returns a host as it stands in a URL or before a port.</summary>
     public static string Bracketed(string host) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;

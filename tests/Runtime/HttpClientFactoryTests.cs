@@ -1,4 +1,3 @@
-using System.Net;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Tests.Runtime;
@@ -14,11 +13,20 @@ public class HttpClientFactoryTests
     });
 
     [Fact]
-    public void A_proxy_for_remote_hosts_is_bypassed_for_this_machine() => Inspect(ProxyUse.RemoteOnly, handler =>
+    public void A_client_that_may_take_a_proxy_follows_the_rules_of_Go() => Inspect(ProxyUse.Environment, handler =>
     {
         Assert.True(handler.UseProxy);
-        Assert.True(handler.Proxy!.IsBypassed(new Uri($"http://{IPAddress.Loopback}/")));
+        Assert.Same(EnvironmentProxy.OfProcess, handler.Proxy);
     });
+
+    [Fact]
+    public async Task A_url_whose_address_would_be_read_as_octal_is_not_asked()
+    {
+        using HttpClient client = new HttpClientFactory(ProxyUse.Never).CreateClient(Timeout.InfiniteTimeSpan);
+        var refusal = await Assert.ThrowsAsync<HttpRequestException>(
+            () => client.GetAsync(new Uri("http://127.0.0.010:1/"), TestContext.Current.CancellationToken));
+        Assert.Contains("127.0.0.010 has a number with a leading zero", refusal.Message, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData(40_000, true)]

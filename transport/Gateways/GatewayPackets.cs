@@ -92,7 +92,9 @@ public sealed class GatewayPackets(GossipPort port, IPEndPoint self, IPacketRece
     private static (IPEndPoint From, byte[] Content) Open(ReadOnlySpan<byte> call)
     {
         var reader = new FieldReader(call);
-        return IPEndPoint.TryParse(reader.Text(), out IPEndPoint? from) ? (from, reader.Bytes().ToArray()) : throw new InvalidDataException("the sender has no address");
+        return GoAddress.TryParseEndPoint(reader.Text(), out IPEndPoint? from)
+            ? (from, reader.Bytes().ToArray())
+            : throw new InvalidDataException("the sender has no address");
     }
 
     private async Task SendAsync(ServerAddress to, byte[] call)

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 using Praetor.Transport.Tls;
@@ -124,12 +125,16 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
 
     private static async ValueTask<IPEndPoint> ResolveAsync(string address, CancellationToken cancellation)
     {
-        if (IPEndPoint.TryParse(address, out IPEndPoint? endPoint))
+        if (GoAddress.TryParseEndPoint(address, out IPEndPoint? endPoint))
             return endPoint;
         int colon = address.LastIndexOf(':');
         if (colon <= 0 || !ushort.TryParse(address.AsSpan(colon + 1), out ushort port))
             throw new FormatException($"{(address.Length == 0 ? "no address is known" : "the address is not host:port")}");
+        if (GoAddress.Ambiguity(address) is { } reason)
+            throw new FormatException(reason);
+#pragma warning disable RS0030 // This project cannot see SystemResolver, and has just made its check.
         IPAddress[] found = await Dns.GetHostAddressesAsync(address[..colon], cancellation).ConfigureAwait(false);
+#pragma warning restore RS0030
         return found.Length > 0 ? new IPEndPoint(found[0], port) : throw new FormatException("the name has no address");
     }
 

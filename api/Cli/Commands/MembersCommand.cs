@@ -1,8 +1,8 @@
-using System.Net;
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 
 namespace Praetor.Api.Cli.Commands;
@@ -133,7 +133,7 @@ internal sealed class MembersCommand : ClientCommand
         private static string AddressOf(JsonElement element)
         {
             var address = element.Text("Addr");
-            var host = IPAddress.TryParse(address, out _) ? Hosts.Bracketed(address) : address;
+            var host = GoAddress.TryParse(address, out _) ? Hosts.Bracketed(address) : address;
             return $"{host}:{element.Text("Port")}";
         }
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Config.Schema;
 
@@ -26,5 +27,5 @@ internal static class AddressKinds
     /// <summary>Reachable from everywhere.</summary>
     public static bool IsPublic(IPAddress address) => IsForwardable(address) && !IsPrivate(address);
 
-    private static IPNetwork[] Networks(params string[] texts) => Array.ConvertAll(texts, IPNetwork.Parse);
+    private static IPNetwork[] Networks(params string[] texts) => Array.ConvertAll(texts, GoAddress.ParseNetwork);
 }

@@ -92,7 +92,7 @@ internal static class AddressFilters
     private static InterfaceAddress ParseNetwork(string text)
     {
         string[] parts = text.Split('/');
-        if (!IPAddress.TryParse(parts[0], out IPAddress? address) || parts.Length > 2)
+        if (!GoAddress.TryParse(parts[0], out IPAddress? address) || parts.Length > 2)
             throw new TemplateException($"unable to create an IP address from {GoQuote.Quote(text)}");
         int bits = address.AddressFamily == AddressFamily.InterNetwork ? 32 : 128;
         int prefix = bits;

@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Config.Templates;
 
@@ -51,7 +52,7 @@ internal static class SpecialNetworks
             return null;
         foreach (Range each in networks.AsSpan().Split(' '))
         {
-            if (IPNetwork.Parse(networks.AsSpan(each)).Contains(address))
+            if (GoAddress.ParseNetwork(networks[each]).Contains(address))
                 return true;
         }
 

@@ -73,29 +73,6 @@ public sealed class AddressChoice
             ? new() { Form = AddressForm.Host, Target = name, HostName = name.ToWire(), NodeFallback = nodeFallback }
             : None;
 
-    /// <summary>Parses an IP address like Go: four decimal parts with dots, or IPv6. An IPv4-mapped IPv6 address becomes IPv4.</summary>
-    public static IPAddress? ParseIp(string text)
-    {
-        // IPAddress.Parse also accepts "1", "0x7f.1" and forms with scopes or brackets, which are host names here.
-        bool plausible = text.Contains(':') ? !text.AsSpan().ContainsAny('[', ']', '%') : IsDottedQuad(text);
-        if (!plausible || !IPAddress.TryParse(text, out IPAddress? address))
-            return null;
-        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
-    }
-
-    private static bool IsDottedQuad(string text)
-    {
-        int parts = 0;
-        foreach (Range range in text.AsSpan().Split('.'))
-        {
-            ReadOnlySpan<char> part = text.AsSpan(range);
-            bool leadingZero = part.Length > 1 && part[0] == '0';
-            if (++parts > 4 || leadingZero || part.Length is 0 or > 3 || part.ContainsAnyExceptInRange('0', '9'))
-                return false;
-        }
-        return parts == 4;
-    }
-
     private static byte[] BytesOf(IPAddress address) => address.GetAddressBytes();
 
     private static RecordType TypeOf(IPAddress address) =>

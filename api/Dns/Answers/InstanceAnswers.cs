@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Dns.Answers;
@@ -90,7 +91,7 @@ public sealed class InstanceAnswers
         AddressChoice ofNode = Node.For(family);
         if (text.Length == 0)
             return ofNode;
-        if (AddressChoice.ParseIp(text) is { } ip)
+        if (GoAddress.ParsePlain(text) is { } ip)
             return AddressChoice.OfIp(ip, zone);
         bool nodeHasIp = ofNode.Form is AddressForm.Node or AddressForm.Ip;
         return AddressChoice.OfHost(text, nodeHasIp ? AddressChoice.OfNode(new IPAddress(ofNode.Data), Node.Name) : null);

@@ -1,5 +1,6 @@
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Dns.Answers;
@@ -22,7 +23,9 @@ public sealed class NodeAnswers
         Ipv4 = v4 is null ? plain : Choose(v4, zone);
         Ipv6 = v6 is null ? plain : Choose(v6, zone);
         Any = v6 is not null ? Ipv6 : v4 is not null ? Ipv4 : plain;
-        Registered = AddressChoice.ParseIp(node.Address) is null && node.Address.Length > 0 ? AddressChoice.OfHost(node.Address, null) : null;
+        Registered = GoAddress.ParsePlain(node.Address) is null && node.Address.Length > 0
+            ? AddressChoice.OfHost(node.Address, null)
+            : null;
     }
 
     /// <summary>The node.</summary>
@@ -60,10 +63,10 @@ public sealed class NodeAnswers
     {
         if (text.Length == 0)
             return AddressChoice.None;
-        if (AddressChoice.ParseIp(text) is not { } ip)
+        if (GoAddress.ParsePlain(text) is not { } ip)
             return AddressChoice.OfHost(text, null);
         bool isRegistered = string.Equals(text, Record.Address, StringComparison.Ordinal)
-            || ip.Equals(AddressChoice.ParseIp(Record.Address));
+            || ip.Equals(GoAddress.ParsePlain(Record.Address));
         return isRegistered ? AddressChoice.OfNode(ip, Name) : AddressChoice.OfIp(ip, zone);
     }
 

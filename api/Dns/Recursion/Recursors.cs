@@ -8,6 +8,8 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Dns.Recursion;
 
@@ -122,8 +124,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     /// <exception cref="FormatException">The text is malformed; the message says why.</exception>
     public static (string Host, int Port) Parse(string recursor)
     {
-        // IPAddress.TryParse would accept the port after brackets and ignore it
-        if (!recursor.StartsWith('[') && IPAddress.TryParse(recursor, out _))
+        if (!recursor.StartsWith('[') && GoAddress.TryParse(recursor, out _))
             return (recursor, DefaultPort);
         int colon = recursor.EndsWith(']') ? -1 : recursor.LastIndexOf(':');
         string host = colon < 0 ? recursor : recursor[..colon];
@@ -141,8 +142,9 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     private static async ValueTask<IPEndPoint> ResolveAsync(string recursor, CancellationToken cancellation)
     {
         (string host, int port) = Parse(recursor);
-        if (!IPAddress.TryParse(host, out IPAddress? address))
-            address = (await System.Net.Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false)) is [var first, ..] ? first : throw new FormatException($"{host} has no address");
+        if (!GoAddress.TryParse(host, out IPAddress? address))
+            address = (await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false)).FirstOrDefault()
+                ?? throw new FormatException($"{host} has no address");
         return new IPEndPoint(address, port);
     }
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Xds;
+using Praetor.Core.Codec;
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Bootstrap;
@@ -25,7 +26,7 @@ internal static class BootstrapAddresses
 
     /// <summary>Null unless these are an IP address and a port.</summary>
     public static IPEndPoint? Of(string ip, long port) =>
-        port is > 0 and <= ushort.MaxValue && Addresses.Ip(ip) is { } usual ? new IPEndPoint(IPAddress.Parse(usual), (int)port) : null;
+        port is > 0 and <= ushort.MaxValue && Addresses.Ip(ip) is { } usual ? new IPEndPoint(GoAddress.Parse(usual), (int)port) : null;
 
     /// <summary>The address at which a listener is reached from its own host.</summary>
     public static IPAddress Reachable(IPAddress bound) =>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Grpc.Serving;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Grpc.Bootstrap;
 
@@ -110,7 +111,7 @@ internal sealed class BootstrapFile
         First(First(cluster.At("load_assignment", "endpoints")).At("lb_endpoints")).At("endpoint", "address");
 
     private static IPEndPoint? EndPointOf(JsonElement address) =>
-        IPAddress.TryParse(address.At("socket_address", "address").AsText(), out IPAddress? ip)
+        GoAddress.TryParse(address.At("socket_address", "address").AsText(), out IPAddress? ip)
         && ushort.TryParse(address.At("socket_address", "port_value").AsText(), null, out ushort port) ? new IPEndPoint(ip, port) : null;
 
     private static JsonElement Named(JsonElement list, string name, string key = "name")

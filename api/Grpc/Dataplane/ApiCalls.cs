@@ -7,6 +7,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Datacenters;
 using Praetor.Transport.Http1;
 
@@ -28,7 +29,7 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
 
     /// <summary>Returns the address of a call's client; null if it has none.</summary>
     public static IPAddress? ClientOf(ServerCallContext call) =>
-        IPEndPoint.TryParse(call.Peer.AsSpan(call.Peer.IndexOf(':', StringComparison.Ordinal) + 1), out IPEndPoint? peer)
+        GoAddress.TryParseEndPoint(call.Peer.AsSpan(call.Peer.IndexOf(':', StringComparison.Ordinal) + 1), out IPEndPoint? peer)
             ? peer.Address : null;
 
     /// <summary>Returns the query for a scope, which routes refuse unless it is the default one. Empty for that.</summary>

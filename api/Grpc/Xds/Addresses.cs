@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
+using Praetor.Core.Codec;
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;
@@ -13,13 +14,13 @@ internal static class Addresses
     private const int MaxPathLength = 107;
 
     /// <summary>Returns the usual spelling of an IP address; null for other texts, also for short forms such as <c>127.1</c>.</summary>
-    public static string? Ip(string text) => !IPAddress.TryParse(text, out IPAddress? address) ? null
+    public static string? Ip(string text) => !GoAddress.TryParse(text, out IPAddress? address) ? null
         : address.AddressFamily == AddressFamily.InterNetworkV6 ? new IPAddress(address.GetAddressBytes()).ToString()
         : address.ToString() == text ? text : null;
 
     /// <summary>Returns an address or a network as <c>address/length</c>; null if it is neither.</summary>
     public static string? Network(string text) => text.Contains('/', StringComparison.Ordinal)
-        ? IPNetwork.TryParse(text, out IPNetwork network) ? network.ToString() : null
+        ? GoAddress.TryParseNetwork(text, out IPNetwork network) ? network.ToString() : null
         : Ip(text) is { } ip ? $"{ip}/{(ip.Contains(':', StringComparison.Ordinal) ? 128 : 32)}" : null;
 
     /// <summary>Translates a result of <see cref="Network"/>.</summary>

@@ -92,7 +92,7 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
         settings.Set("encrypt", ConfigValue.Of(datacenter.Pools.Lan.Loop.PrimaryKey));
         settings.Set("retry_join", ConfigValue.OfList(datacenter.Pools.LanMembers
             .Where(static member => member.Status != MemberStatus.Left && DatacenterServer.Of(member) is not null)
-            .Select(static server => new IPEndPoint(IPAddress.Parse(server.Addr), server.Port).ToString())));
+            .Select(static server => new IPEndPoint(GoAddress.Parse(server.Addr), server.Port).ToString())));
         settings.SetPath("tls.internal_rpc.tls_min_version", ConfigValue.Of(tls.Settings.MinVersion));
         settings.SetPath("tls.internal_rpc.tls_cipher_suites", ConfigValue.Of(tls.Settings.MinVersion == "TLSv1_3" ? "" : string.Join(',', tls.Settings.CipherSuites)));
         return settings;

@@ -12,6 +12,7 @@ using Praetor.Core.State.Coordinates;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Gossip;
+using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Routing;
 
 namespace Praetor.Api.Hosting.Gossip;
@@ -166,7 +167,7 @@ internal sealed class GossipPools
     {
         try
         {
-            return await System.Net.Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
+            return await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false);
         }
         catch (SocketException unknown)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Gossip;
@@ -58,7 +59,7 @@ internal sealed class GossipService : IAsyncDisposable
         {
             Pool = kind,
             Name = self.Name,
-            EndPoint = new IPEndPoint(IPAddress.Parse(self.Addr), self.Port),
+            EndPoint = new IPEndPoint(GoAddress.Parse(self.Addr), self.Port),
             Tags = self.Tags,
             AllowedNetworks = kind == PoolKind.Lan ? config.Cluster.AllowedLan : config.Cluster.AllowedWan,
             FirstIncarnation = Math.Max(1, time.GetUtcNow().ToUnixTimeMilliseconds()),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Gossip;
@@ -26,7 +27,7 @@ internal sealed class WanFlooding(AgentContext context, GossipLoop lan, GossipLo
     public void Join(Member member)
     {
         if (member.Name == context.Config.NodeName || member.Tags.GetValueOrDefault("role") != "consul"
-            || !IPAddress.TryParse(member.Tags.GetValueOrDefault(OwnMember.WanAddressTag, member.Addr), out IPAddress? address)
+            || !GoAddress.TryParse(member.Tags.GetValueOrDefault(OwnMember.WanAddressTag, member.Addr), out IPAddress? address)
             || !int.TryParse(member.Tags.GetValueOrDefault("wan_join_port"), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
             || wan.Members.Any(known => known.Name == $"{member.Name}.{context.Config.Datacenter}" && known.Status == MemberStatus.Alive))
             return;

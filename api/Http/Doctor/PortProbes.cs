@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Routing;
 
@@ -52,7 +53,7 @@ internal sealed class PortProbes(string ownName, IPAddress? source, DoctorGauges
     /// <summary>Returns the member if its port is closed.</summary>
     private async Task<Member?> TryAsync(Member member)
     {
-        if (!IPAddress.TryParse(member.Addr, out IPAddress? address) || member.Port is <= 0 or > IPEndPoint.MaxPort)
+        if (!GoAddress.TryParse(member.Addr, out IPAddress? address) || member.Port is <= 0 or > IPEndPoint.MaxPort)
             return null;
         try
         {

@@ -93,7 +93,7 @@ public sealed class PreparedQueryEndpoints(Func<Guid> newId)
         int comma = forwarded.IndexOf(',');
         if (comma >= 0)
             forwarded = forwarded[..comma];
-        IPAddress? address = IPAddress.TryParse(forwarded.Trim(), out IPAddress? first) ? first : request.RemoteAddress;
+        IPAddress? address = GoAddress.TryParse(forwarded.Trim(), out IPAddress? first) ? first : request.RemoteAddress;
         return address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address;
     }
 

@@ -189,7 +189,7 @@ internal sealed partial class CloudClient(
         var host = request.RequestUri!.Host;
         BeforeRequest?.Invoke(request.RequestUri);
         // A client for each request: joining is rare, and idle connections would only stay.
-        using var client = new HttpClientFactory(useProxy ? ProxyUse.RemoteOnly : ProxyUse.Never) { Tls = tls }.CreateInvoker();
+        using var client = new HttpClientFactory(useProxy ? ProxyUse.Environment : ProxyUse.Never) { Tls = tls }.CreateInvoker();
         using var late = new CancellationTokenSource(limit, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try

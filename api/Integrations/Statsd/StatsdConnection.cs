@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Integrations.Statsd;
 
@@ -35,7 +36,7 @@ internal static class StatsdConnection
         if (colon < 0 || !ushort.TryParse(sink.Address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
             throw new FormatException($"{sink.Address} is not host:port");
         string host = sink.Address[..colon].Trim('[', ']');
-        EndPoint target = IPAddress.TryParse(host, out IPAddress? address) ? new IPEndPoint(address, port) : new DnsEndPoint(host.Length == 0 ? "localhost" : host, port);
+        EndPoint target = SystemResolver.EndPointOf(host.Length == 0 ? "localhost" : host, port);
         return (target, sink.Dialect == StatsdDialect.Statsite ? new Socket(SocketType.Stream, ProtocolType.Tcp) : new Socket(SocketType.Dgram, ProtocolType.Udp));
     }
 }

@@ -5,7 +5,9 @@ using Praetor.Api.Proxy.Http1;
 using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Clusters;
 
@@ -22,7 +24,7 @@ internal sealed class Instance
     public Instance(Cluster cluster, PlanEndpoint endpoint)
     {
         (Cluster, Endpoint, Address) = (cluster, endpoint, AddressOf(endpoint));
-        HostName = endpoint.Port == 0 || IPAddress.TryParse(endpoint.Address, out _) ? null : endpoint.Address;
+        HostName = endpoint.Port == 0 || GoAddress.TryParse(endpoint.Address, out _) ? null : endpoint.Address;
         Hash = Balancer.Hash(Address);
     }
 
@@ -78,7 +80,8 @@ internal sealed class Instance
         IDisposable? opened = null;
         try
         {
-            EndPoint target = Endpoint.Port == 0 ? new UnixDomainSocketEndPoint(Address) : HostName is null ? IPEndPoint.Parse(Address) : new DnsEndPoint(HostName, Endpoint.Port);
+            EndPoint target = Endpoint.Port == 0 ? new UnixDomainSocketEndPoint(Address)
+                : SystemResolver.EndPointOf(Endpoint.Address, Endpoint.Port);
             Socket socket = HostName is null ? new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified) : new(SocketType.Stream, ProtocolType.Tcp);
             opened = socket;
             try
@@ -88,7 +91,7 @@ internal sealed class Instance
             catch (SocketException) when (Cluster.Plan.SecondAddress is { Length: > 0 } second)
             {
                 socket.Dispose();
-                target = new IPEndPoint(IPAddress.Parse(second), Endpoint.Port);
+                target = new IPEndPoint(GoAddress.Parse(second), Endpoint.Port);
                 opened = socket = new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
                 await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
             }

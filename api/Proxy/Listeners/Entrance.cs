@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Api.Proxy.Security;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
@@ -23,7 +24,7 @@ internal sealed class Entrance
     public Entrance(PlanEntrance plan, PlanListener listener, PlanParts parts)
     {
         Plan = plan;
-        _addresses = [.. plan.Addresses.Select(static text => IPAddress.TryParse(text, out IPAddress? address) ? address : IPAddress.None)];
+        _addresses = [.. plan.Addresses.Select(static text => GoAddress.TryParse(text, out IPAddress? address) ? address : IPAddress.None)];
         _sources = Array.ConvertAll([.. plan.Sources], NetworkOf);
         _cluster = parts.Cluster(plan.Cluster);
         _portMark = plan is { Tls.RequiresClient: true, ServerNames.Count: 0 } ? MeshPorts.MarkOf(parts.Plan.Service) : null;
@@ -100,6 +101,6 @@ internal sealed class Entrance
 
     private bool IsAllowedSource(IPAddress address) => Array.Exists(_sources, network => network?.Contains(address) == true);
 
-    public static IPNetwork? NetworkOf(string text) => IPNetwork.TryParse(text, out IPNetwork network) ? network
-        : IPAddress.TryParse(text, out IPAddress? address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8) : null;
+    public static IPNetwork? NetworkOf(string text) => GoAddress.TryParseNetwork(text, out IPNetwork network) ? network
+        : GoAddress.TryParse(text, out IPAddress? address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8) : null;
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Transport.Sockets;
 
@@ -88,7 +89,7 @@ internal static class ListeningSocket
     }
 
     private static EndPoint PlaceOf(PlanListener plan) => plan.SocketPath.Length > 0 ? new UnixDomainSocketEndPoint(plan.SocketPath)
-        : new IPEndPoint(plan.Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(plan.Address), plan.Port);
+        : new IPEndPoint(plan.Address == "localhost" ? IPAddress.Loopback : GoAddress.Parse(plan.Address), plan.Port);
 
     /// <summary>A registration chooses the path, so it must not make the proxy delete any other file.</summary>
     private static bool IsSocketFile(string path)

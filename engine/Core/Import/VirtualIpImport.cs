@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Import;
@@ -59,7 +60,7 @@ internal sealed class VirtualIpImport(ImportContext context)
     {
         foreach ((string tag, ServiceAddress shown) in service.TaggedAddresses ?? new SortedList<string, ServiceAddress>())
         {
-            if (!tag.StartsWith(VirtualIps.Tag, StringComparison.Ordinal) || !IPAddress.TryParse(shown.Address, out IPAddress? address))
+            if (!tag.StartsWith(VirtualIps.Tag, StringComparison.Ordinal) || !GoAddress.TryParse(shown.Address, out IPAddress? address))
                 continue;
             bool isIPv6 = Hosts.IsIPv6(shown.Address);
             // Another range may lie within the default one, so the address is compared, and not only its network.

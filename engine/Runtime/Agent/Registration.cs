@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Net;
+using System.Net.Sockets;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
@@ -114,14 +114,12 @@ public static class Registration
     }
 
     /// <summary>Family of an address in its canonical notations only: <c>1.2</c> and <c>0x7f000001</c> are names here, as in Go.</summary>
-    private static IpFamily FamilyOf(string address)
+    private static IpFamily FamilyOf(string address) => GoAddress.ParsePlain(address)?.AddressFamily switch
     {
-        if (address.Contains('%') || address.Contains('[') || !IPAddress.TryParse(address, out IPAddress? ip))
-            return IpFamily.None;
-        if (address.Contains(':'))
-            return ip.IsIPv4MappedToIPv6 ? IpFamily.V4 : IpFamily.V6;
-        return ip.ToString() == address ? IpFamily.V4 : IpFamily.None;
-    }
+        null => IpFamily.None,
+        AddressFamily.InterNetwork => IpFamily.V4,
+        _ => IpFamily.V6,
+    };
 
     private static ServiceUpstream WithDestinationType(ServiceUpstream upstream) =>
         upstream.DestinationType.Length == 0 ? upstream with { DestinationType = "service" } : upstream;

@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Server;
@@ -86,7 +87,9 @@ public sealed class ReadyServers(ServerRuntime server, Autopilot autopilot, Time
 
     private ReadyServer Listed(JudgedServer judged)
     {
-        string address = IPEndPoint.TryParse(judged.Address, out IPEndPoint? endPoint) ? endPoint.Address.ToString() : judged.Address;
+        string address = GoAddress.TryParseEndPoint(judged.Address, out IPEndPoint? endPoint)
+            ? endPoint.Address.ToString()
+            : judged.Address;
         string? wan = server.Root.Catalog.FindNodeById(judged.Id)?.TaggedAddresses?.GetValueOrDefault("wan");
         return new ReadyServer(judged.Id, address, string.IsNullOrEmpty(wan) ? address : wan, judged.Version);
     }

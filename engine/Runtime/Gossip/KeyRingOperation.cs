@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 
@@ -32,7 +33,8 @@ public static class KeyRingOperation
     {
         string? failure = member.Name == pool.Name
             ? Own(pool, request, report)
-            : await pool.AskKeyRingAsync(new IPEndPoint(IPAddress.Parse(member.Addr), member.Port), request, report.Take, cancellation).ConfigureAwait(false);
+            : await pool.AskKeyRingAsync(new IPEndPoint(GoAddress.Parse(member.Addr), member.Port), request, report.Take, cancellation)
+                .ConfigureAwait(false);
         if (failure is not null)
             report.Failed(member.Name, failure);
     }

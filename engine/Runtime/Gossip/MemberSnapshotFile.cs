@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Storage;
 
@@ -68,7 +69,8 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             {
                 // The name may contain spaces, but the address cannot: it follows the last space.
                 int space = line.LastIndexOf(' ');
-                if (line.StartsWith("alive: ", StringComparison.Ordinal) && space > 0 && IPEndPoint.TryParse(line.AsSpan(space + 1), out IPEndPoint? address))
+                if (line.StartsWith("alive: ", StringComparison.Ordinal) && space > 0
+                    && GoAddress.TryParseEndPoint(line.AsSpan(space + 1), out IPEndPoint? address))
                     found.Add(address);
             }
 
@@ -113,7 +115,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
             var text = new StringBuilder();
             foreach (Member member in _members())
             {
-                if (member.Status == MemberStatus.Alive && member.Name != _self && IPAddress.TryParse(member.Addr, out IPAddress? address))
+                if (member.Status == MemberStatus.Alive && member.Name != _self && GoAddress.TryParse(member.Addr, out IPAddress? address))
                     text.Append(CultureInfo.InvariantCulture, $"alive: {member.Name} {new IPEndPoint(address, member.Port)}\n");
             }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Gossip;
 
@@ -18,8 +19,10 @@ public static class SeedAddress
     public static async Task<IReadOnlyList<IPEndPoint>> ResolveAsync(string text, int defaultPort, HostResolver resolve, CancellationToken cancellation)
     {
         (string host, int port) = Split(text, defaultPort);
-        if (IPAddress.TryParse(host, out IPAddress? address))
+        if (GoAddress.TryParse(host, out IPAddress? address))
             return [new IPEndPoint(address, port)];
+        if (GoAddress.Ambiguity(host) is { } reason)
+            throw new FormatException(reason);
         return [.. (await resolve(host, cancellation).ConfigureAwait(false)).Select(each => new IPEndPoint(each, port))];
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Praetor.Core;
+using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Outbound;
 
@@ -9,11 +10,8 @@ public enum ProxyUse
     /// <summary>No request.</summary>
     Never,
 
-    /// <summary>All that the variables select.</summary>
+    /// <summary>Those that <see cref="EnvironmentProxy"/> selects.</summary>
     Environment,
-
-    /// <summary>The same, except requests to this machine.</summary>
-    RemoteOnly,
 }
 
 /// <summary>
@@ -48,23 +46,34 @@ public sealed class HttpClientFactory(ProxyUse proxyUse)
     public HttpClient CreateClient(TimeSpan timeout, int maxAnswerBytes = int.MaxValue) =>
         new(CreateHandler()) { Timeout = timeout, MaxResponseContentBufferSize = maxAnswerBytes };
 
-    private SocketsHttpHandler CreateHandler()
+    private HttpMessageHandler CreateHandler()
     {
+#pragma warning disable RS0030 // The one place that creates a handler.
         var handler = new SocketsHttpHandler
         {
             UseProxy = proxyUse != ProxyUse.Never,
-            Proxy = proxyUse == ProxyUse.RemoteOnly ? new RemoteOnlyProxy() : null,
+            Proxy = proxyUse == ProxyUse.Never ? null : EnvironmentProxy.OfProcess,
             SslOptions = Tls ?? OfflineTrust.ClientOptions(),
             AllowAutoRedirect = FollowsRedirects,
             UseCookies = KeepsCookies,
             ActivityHeadersPropagator = null,
             ConnectCallback = Connect,
         };
+#pragma warning restore RS0030
 #pragma warning disable CA5359 // The operator asked for exactly this.
         if (SkipsVerification)
             handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
         Tune?.Invoke(handler);
-        return handler;
+        return Connect is null ? new AddressGuard(handler) : handler;
+    }
+
+    /// <summary><see cref="Uri"/> reads a leading zero as octal, so the host is checked as it was written.</summary>
+    private sealed class AddressGuard(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            GoAddress.Ambiguity(request.RequestUri?.OriginalString) is { } reason
+                ? Task.FromException<HttpResponseMessage>(new HttpRequestException(HttpRequestError.NameResolutionError, reason))
+                : base.SendAsync(request, cancellationToken);
     }
 }

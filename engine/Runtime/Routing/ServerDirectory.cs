@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 
@@ -38,7 +39,8 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
     public static DatacenterServer? Of(Member member)
     {
         IReadOnlyDictionary<string, string> tags = member.Tags;
-        if (tags.GetValueOrDefault("role") != "consul" || tags.GetValueOrDefault("id", "") is not { Length: > 0 } id || !IPAddress.TryParse(member.Addr, out IPAddress? address)
+        if (tags.GetValueOrDefault("role") != "consul" || tags.GetValueOrDefault("id", "") is not { Length: > 0 } id
+            || !GoAddress.TryParse(member.Addr, out IPAddress? address)
             || !TryNumber(tags, "port", out int port) || !TryNumber(tags, "vsn", out _) || !tags.ContainsKey("build"))
             return null;
         TryNumber(tags, "expect", out int expect);

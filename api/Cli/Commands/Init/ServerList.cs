@@ -64,7 +64,7 @@ internal static class ServerList
         string[] labels = text.Split('.');
         // Resolvers take "10.1" and "0x7f" for addresses.
         return text.Length <= MaxName && Array.TrueForAll(labels, IsLabel)
-            && !labels[^1].All(char.IsAsciiDigit) && !IPAddress.TryParse(text, out _)
+            && !labels[^1].All(char.IsAsciiDigit) && !GoAddress.IsNumeric(text)
             ? text.ToLowerInvariant()
             : throw new FormatException($"{GoQuote.Quote(text)} is neither a host name nor an IP address. Use letters, digits, - and dots, "
                 + "without a port, and a comma between two servers.");

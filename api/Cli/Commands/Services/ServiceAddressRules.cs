@@ -1,4 +1,4 @@
-using System.Net;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Services;
 
@@ -11,10 +11,10 @@ internal static class ServiceAddressRules
     /// <summary>What is wrong with the address of a service; null if nothing is.</summary>
     public static string? Error(string address)
     {
-        if (address.Length == 0 || IPAddress.TryParse(address, out _))
+        if (address.Length == 0 || GoAddress.TryParse(address, out _))
             return null;
-        if (IsMalformed(address))
-            return $"malformed IP address: {address}";
+        if (IsMalformed(address) || GoAddress.Ambiguity(address) is not null)
+            return $"malformed IP address: {GoAddress.Explained(address)}";
         return HasPort(address) ? "address should not contain port" : null;
     }
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Flags;
 using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Cli.Commands.Tls;
@@ -81,7 +82,9 @@ internal sealed class TlsCertCreateCommand : CliCommand
         var addresses = new List<IPAddress>();
         foreach (var text in _addresses.Get(call.Flags))
         {
-            if (IPAddress.TryParse(text, out var address))
+            if (GoAddress.Ambiguity(text) is { } reason)
+                return io.Fail(reason);
+            if (GoAddress.TryParse(text, out var address))
                 addresses.Add(address);
         }
 

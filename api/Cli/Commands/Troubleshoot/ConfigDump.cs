@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
@@ -30,7 +31,7 @@ internal sealed record DumpedChain(List<string> Ranges, string Routes, List<stri
 {
     /// <summary>True if it names a range with this address.</summary>
     public bool Takes(IPAddress address) =>
-        Ranges.Exists(range => IPNetwork.TryParse(range, out IPNetwork network) && network.Contains(address));
+        Ranges.Exists(range => GoAddress.TryParseNetwork(range, out IPNetwork network) && network.Contains(address));
 }
 
 /// <summary>What an Envoy has, by its answer to /config_dump.</summary>

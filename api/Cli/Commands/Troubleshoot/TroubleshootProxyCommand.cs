@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Cli.Flags;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Cli.Commands.Troubleshoot;
 
@@ -42,7 +43,7 @@ internal sealed class TroubleshootProxyCommand : EnvoyAdminCommand
         }
 
         IPAddress? address = null;
-        if (ip is not null && !IPAddress.TryParse(ip, out address))
+        if (ip is not null && !GoAddress.TryParse(ip, out address))
             return call.Io.Fail($"-upstream-ip must be an IP address, not \"{ip}\"");
         return await PrintAsync(call, "Error running the tests: ", async envoy =>
         {

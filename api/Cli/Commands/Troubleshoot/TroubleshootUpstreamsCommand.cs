@@ -1,5 +1,6 @@
 using System.Net;
 using Praetor.Api.Cli.Commands.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
 using static Praetor.Api.Cli.CliOutput;
 
@@ -46,7 +47,7 @@ internal sealed class TroubleshootUpstreamsCommand : EnvoyAdminCommand
     {
         List<string> addresses = chain.Ranges.ConvertAll(static range =>
             range.Split('/') is [string address, string bits] && bits == (address.Contains(':') ? "128" : "32") ? address : range);
-        bool isVirtual = addresses.Exists(static each => IPAddress.TryParse(each, out IPAddress? address)
+        bool isVirtual = addresses.Exists(static each => GoAddress.TryParse(each, out IPAddress? address)
             && (VirtualRange.Default4.Reserves(address) || VirtualRange.Default6.Reserves(address)));
         return [Plain(string.Join(", ", addresses)), isVirtual ? "true" : "false", Plain(string.Join(", ", chain.Clusters ?? []))];
     }

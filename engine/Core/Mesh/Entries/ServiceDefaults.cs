@@ -1,4 +1,4 @@
-using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Proxies;
@@ -189,7 +189,7 @@ public sealed class DestinationSettings
         foreach (string address in Addresses ?? [])
         {
             problems.AddIf(!seen.Add(address), $"Duplicate address '{address}' is not allowed");
-            problems.AddIf(!IPAddress.TryParse(address, out _) && !HostNames.IsValid(address),
+            problems.AddIf(!GoAddress.TryParse(address, out _) && !HostNames.IsValid(address),
                 $"Destination address '{address}' is invalid Could not validate address {address} as an IP or Hostname");
         }
 

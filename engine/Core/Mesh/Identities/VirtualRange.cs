@@ -35,7 +35,7 @@ public sealed record VirtualRange
     /// <exception cref="FormatException">The message is for the user.</exception>
     public static VirtualRange Parse(string text, bool isIPv6)
     {
-        if (text.Split('/') is not [string host, string length] || !IPAddress.TryParse(host, out IPAddress? address)
+        if (text.Split('/') is not [string host, string length] || !GoAddress.TryParse(host, out IPAddress? address)
             || address.GetAddressBytes() is not { } start || (start.Length == 4 && address.ToString() != host)
             || !byte.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out byte prefix) || prefix > start.Length * 8)
         {

@@ -1,4 +1,3 @@
-using System.Net;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
@@ -96,7 +95,7 @@ internal sealed class GatewayConfig
         {
             foreach (string text in (item as string ?? Documents.TypeName(item)).Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))
             {
-                if (IPNetwork.TryParse(text, out _) || IPAddress.TryParse(text, out _))
+                if (GoAddress.TryParseNetwork(text, out _) || GoAddress.TryParse(text, out _))
                     networks.Add(text);
                 else
                     builder.AddProblem($"trusted_proxies: {GoQuote.Quote(text)} is no IP address, and no range such as 10.0.0.0/8");

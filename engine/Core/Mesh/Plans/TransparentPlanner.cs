@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
@@ -78,7 +79,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         new Sequence<string>([.. EndpointPlans.Of(view, subset).Select(static each => each.Address).Distinct(StringComparer.Ordinal)]);
 
     /// <summary>An instance must not attract the calls to the virtual address of another service.</summary>
-    private static bool MayBeClaimed(string address, VirtualRanges ranges) => IPAddress.TryParse(address, out IPAddress? parsed)
+    private static bool MayBeClaimed(string address, VirtualRanges ranges) => GoAddress.TryParse(address, out IPAddress? parsed)
         && !parsed.IsIPv4MappedToIPv6 && !ranges.IPv4.Reserves(parsed) && !ranges.IPv6.Reserves(parsed);
 
     /// <summary>Single instances, called by their own addresses.</summary>
@@ -112,7 +113,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
                 string cluster = AddDestination(outside, address);
                 if (!hasRequests)
                 {
-                    bool isIp = IPAddress.TryParse(address, out _);
+                    bool isIp = GoAddress.TryParse(address, out _);
                     _entrances.Add(new PlanEntrance { Addresses = isIp ? [address] : [], ServerNames = isIp ? [] : [address], DestinationPort = port, Cluster = cluster });
                     continue;
                 }

@@ -113,7 +113,8 @@ public sealed class VirtualIps
             return $"cannot associate more than {MaxManual} manual virtual IPs with the same service";
         foreach (string address in addresses)
         {
-            if (!IPAddress.TryParse(address, out IPAddress? parsed) || parsed.AddressFamily != System.Net.Sockets.AddressFamily.InterNetwork || parsed.ToString() != address)
+            if (!GoAddress.TryParse(address, out IPAddress? parsed) || parsed.AddressFamily != System.Net.Sockets.AddressFamily.InterNetwork
+                || parsed.ToString() != address)
                 return $"{GoQuote.Quote(address)} is not a valid IPv4 address";
         }
 

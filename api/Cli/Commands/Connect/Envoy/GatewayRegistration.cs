@@ -48,7 +48,7 @@ internal static class GatewayRegistration
 
     private static bool CanBind(string address)
     {
-        if (!IPAddress.TryParse(address, out IPAddress? ip))
+        if (!GoAddress.TryParse(address, out IPAddress? ip))
             return false;
         try
         {

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Praetor.Api.Config;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
@@ -44,11 +45,11 @@ internal static class HostLookups
     public static async Task<IPEndPoint> ResolveAsync(string what, string host, int port, CancellationToken cancellation)
     {
         // Small images may have no file of hosts.
-        if (IPAddress.TryParse(host == "localhost" ? OwnAddresses.Loopback() : host, out IPAddress? ip))
+        if (GoAddress.TryParse(host == "localhost" ? OwnAddresses.Loopback() : host, out IPAddress? ip))
             return new IPEndPoint(ip, port);
         try
         {
-            IPAddress[] found = await System.Net.Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
+            IPAddress[] found = await SystemResolver.ResolveAsync(host, cancellation).ConfigureAwait(false);
             ip = Array.Find(found, static each => each.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
         }
         catch (Exception error) when (error is SocketException or ArgumentException)

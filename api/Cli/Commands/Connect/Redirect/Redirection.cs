@@ -81,5 +81,5 @@ internal sealed record Redirection
 
     /// <summary>The parser also takes brackets, a port, and any text as a zone.</summary>
     private static bool IsAddress(string text) => Hosts.IsIPv6(text) ? text.All(static c => char.IsAsciiHexDigit(c) || c == ':')
-        : !text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text, out IPAddress? address) && address.ToString() == text;
+        : !text.Contains(':', StringComparison.Ordinal) && GoAddress.TryParse(text, out IPAddress? address) && address.ToString() == text;
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Agent.Checks.Dialing;
 
@@ -27,7 +28,7 @@ internal static class CertificateErrors
     private static string WrongName(X509Certificate2 certificate, string name)
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-        if (IPAddress.TryParse(name, out _))
+        if (GoAddress.TryParse(name, out _))
         {
             var addresses = names is null ? [] : names.EnumerateIPAddresses().Take(MaxNames).ToArray();
             return addresses.Length == 0

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.Codec;
+using Praetor.Runtime.Outbound;
 
 namespace Praetor.Runtime.Agent.Checks.Dialing;
 
@@ -29,11 +31,13 @@ internal sealed class Dialer(TimeProvider time)
     {
         if (host.Length == 0)
             return [IPAddress.Loopback];
-        if (IPAddress.TryParse(host, out var literal))
+        if (GoAddress.TryParse(host, out var literal))
             return [literal];
+        if (GoAddress.Ambiguity(host) is { } reason)
+            throw new DialException($"dial {network}: {reason}");
         try
         {
-            var addresses = await Dns.GetHostAddressesAsync(host, deadline).ConfigureAwait(false);
+            var addresses = await SystemResolver.ResolveAsync(host, deadline).ConfigureAwait(false);
             if (addresses.Length > 0)
                 return addresses.Length <= MaxAddresses ? addresses : addresses[..MaxAddresses];
         }

@@ -45,7 +45,7 @@ internal sealed class HttpProbe : ICheckProbe
         _dialer = dialer;
         _tls = tls;
         Timeout = ProbeTimeout.Of(spec, ProbeTimeout.Network);
-        _http = new HttpClientFactory(ProxyUse.RemoteOnly)
+        _http = new HttpClientFactory(ProxyUse.Environment)
         {
             Connect = ConnectAsync,
             Tls = tls.ClientOptions(spec.TlsServerName, text => _certificateRefusal = text),

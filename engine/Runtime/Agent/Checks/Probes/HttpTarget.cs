@@ -42,6 +42,8 @@ internal static class HttpTarget
             return $"unsupported protocol scheme \"{url.Scheme}\"";
         if (url.Host.Length == 0)
             return "http: no Host in request URL";
+        if (GoAddress.Ambiguity(url.Host) is { } reason)
+            return $"dial tcp: {reason}";
         if (url.TryToUri(out _))
             return null;
         return url.Port.Length > 0 && !ushort.TryParse(url.Port, out _) ? $"dial tcp: address {url.Port}: invalid port" : $"dial tcp: lookup {url.HostName}: no such host";
