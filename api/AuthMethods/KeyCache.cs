@@ -1,4 +1,5 @@
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Core;
 
 namespace Praetor.Api.AuthMethods;
 
@@ -143,6 +144,6 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
             }
         }
 
-        _ = FetchAsync(TimeSpan.Zero);
+        FetchAsync(TimeSpan.Zero).Detach("keys of an auth method");
     }
 }

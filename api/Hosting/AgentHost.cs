@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Dns;
@@ -41,6 +42,9 @@ public sealed class AgentHost : IAsyncDisposable
 
     /// <summary>The agent's metrics.</summary>
     public MetricStore Metrics { get; }
+
+    /// <summary>The meter of all parts.</summary>
+    internal Meter Meter => _context.Meter;
 
     private AgentProxies? Proxies { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Praetor.Runtime;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -37,7 +38,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     {
         if (!_inputs.TryGetValue(key, out Input? input))
         {
-            _inputs[key] = input = new Input(subject, follow, Wake);
+            _inputs[key] = input = new Input(subject, follow, Wake, time);
             if (_patience is null)
                 (_patience = new CancellationTokenSource(s_patience, time)).Token.Register(Wake);
         }
@@ -95,14 +96,14 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         private readonly Task _running;
         private volatile Followed _latest = Followed.Pending;
 
-        public Input(string subject, Follower follow, Action changed)
+        public Input(string subject, Follower follow, Action changed, TimeProvider time)
         {
             Subject = subject;
-            _running = Task.Run(() => follow(state =>
+            _running = BackgroundLoop.Run("proxy input", () => follow(state =>
             {
                 _latest = state;
                 changed();
-            }, _stopping.Token));
+            }, _stopping.Token), time, null, null, _stopping.Token);
         }
 
         public string Subject { get; }

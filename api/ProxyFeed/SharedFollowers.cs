@@ -1,4 +1,6 @@
+using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
@@ -62,7 +64,8 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time) : I
         var followers = new Followers((request, cancellation) => ask(request with { Token = NextToken(group) }, cancellation), time);
         Follower follow = make(followers);
         group.Idle = time.CreateTimer(_ => EndIfUnused(key, group), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        group.Running = Task.Run(() => follow(state => Publish(group, state), group.Stopping.Token));
+        CancellationToken stop = group.Stopping.Token;
+        group.Running = BackgroundLoop.Run("proxy input", () => follow(state => Publish(group, state), stop), time, null, null, stop);
         return group;
     }
 
@@ -101,7 +104,7 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time) : I
             _groups.Remove(key);
         }
 
-        _ = group.DisposeAsync().AsTask();
+        group.DisposeAsync().AsTask().Detach("end of a proxy input");
     }
 
     private sealed record Member(string Token, Action<Followed> Publish);

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Runtime.Events;
 using Praetor.Runtime.Processes;
 
@@ -32,7 +33,7 @@ internal sealed class RemoteExecutor : IAsyncDisposable
     public RemoteExecutor(ConsulClient client, string node, ILogger log) => (_client, _node, _log) = (client, node, log);
 
     /// <summary>Begins what an event asks for.</summary>
-    public void Take(UserEvent asked) => _ = RunAsync(asked);
+    public void Take(UserEvent asked) => RunAsync(asked).Detach("remote execution");
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
+using Praetor.Runtime;
 using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
@@ -41,7 +42,9 @@ public sealed class WatchRunner : IAsyncDisposable
             if (ConsulClient.Create(new ClientSettings { Address = address, Token = own.Length > 0 ? own : null }, out var client) is { } error)
                 throw new InvalidOperationException(error);
             runner._clients.Add(client);
-            runner._running.Add(runner.RunAsync(watch, new WatchPlan(watch.Parameters, client.GetAsync, time)));
+            var plan = new WatchPlan(watch.Parameters, client.GetAsync, time);
+            runner._running.Add(
+                BackgroundLoop.Run("watch", () => runner.RunAsync(watch, plan), time, runner._log, null, runner._stopping.Token));
         }
 
         return runner;
@@ -60,7 +63,6 @@ public sealed class WatchRunner : IAsyncDisposable
 
     private async Task RunAsync(ConfiguredWatch watch, WatchPlan plan)
     {
-        await Task.Yield();
         await plan.RunAsync(async (result, cancelled) =>
         {
             await (watch.Http is { } http ? PostAsync(http, result, cancelled) : RunCommandAsync(watch, result, cancelled)).ConfigureAwait(false);

@@ -20,10 +20,11 @@ public static class BackgroundLoop
     /// <param name="name">Name of the duty in log and metrics.</param>
     /// <param name="loop">The duty; called again after it has thrown.</param>
     /// <param name="time">Clock for the pauses, which grow with each failure.</param>
-    /// <param name="logger">Log.</param>
+    /// <param name="logger">Log. Without one, failures go to <see cref="BackgroundTasks.Report"/>.</param>
     /// <param name="meter">Counts failures. Optional.</param>
     /// <param name="stopping">Ends the duty.</param>
-    public static Task Run(string name, Func<Task> loop, TimeProvider time, ILogger logger, Meter? meter, CancellationToken stopping) => Task.Run(async () =>
+    public static Task Run(
+        string name, Func<Task> loop, TimeProvider time, ILogger? logger, Meter? meter, CancellationToken stopping) => Task.Run(async () =>
     {
         int failures = 0;
         while (true)
@@ -40,7 +41,10 @@ public static class BackgroundLoop
             {
                 if (stopping.IsCancellationRequested)
                     return;
-                RuntimeLog.DutyFailed(logger, FailedWrite.LevelOf(failure), failure, name);
+                if (logger is null)
+                    BackgroundTasks.Report(new BackgroundFailure(name, failure, IsFatal: false));
+                else
+                    RuntimeLog.DutyFailed(logger, FailedWrite.LevelOf(failure), failure, name);
                 CountFailure(meter, name);
             }
 

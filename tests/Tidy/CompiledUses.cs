@@ -15,8 +15,8 @@ internal sealed record NamedType(string Namespace, string Name);
 /// </summary>
 internal sealed class CompiledUses(PEReader file) : ISignatureTypeProvider<bool, object?>
 {
-    private static readonly Dictionary<short, OperandType> s_operands = typeof(OpCodes).GetFields()
-        .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value, code => code.OperandType);
+    private static readonly Dictionary<short, OpCode> s_codes = typeof(OpCodes).GetFields()
+        .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value);
 
     private readonly MetadataReader _metadata = file.GetMetadataReader();
     private readonly HashSet<EntityHandle> _used = [];
@@ -77,26 +77,30 @@ internal sealed class CompiledUses(PEReader file) : ISignatureTypeProvider<bool,
             _metadata.GetStandaloneSignature(body.LocalSignature).DecodeLocalSignature(this, null);
         foreach (ExceptionRegion region in body.ExceptionRegions)
             Use(region.CatchType);
-        for (BlobReader code = body.GetILReader(); code.RemainingBytes > 0;)
-        {
-            byte first = code.ReadByte();
-            OperandType operand = s_operands[first == 0xFE ? (short)((first << 8) | code.ReadByte()) : first];
-            if (operand is OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineType or OperandType.InlineTok)
-            {
-                Use(MetadataTokens.EntityHandle(code.ReadInt32()));
-                continue;
-            }
+        foreach ((_, int token) in Instructions(body.GetILBytes()!))
+            Use(MetadataTokens.EntityHandle(token));
+    }
 
-            int operandBytes = operand switch
+    /// <summary>The instructions of a method, each with the token of its field, method or type, or with 0.</summary>
+    public static IEnumerable<(OpCode Code, int Token)> Instructions(byte[] body)
+    {
+        for (int at = 0; at < body.Length;)
+        {
+            byte first = body[at++];
+            OpCode code = s_codes[first == 0xFE ? (short)((first << 8) | body[at++]) : first];
+            OperandType operand = code.OperandType;
+            bool hasToken =
+                operand is OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineType or OperandType.InlineTok;
+            yield return (code, hasToken ? BitConverter.ToInt32(body, at) : 0);
+            at += operand switch
             {
                 OperandType.InlineNone => 0,
                 OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
                 OperandType.InlineVar => 2,
                 OperandType.InlineI8 or OperandType.InlineR => 8,
-                OperandType.InlineSwitch => 4 * code.ReadInt32(),
+                OperandType.InlineSwitch => 4 + (4 * BitConverter.ToInt32(body, at)),
                 _ => 4,
             };
-            code.Offset += operandBytes;
         }
     }
 

@@ -26,6 +26,9 @@ internal sealed partial class RoomOrder((string Project, string Rooms)[] layers)
         from room in layer.Item.Rooms.Split(' ')
         select (room == "." ? layer.Item.Project : $"{layer.Item.Project}/{room}", layer.Index)).ToDictionary();
 
+    /// <summary>The names of the product's assemblies.</summary>
+    public static IEnumerable<string> Assemblies => s_projects.Select(project => Path.GetFileNameWithoutExtension(project.Assembly));
+
     /// <summary>The declared rooms, as folders.</summary>
     public IEnumerable<string> Rooms => _layerOf.Keys;
 

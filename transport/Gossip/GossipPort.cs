@@ -97,9 +97,10 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     {
         GossipLog.Listening(_log, _pool, EndPoint);
         void OnFailure(Exception fault) => GossipLog.SocketFailed(_log, _pool, fault);
+        void Serve(ConnectionContext connection) => ServeAsync(connection, receiver).Detach("gossip exchange");
         Running = Task.WhenAll(
             ConnectionListener.KeepReceivingAsync(() => _datagrams.ReceiveAllAsync(receiver), OnFailure, _time, _stopping.Token),
-            ConnectionListener.AcceptAllAsync(_listener, connection => _ = ServeAsync(connection, receiver), OnFailure, _time, _log, _stopping.Token));
+            ConnectionListener.AcceptAllAsync(_listener, Serve, OnFailure, _time, _log, _stopping.Token));
     }
 
     /// <inheritdoc/>

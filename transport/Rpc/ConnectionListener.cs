@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
@@ -74,6 +75,6 @@ internal static class ConnectionListener
     public static void Abort(ConnectionContext connection)
     {
         connection.Abort();
-        _ = connection.DisposeAsync().AsTask();
+        connection.DisposeAsync().AsTask().Detach("refused connection");
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Core;
 using Praetor.Transport.Framing;
 
 namespace Praetor.Transport.Rpc;
@@ -70,7 +71,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             _isRunning = true;
         }
 
-        _ = WriteAllAsync();
+        WriteAllAsync().Detach("RPC sender");
     }
 
     /// <summary>
@@ -145,7 +146,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     }
 
     /// <inheritdoc/>
-    void IThreadPoolWorkItem.Execute() => _ = WriteAllAsync();
+    void IThreadPoolWorkItem.Execute() => WriteAllAsync().Detach("RPC sender");
 
     private long TryAppend(
         FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int maxQueuedBytes,
@@ -168,7 +169,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         }
 
         if (isInline)
-            _ = WriteAllAsync();
+            WriteAllAsync().Detach("RPC sender");
         else
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         return at;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
@@ -76,7 +77,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
             return RpcDrop.MalformedBody;
         }
 
-        _ = AnswerAsync(header.Method, header.StreamId, request, cancel.Token);
+        AnswerAsync(header.Method, header.StreamId, request, cancel.Token).Detach("RPC call");
         return null;
     }
 

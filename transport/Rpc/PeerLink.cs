@@ -53,7 +53,7 @@ internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOp
 
         outdated?.Close("this server has joined a cluster", null);
         // Connect on another thread: the caller may be the Raft loop.
-        _ = Task.Run(connection.RunAsync);
+        Task.Run(connection.RunAsync).Detach("RPC connection");
         return connection;
     }
 

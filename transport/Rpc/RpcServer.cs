@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
@@ -117,7 +118,7 @@ public sealed class RpcServer : IAsyncDisposable
         var connection = new RpcServerConnection(transport, source, _identity, _callee, _options, _tls, _held, _time, Drops, _log);
         var served = new TaskCompletionSource();
         _connections[connection] = served.Task;
-        _ = ServeAsync(connection, source, served);
+        ServeAsync(connection, source, served).Detach("RPC connection");
     }
 
     private async Task ServeAsync(RpcServerConnection connection, IPAddress source, TaskCompletionSource served)

@@ -13,6 +13,7 @@ internal sealed class AgentProcess
     private readonly AgentLog _agentLog;
     private readonly ILogger _log;
     private readonly AgentSignals _signals;
+    private readonly AgentFailures _failures;
     private readonly CliOutput _error;
     private readonly Systemd _systemd;
     private readonly bool _ownsProcess;
@@ -25,6 +26,9 @@ internal sealed class AgentProcess
         _agentLog = agentLog;
         _log = agentLog.CreateLogger("agent");
         _signals = signals;
+        _failures = new AgentFailures(_log, TimeProvider.System);
+        if (_ownsProcess)
+            _failures.TakeOverProcess(agentLog);
     }
 
     /// <summary>Runs until a signal, a leave or a fault ends the agent; returns the exit code.</summary>
@@ -68,6 +72,7 @@ internal sealed class AgentProcess
                 return ExitCode.Failure;
             try
             {
+                _failures.Meter = host.Meter;
                 ProcessLog.Running(_log);
                 return await WatchAsync(host, cancellation).ConfigureAwait(false);
             }
@@ -139,13 +144,14 @@ internal sealed class AgentProcess
     /// <summary>Waits for what ends the agent.</summary>
     private async Task<int> WatchAsync(AgentHost host, CancellationToken cancellation)
     {
+        Task<Exception> died = Task.WhenAny(host.Died, _failures.Fatal).Unwrap();
         while (true)
         {
             var signalled = _signals.Arrived.WaitToReadAsync(cancellation).AsTask();
-            await Task.WhenAny(host.Died, host.Left, signalled).ConfigureAwait(false);
-            if (host.Died.IsCompletedSuccessfully)
+            await Task.WhenAny(died, host.Left, signalled).ConfigureAwait(false);
+            if (died.IsCompletedSuccessfully)
             {
-                var cause = await host.Died.ConfigureAwait(false);
+                var cause = await died.ConfigureAwait(false);
                 if (cause is AgentStartException)
                     ProcessLog.RetryJoinFailed(_log, cause.Message);
                 else

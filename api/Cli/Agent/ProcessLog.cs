@@ -55,4 +55,7 @@ internal static partial class ProcessLog
 
     [LoggerMessage(19, LogLevel.Warning, "Some parts of the agent did not stop in time. Exiting without them")]
     public static partial void StopTimedOut(ILogger logger);
+
+    [LoggerMessage(EventId = 40, Message = "background task failed: duty={Duty}")]
+    public static partial void TaskFailed(ILogger logger, LogLevel level, Exception cause, string duty);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Api.Client;
+using Praetor.Core;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Locks;
@@ -23,6 +24,7 @@ internal sealed class LockSession : IAsyncDisposable
         // A timer of its own, because a call to a frozen agent never fails, while the servers give the lock to another client.
         _lost = new CancellationTokenSource(s_timeToLive, time);
         _renewing = RenewAsync();
+        _renewing.Detach("session renewal");
     }
 
     /// <summary>Its id.</summary>

@@ -126,7 +126,7 @@ public sealed class Responder
             lock (_gate)
             {
                 if (!_keepsState)
-                    _ = ForgetLaterAsync();
+                    ForgetLaterAsync().Detach("DNS cache");
                 Fill(request, asker, settings, gathered);
             }
         }

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
@@ -88,7 +89,7 @@ internal sealed class StatePlan(ServerRuntime server, PlanRequest request, Autho
         if (_isWaiting)
             return;
         _isWaiting = true;
-        _ = WaitAsync(isRead);
+        WaitAsync(isRead).Detach("plan of an Envoy");
     }
 
     private async Task WaitAsync(bool isRead)

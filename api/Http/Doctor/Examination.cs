@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
@@ -27,7 +28,7 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     private const int MaxAskedServers = 32;
 
     /// <summary>Lets the ports be tried while the servers are asked.</summary>
-    public void BeginProbes() => _ = ports.ClosedAsync(Present());
+    public void BeginProbes() => ports.ClosedAsync(Present()).Detach("port probes");
 
     /// <summary>Asks all servers at once. Returns each with its answer or silence, at the latest at the deadline.</summary>
     public async Task<List<SeenAgent>> AskServersAsync(string token, CancellationToken cancellation)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Praetor.Core;
 
 namespace Praetor.Api.Http.Forwarding;
 
@@ -94,7 +95,7 @@ internal sealed class SharedWaits(ForwardedAsk ask)
         try
         {
             if (target is not null)
-                _ = RunAsync(call, request, target);
+                RunAsync(call, request, target).Detach("shared wait");
             return await call.Answer.Task.WaitAsync(request.Aborted).ConfigureAwait(false);
         }
         finally

@@ -3,6 +3,7 @@ using System.Text;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Runtime;
 using Praetor.Runtime.Telemetry;
 
 namespace Praetor.Api.Integrations.Statsd;
@@ -46,7 +47,7 @@ public sealed class StatsdSink : IAsyncDisposable
         _time = time;
         _log = log;
         store.Measured += Add;
-        _sending = SendAllAsync();
+        _sending = BackgroundLoop.Run("statsd", SendAllAsync, time, log, null, _aborting.Token);
     }
 
     /// <summary>Number of measurements since the start that could not be sent.</summary>

@@ -49,7 +49,7 @@ internal sealed class VaultSession : IDisposable
         (_connection, _login, _isInForce, _time, _log) = (connection, token.Length > 0 ? null : login, isInForce, time, log);
         _start = time.GetTimestamp();
         _lease = new Lease(token, IsRenewable: token.Length > 0, Length: TimeSpan.Zero, End: TimeSpan.MaxValue, Due: TimeSpan.Zero);
-        _timer = time.CreateTimer(_ => _ = KeepAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => KeepAsync().Detach("Vault token"), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_start);

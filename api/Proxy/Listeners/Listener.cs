@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using Praetor.Api.Proxy.Links;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;
@@ -64,7 +65,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
         (_address, _error, _accepting) = ($"{_socket.LocalEndPoint}", "", new(TaskCreationOptions.RunContinuationsAsynchronously));
         ProxyLog.Listening(services.Log, Name, _address);
-        ThreadPool.UnsafeQueueUserWorkItem(socket => _ = AcceptAsync(socket), _socket, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(socket => AcceptAsync(socket).Detach("proxy listener"), _socket, preferLocal: false);
     }
 
     public void Update(ListenerRules rules)
@@ -127,11 +128,13 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
                 if (HandleReserve.Refuses(accepted, services.Log) || !TryAdd(accepted))
                     accepted.Dispose();
             }
-            catch (Exception error) when (Link.IsBreak(error))
+            catch (Exception error)
             {
                 accepted?.Dispose();
+                services.NoteEnd(error);
                 // Without free handles or memory, the next try would fail at once.
-                if (error is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable })
+                if (!Link.IsBreak(error)
+                    || error is SocketException { SocketErrorCode: SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable })
                     await Task.Delay(s_pauseAfterError, services.Time).ConfigureAwait(false);
             }
         }
@@ -153,7 +156,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
             _connections.Add(connection);
             if (_isClosed)
                 connection.Drain();
-            return ThreadPool.UnsafeQueueUserWorkItem(each => _ = ServeAsync(each), connection, preferLocal: false);
+            return ThreadPool.UnsafeQueueUserWorkItem(each => ServeAsync(each).Detach("proxy connection"), connection, preferLocal: false);
         }
     }
 

@@ -91,7 +91,11 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 if (_queries.Count >= MaxAnswers)
                     MakeRoom();
                 _queries[key] = query = new WatchedQuery(time, CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token));
-                query.Running = Task.Run(() => RunAsync(key, query));
+                query.Running = BackgroundLoop.Run("watched answer", async () =>
+                {
+                    await RunAsync(key, query).ConfigureAwait(false);
+                    query.Stopping.Dispose();
+                }, time, log, null, query.Stopping.Token);
             }
 
             query.BeginRead();
@@ -111,7 +115,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// <summary>Asks until the answer has no readers for a long time, or is an error. Never throws.</summary>
     private async Task RunAsync((string Target, string Token) key, WatchedQuery query)
     {
-        using CancellationTokenSource stopping = query.Stopping;
+        CancellationTokenSource stopping = query.Stopping;
         int attempt = 1;
         while (!TryDrop(key, query))
         {

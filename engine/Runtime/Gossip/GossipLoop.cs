@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Gossip.Coordinates;
 using Praetor.Core.Ports;
@@ -130,7 +131,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     {
         _packets = packets;
         Step(static (pool, now, effects, _) => pool.Start(now, effects), 0);
-        _telling = TellAsync(listener);
+        _telling = TellAsync(listener).Vital("gossip events", _stopping.Token);
     }
 
     /// <inheritdoc/>
@@ -297,7 +298,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
         foreach (WantedExchange exchange in _effects.Exchanges)
         {
             _meters?.Connected(Kind, exchange.Request.Length);
-            _ = ExchangeAsync(exchange);
+            ExchangeAsync(exchange).Detach("gossip exchange");
         }
 
         foreach (JoinEnd join in _effects.Joins)
@@ -365,13 +366,15 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
             _meters?.Exchanged(Kind, begun, answer.Length);
             Step(static (pool, now, effects, end) => pool.ExchangeAnswered(now, end.Token, end.Answer.Span, effects), (wanted.Token, Answer: answer));
         }
-        catch (PacketExchangeException failed)
+        catch (Exception) when (_stopping.IsCancellationRequested)
+        {
+            // DisposeAsync ends all waiting joins.
+        }
+        catch (Exception failed)
         {
             Step(static (pool, _, effects, end) => pool.ExchangeFailed(end.Token, end.Message, effects), (wanted.Token, failed.Message));
-        }
-        catch (OperationCanceledException)
-        {
-            // The agent is stopping. DisposeAsync ends all waiting joins.
+            if (failed is not PacketExchangeException)
+                throw;
         }
     }
 

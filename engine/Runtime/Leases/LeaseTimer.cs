@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Leases;
 using Praetor.Runtime.Consensus;
@@ -29,7 +30,7 @@ internal sealed class LeaseTimer : IDisposable
     private void Tick()
     {
         if (Look() is { } due && !Interlocked.Exchange(ref _isWriting, true))
-            _ = ExpireAsync(due);
+            ExpireAsync(due).Detach("lease expiry");
     }
 
     private ExpireLeases? Look()

@@ -52,7 +52,7 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
             foreach (PeeringRecord peering in peerings.All())
             {
                 if (peering.State == PeeringState.Establishing && !dialing.ContainsKey(peering.Id))
-                    dialing[peering.Id] = DialAsync(peering.Id, cancellation);
+                    (dialing[peering.Id] = DialAsync(peering.Id, cancellation)).Detach("peering dialer");
                 try
                 {
                     await (peering.HasEnded ? CleanUpAsync(peering, cancellation) : MarkAsync(peering, since, cancellation)).ConfigureAwait(false);

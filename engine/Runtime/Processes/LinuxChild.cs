@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.IO.Pipes;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Praetor.Core;
 
 namespace Praetor.Runtime.Processes;
 
@@ -55,7 +56,7 @@ internal sealed class LinuxChild : ChildProcess
         }
 
         if (input is { } wanted)
-            _ = FeedAsync(wanted.Write, command.Input!.Value);
+            FeedAsync(wanted.Write, command.Input!.Value).Detach("input of a child process");
         return new LinuxChild(pid, output?.Read);
     }
 

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Restore;
 using Praetor.Runtime.Uploads;
@@ -51,7 +52,7 @@ internal sealed class AbandonedRestores : IDisposable
         else if (_time.GetElapsedTime(_since) >= s_patience)
         {
             // After a failure the next check, or the next leader, will retry.
-            _ = _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask();
+            _server.Writes.TryProposeAsLeaderAsync(new AbandonRestore(staged.Id).Encode()).AsTask().Detach("abandoned restore");
         }
     }
 }

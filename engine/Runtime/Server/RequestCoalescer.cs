@@ -1,3 +1,5 @@
+using Praetor.Core;
+
 namespace Praetor.Runtime.Server;
 
 /// <summary>
@@ -16,7 +18,7 @@ internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQ
     {
         Task<TAnswer> answer = _rounds.Add(question, out place, out bool mustAsk).Answer.Task;
         if (mustAsk)
-            _ = AskWhileAnyWaitsAsync();
+            AskWhileAnyWaitsAsync().Detach("calls to the leader");
         return answer;
     }
 

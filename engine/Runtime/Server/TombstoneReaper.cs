@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime.Telemetry;
@@ -44,7 +45,7 @@ internal sealed class TombstoneReaper : IDisposable
         while (_marks.Count > 0 && _time.GetElapsedTime(_marks.Peek().At, now) >= s_lifetime)
             reapThrough = _marks.Dequeue().Index;
         if (reapThrough > 0 && root.Kv.HasTombstonesThrough(reapThrough))
-            _ = ReapAsync(reapThrough);
+            ReapAsync(reapThrough).Detach("tombstones");
     }
 
     private async Task ReapAsync(long through)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Sessions;
 using Praetor.Runtime.Consensus;
@@ -72,17 +73,26 @@ internal sealed class SessionTimers : IDisposable
         }
 
         foreach (string id in ended)
-            _ = InvalidateAsync(id);
+            InvalidateAsync(id).Detach("session expiry");
         foreach (EndLockDelays command in EndLockDelays.Of(over))
-            _ = EndDelaysAsync(command);
+            EndDelaysAsync(command).Detach("lock delays");
     }
 
     private async Task EndDelaysAsync(EndLockDelays command)
     {
-        if (await ProposeAsync(command.Encode()).ConfigureAwait(false))
-            return;
-        lock (_gate)
-            _clock.Failed(command.Ended, Now);
+        bool isApplied = false;
+        try
+        {
+            isApplied = await ProposeAsync(command.Encode()).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (!isApplied)
+                    _clock.Failed(command.Ended, Now);
+            }
+        }
     }
 
     private async Task InvalidateAsync(string id)

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 
@@ -21,6 +22,6 @@ internal sealed class IdleUploads(ProposeOnce propose)
         Upload[] before = _seen;
         _seen = root?.Uploads ?? [];
         foreach (Upload idle in _seen.Intersect(before))
-            _ = new UploadSender(propose, idle.Id).AbandonAsync();
+            new UploadSender(propose, idle.Id).AbandonAsync().Detach("abandoned upload");
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Tracing;
@@ -63,7 +64,7 @@ internal sealed class UploadSender(ProposeOnce propose, string id, int pieceByte
         }
         catch when (_sentBytes > 0)
         {
-            _ = AbandonAsync();
+            AbandonAsync().Detach("abandoned upload");
             throw;
         }
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Relaying;
@@ -124,7 +125,7 @@ public sealed class ViewRelays
             if (isTick)
                 relay.Tick();
             while (relay.Upstream.NextCall(nowMs) is { } call)
-                _ = FollowerCalls.MakeAsync(_serversOf(datacenter), relay.Upstream, call, OnOutcome, _time, _stopping);
+                FollowerCalls.MakeAsync(_serversOf(datacenter), relay.Upstream, call, OnOutcome, _time, _stopping).Detach("view relay");
             if (relay.IsEmpty)
                 _relays.Remove(datacenter);
             (agents, views, hasMore) = (agents + relay.Agents, views + relay.Views, hasMore || relay.HasBacklog);

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using FASTER.core;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 
 namespace Praetor.Storage.Heap;
 
@@ -49,7 +50,8 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
     }
 
     public override void WriteAsync(IntPtr sourceAddress, int segmentId, ulong destinationAddress, uint numBytesToWrite, DeviceIOCompletionCallback callback, object context) =>
-        _ = WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context);
+        _ = WriteUntilDoneAsync(sourceAddress, segmentId, destinationAddress, numBytesToWrite, callback, context)
+            .Vital("heap write", _closed.Token);
 
     public override void ReadAsync(int segmentId, ulong sourceAddress, IntPtr destinationAddress, uint readLength, DeviceIOCompletionCallback callback, object context) =>
         Read(new PendingRead(segmentId, sourceAddress, destinationAddress, readLength, callback, context), pauses: 0);
@@ -80,7 +82,7 @@ internal sealed class RetryingDevice(IDevice file, TimeProvider time, ILogger lo
             // A read may end early at the end of the file, but never begins there.
             if (errorCode != 0 || bytes == 0)
             {
-                _ = RepeatAsync(read, pauses);
+                _ = RepeatAsync(read, pauses).Vital("heap read", _closed.Token);
                 return;
             }
 

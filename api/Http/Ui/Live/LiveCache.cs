@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
@@ -62,7 +63,7 @@ internal sealed class LiveCache
             if (!_isSweeping)
             {
                 _isSweeping = true;
-                _ = SweepAsync(time);
+                SweepAsync(time).Detach("UI cache");
             }
         }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Agent.Checks;
@@ -58,7 +59,7 @@ internal sealed class IntervalRunner : ICheckRunner
             if (_started || _isDisposed)
                 return;
             _started = true;
-            _loop = LoopAsync(_stop.Token);
+            _loop = LoopAsync(_stop.Token).Vital("check timer", _stop.Token);
         }
     }
 
@@ -97,7 +98,15 @@ internal sealed class IntervalRunner : ICheckRunner
             _extraRuns = passes ? 0 : Math.Max(0, _extraRuns - 1);
             if (!passes && delay > TimeSpan.Zero)
                 continue;
-            Deliver(result);
+            try
+            {
+                Deliver(result);
+            }
+            catch (Exception fault)
+            {
+                CheckLog.RunFaulted(_logger, _checkId, fault);
+            }
+
             delay = _interval;
         }
     }

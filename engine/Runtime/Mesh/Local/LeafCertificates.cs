@@ -211,9 +211,10 @@ public sealed class LeafCertificates : IAsyncDisposable
                 _turns.Release();
             }
         }
-        catch (Exception stopped) when (stopped is OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure)
         {
-            return DatacenterAnswer.Failed("agent is shutting down");
+            string why = _stopping.IsCancellationRequested ? "agent is shutting down" : failure.Message;
+            result = new LeafResult(null, DatacenterAnswer.Failed(why));
         }
 
         lock (_gate)
@@ -284,7 +285,7 @@ public sealed class LeafCertificates : IAsyncDisposable
             else if (now < leaf.RenewAt)
                 Arm(leaf);
             else
-                _ = RenewAsync(leaf);
+                RenewAsync(leaf).Detach("leaf renewal");
         }
     }
 
