@@ -16,9 +16,17 @@ public sealed class AclRules
     /// <summary>Longest label, in UTF-16 units.</summary>
     public const int MaxNameLength = 4096;
 
-    private readonly List<AclRule> _rules = [];
+    private static readonly SharedObjects<AclRules> s_stored = new();
 
-    private AclRules(string text) => Text = text;
+    private readonly List<AclRule> _rules;
+    private readonly int[] _counts = new int[(int)AclResource.Session + 1];
+
+    private AclRules(string text, List<AclRule> rules)
+    {
+        (Text, _rules) = (text, rules);
+        foreach (AclRule rule in rules)
+            _counts[(int)rule.Resource]++;
+    }
 
     /// <summary>The original text.</summary>
     public string Text { get; }
@@ -52,6 +60,15 @@ public sealed class AclRules
         return false;
     }
 
+    /// <summary>Returns the rules of a stored text, which is parsed once for all its users. A wrong text denies everything.</summary>
+    internal static AclRules OfStored(string text) => s_stored.Get(
+        text.GetHashCode(StringComparison.Ordinal),
+        known => known.Text == text,
+        () => TryParse(text, out AclRules? rules, out _, isStored: true) ? rules : AclBuiltIn.Nothing);
+
+    /// <summary>Returns the number of rules for a resource.</summary>
+    internal int CountOf(AclResource resource) => _counts[(int)resource];
+
     /// <summary>Parses built-in or generated rules, which must be valid.</summary>
     internal static AclRules Known(string text) => TryParse(text, out AclRules? rules, out string? error) ? rules : throw new ArgumentException(error, nameof(text));
 
@@ -64,9 +81,7 @@ public sealed class AclRules
         List<RuleText> found = [.. AclRuleKey.All.SelectMany(key => Find(root, key)).Take(MaxRules + 1)];
         if (found.Count > MaxRules)
             throw new InvalidRule($"Failed to parse ACL rules: more than {MaxRules} rules");
-        var rules = new AclRules(text);
-        rules._rules.AddRange(found.Select(Check));
-        return rules;
+        return new AclRules(text, found.ConvertAll(Check));
     }
 
     private static IEnumerable<RuleText> Find(HclObject root, AclRuleKey key)

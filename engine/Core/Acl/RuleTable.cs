@@ -4,12 +4,18 @@ using System.Text;
 
 namespace Praetor.Core.Acl;
 
+/// <summary>What a shared <see cref="RuleTable"/> was made from.</summary>
+internal sealed record TableOrigin(AclResource Resource, AclLevel Default, AclRules[] Sources);
+
 /// <summary>
 /// The rules for one type of resource, sorted by label. One binary search finds the rule for a name. The longest label that is a prefix of the name is
 /// the last label that is not greater than the name, or one of its parents. Immutable.
 /// </summary>
 internal sealed class RuleTable
 {
+    /// <summary>A table with this many rules is shared between tokens, and leaves no work to its first decision.</summary>
+    public const int LargeCount = 64;
+
     /// <summary>Index in place of a rule: the default policy decides.</summary>
     private const int Default = -1;
 
@@ -25,7 +31,7 @@ internal sealed class RuleTable
     private AclLevel _least;
     private AclLevel _most;
     private RuleTable? _also;
-    private RuleTable? _lowered;
+    private Lowered? _lowered;
 
     /// <summary>Creates the table.</summary>
     /// <param name="rules">Merged rules: at most one per label and kind.</param>
@@ -46,6 +52,7 @@ internal sealed class RuleTable
             (AclRule rule, byte[] label) = sorted[i];
             while (parent != Default && !label.AsSpan().StartsWith(_entries[parent].Label))
                 parent = _entries[parent].Parent;
+            LabelBytes += label.Length;
             _entries[i] = new Entry(label, parent, rule.IsPrefix, Given(rule.Level));
             if (rule.IsPrefix)
                 parent = i;
@@ -54,7 +61,18 @@ internal sealed class RuleTable
         _weakest = Extreme([], isStrongest: false);
         _strongest = Extreme([], isStrongest: true);
         (_least, _most) = (Level(_weakest), Level(_strongest));
+        if (_hasCapitals && Count >= LargeCount)
+            _lowered = InLowerCase();
     }
+
+    /// <summary>What the table was made from; null unless it is shared.</summary>
+    public TableOrigin? Origin { get; init; }
+
+    /// <summary>Number of rules.</summary>
+    public int Count => _rules.Length;
+
+    /// <summary>Length of all labels.</summary>
+    public long LabelBytes { get; }
 
     /// <summary>Returns a table that allows what both allow.</summary>
     public RuleTable And(RuleTable other)
@@ -126,15 +144,22 @@ internal sealed class RuleTable
 
     private AclRule? FindInOtherCase(string name, int found)
     {
-        _lowered ??= new RuleTable(
-            _rules.GroupBy(static rule => (Name: Lower(rule.Name), rule.IsPrefix)).Select(static same => same.MinBy(static rule => Given(rule.Level))! with { Name = same.Key.Name }), _default);
-        int other = _lowered.Find(Encoding.UTF8.GetBytes(Lower(name)));
-        if (other == Default || _lowered.Level(other) >= Level(found))
+        RuleTable table = _hasCapitals ? (_lowered ??= InLowerCase()).Table : this;
+        int other = table.Find(Encoding.UTF8.GetBytes(Lower(name)));
+        if (other == Default || table.Level(other) >= Level(found))
             return null;
-        AclRule lowered = _lowered._rules[other];
+        AclRule lowered = table._rules[other];
         return found != Default && _rules[found].IsPrefix == lowered.IsPrefix && _rules[found].Name.Length == lowered.Name.Length
             ? null
-            : _rules.First(rule => rule.IsPrefix == lowered.IsPrefix && rule.Level == lowered.Level && Lower(rule.Name) == lowered.Name);
+            : _lowered?.Originals[lowered] ?? lowered;
+    }
+
+    private Lowered InLowerCase()
+    {
+        Dictionary<AclRule, AclRule> originals = _rules.GroupBy(static rule => (Lower(rule.Name), rule.IsPrefix))
+            .Select(static same => same.MinBy(static rule => Given(rule.Level))!)
+            .ToDictionary(static rule => rule with { Name = Lower(rule.Name) });
+        return new Lowered(new RuleTable(originals.Keys, _default), originals);
     }
 
     private AclLevel Level(int index) => index == Default ? _default : _entries[index].Given;
@@ -187,6 +212,9 @@ internal sealed class RuleTable
 
         return found;
     }
+
+    /// <summary>The weakest rule for each label in lower case, and the rule that it stands for.</summary>
+    private sealed record Lowered(RuleTable Table, Dictionary<AclRule, AclRule> Originals);
 
     private readonly record struct Entry(byte[] Label, int Parent, bool IsPrefix, AclLevel Given);
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.State.Acl;
 
 namespace Praetor.Runtime.Acl;
 
@@ -42,6 +43,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Maximum number of cached tokens. The least recently used one makes room.</summary>
     public const int MaxTokens = 1024;
 
+    /// <summary>Memory of a token from which all are measured again. Smaller ones are limited by their number.</summary>
+    private const int LargeBytes = 32 * 1024;
+
     /// <summary>Time without enforcement after a server has said that access control is off.</summary>
     private static readonly TimeSpan s_disabledTime = TimeSpan.FromSeconds(30);
 
@@ -52,6 +56,9 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Entry>> _asked = new(StringComparer.Ordinal);
     private DateTimeOffset _disabledUntil;
+
+    /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
+    public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <inheritdoc/>
     public async ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
@@ -129,6 +136,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 return found;
             if (_cache.Count >= MaxTokens)
                 _cache.Remove(_cache.MinBy(static entry => entry.Value.LastUse).Key);
+            if (found != cached && found.BytesBeside([]) >= LargeBytes)
+                MakeRoomFor(found);
             (found.FreshUntil, found.LastUse) = (now + options.Ttl, now);
             return _cache[secret] = found;
         }
@@ -137,7 +146,31 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private Entry EntryOf(TokenAnswer answer, Entry? cached) =>
         answer.Token is not { } token ? new Entry(Caller.Unrestricted) { Refusal = answer.Refusal }
         : cached?.Token is { } before && AreEqual(before, token) ? cached
-        : new Entry(new Caller(token.AccessorId, new Authorizer(token.Policies.Select(static policy => policy.Compile()), options.AllowsByDefault)), token);
+        : Compile(token);
+
+    /// <summary>Each answer has its own copy of the policies. The entry keeps the texts that all tokens share instead.</summary>
+    private Entry Compile(ResolvedToken token)
+    {
+        AclPolicy[] policies = [.. token.Policies.Select(static policy => policy.Compile())];
+        AclPolicyRecord Shared(AclPolicyRecord record, int at) =>
+            record.Rules == policies[at].Rules.Text ? record with { Rules = policies[at].Rules.Text } : record;
+        var caller = new Caller(token.AccessorId, new Authorizer(policies, options.AllowsByDefault));
+        return new Entry(caller, token with { Policies = [.. token.Policies.Select(Shared)] });
+    }
+
+    private void MakeRoomFor(Entry large)
+    {
+        HashSet<object> counted = [];
+        long bytes = large.BytesBeside(counted);
+        List<string> secrets = [.. _cache.Keys];
+        secrets.Sort((one, other) => _cache[other].LastUse.CompareTo(_cache[one].LastUse));
+        foreach (string secret in secrets)
+        {
+            bytes += _cache[secret].BytesBeside(counted);
+            if (bytes > MaxBytes)
+                _cache.Remove(secret);
+        }
+    }
 
     private static bool AreEqual(ResolvedToken one, ResolvedToken other) => new TokenAnswer(one).Encode().AsSpan().SequenceEqual(new TokenAnswer(other).Encode());
 
@@ -153,6 +186,8 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         public DateTimeOffset FreshUntil { get; set; }
 
         public DateTimeOffset LastUse { get; set; }
+
+        public long BytesBeside(HashSet<object> counted) => caller.Authorizer.BytesBeside(counted);
 
         public bool IsExpiredAt(DateTimeOffset now) => token?.ExpirationTime <= now;
 

@@ -19,30 +19,49 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>Sets of policies whose authorizers are kept. Tokens of services mostly share a few.</summary>
     private const int MaxAuthorizers = 4096;
 
+    /// <summary>Length of all rules from which a token is large. A smaller one compiles in about a millisecond.</summary>
+    private const int LargeLength = 4096;
+
+    /// <summary>What a link to a policy, and an identity or template, add to the length of a token's rules.</summary>
+    private const int LinkLength = 32, IdentityLength = 256;
+
     private readonly ConcurrentDictionary<string, Authorizer> _authorizers = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+    private readonly HashSet<object> _largeParts = [];
+    private long _largeBytes;
+    private Task _compiling = Task.CompletedTask;
     private volatile Resolved _resolved = new(AclTables.Empty);
 
-    /// <inheritdoc/>
-    /// <remarks>The exception is not thrown: that would make a flood of wrong tokens costly.</remarks>
-    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
-        CallerOf(secret) is { } caller ? new ValueTask<Caller>(caller) : ValueTask.FromException<Caller>(new UnknownTokenException(RefusalOf(root().Acl)));
+    /// <summary>Memory for the rules of large tokens. Above it all tokens are forgotten, and compiled again at their next use.</summary>
+    public long MaxBytes { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>The caller with a token; null if no such token exists, or it has expired.</summary>
+    /// <inheritdoc/>
+    /// <remarks>
+    /// An event loop may call it: a large token is resolved on another thread. The exception is not thrown: that would make a flood of
+    /// wrong tokens costly.
+    /// </remarks>
+    public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
+    {
+        Resolved resolved = Current();
+        if (resolved.BySecret.TryGetValue(secret, out Entry? known))
+            return Answer(known);
+        AclToken? token = TokenOf(resolved.Tables, secret);
+        return token is not null && IsLarge(resolved.Tables, token)
+            ? ResolveLargeAsync(resolved, secret, token, cancellation)
+            : Answer(Resolve(resolved, secret, token));
+    }
+
+    /// <summary>The caller with a token; null if no such token exists, or it has expired. A large token may take a second.</summary>
     public Caller? CallerOf(string secret)
     {
-        AclTables tables = root().Acl;
-        Resolved resolved = _resolved;
-        if (!ReferenceEquals(resolved.Tables, tables))
-            _resolved = resolved = new Resolved(tables);
-        if (!resolved.BySecret.TryGetValue(secret, out Entry? known))
-        {
-            if (Resolve(tables, secret) is not { } found)
-                return null;
-            known = resolved.BySecret.GetOrAdd(secret, found);
-        }
-
-        return known.ExpirationTime is { } end && end <= time.GetUtcNow() ? null : known.Caller;
+        Resolved resolved = Current();
+        bool isKnown = resolved.BySecret.TryGetValue(secret, out Entry? known);
+        return UnlessExpired(isKnown ? known : Resolve(resolved, secret, TokenOf(resolved.Tables, secret)));
     }
+
+    /// <summary>The length of all rules of a token, which tells what compiling them costs; 0 without such a token.</summary>
+    public long RulesLengthOf(string secret) =>
+        root().Acl is var tables && TokenOf(tables, secret) is { } token ? LengthOf(tables, token) : 0;
 
     /// <summary>True if the state has a token.</summary>
     public bool Has(string secret) => TokenOf(root().Acl, secret) is not null;
@@ -68,24 +87,96 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     private static string RefusalOf(AclTables tables) => tables.BootstrapIndex == 0 ? Unready : "ACL not found";
 
-    /// <summary>Only tokens that exist are kept, so wrong ones cannot fill the memory.</summary>
-    private Entry? Resolve(AclTables tables, string secret)
+    private static bool IsLarge(AclTables tables, AclToken token) => LengthOf(tables, token) >= LargeLength;
+
+    private static long LengthOf(AclTables tables, AclToken token)
     {
-        if (TokenOf(tables, secret) is { } token)
-            return new Entry(new Caller(token.AccessorId, AuthorizerOf(tables, token)), token.ExpirationTime);
-        return secret.Length == 0 ? new Entry(Caller.Anonymous(allowsByDefault), null) : null;
+        long length = 0;
+        foreach (AclGrants grants in tables.RolesOf(token).Prepend<AclGrants>(token))
+        {
+            length += IdentityLength * (grants.ServiceIdentities.Count + grants.NodeIdentities.Count + grants.TemplatedPolicies.Count);
+            foreach (string id in grants.PolicyIds)
+                length += LinkLength + (tables.FindPolicy(id)?.Rules.Length ?? 0);
+        }
+
+        return length;
+    }
+
+    /// <summary>The hash alone does not see text that moves from the rules to the description (acl 2).</summary>
+    private static string KeyOf(AclPolicyRecord[] policies) => string.Join(
+        '\n', policies.Select(static policy => $"{policy.Id} {policy.ModifyIndex} {policy.Hash}").Order(StringComparer.Ordinal));
+
+    private Resolved Current()
+    {
+        AclTables tables = root().Acl;
+        Resolved resolved = _resolved;
+        return ReferenceEquals(resolved.Tables, tables) ? resolved : _resolved = new Resolved(tables);
+    }
+
+    private Caller? UnlessExpired(Entry? entry) => entry?.ExpirationTime is { } end && end <= time.GetUtcNow() ? null : entry?.Caller;
+
+    private ValueTask<Caller> Answer(Entry? entry) => UnlessExpired(entry) is { } caller
+        ? new ValueTask<Caller>(caller)
+        : ValueTask.FromException<Caller>(new UnknownTokenException(RefusalOf(root().Acl)));
+
+    private async ValueTask<Caller> ResolveLargeAsync(Resolved resolved, string secret, AclToken token, CancellationToken cancellation)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (!_authorizers.ContainsKey(KeyOf(PoliciesOf(resolved.Tables, token, datacenter))))
+            await CompileInTurnAsync(secret).WaitAsync(cancellation).ConfigureAwait(false);
+        // The token may have changed during the wait.
+        resolved = Current();
+        return await Answer(Resolve(resolved, secret, TokenOf(resolved.Tables, secret))).ConfigureAwait(false);
+    }
+
+    /// <summary>One token at a time, on a thread of its own: the pool stays free, and the next token finds the policies parsed.</summary>
+    private Task CompileInTurnAsync(string secret)
+    {
+        const TaskContinuationOptions OwnThread =
+            TaskContinuationOptions.LongRunning | TaskContinuationOptions.RunContinuationsAsynchronously;
+        void Compile(Task before) => CallerOf(secret);
+        lock (_gate)
+            return _compiling = _compiling.ContinueWith(Compile, CancellationToken.None, OwnThread, TaskScheduler.Default);
+    }
+
+    /// <summary>Only tokens that exist are kept, so wrong ones cannot fill the memory.</summary>
+    private Entry? Resolve(Resolved resolved, string secret, AclToken? token)
+    {
+        if (token is null && secret.Length > 0)
+            return null;
+        Caller caller = token is null ? Caller.Anonymous(allowsByDefault) : new(token.AccessorId, AuthorizerOf(resolved.Tables, token));
+        return resolved.BySecret.GetOrAdd(secret, new Entry(caller, token?.ExpirationTime));
     }
 
     private Authorizer AuthorizerOf(AclTables tables, AclToken token)
     {
         AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
-        // The hash alone does not see text that moves from the rules to the description (acl 2).
-        string key = string.Join('\n', policies.Select(static policy => $"{policy.Id} {policy.ModifyIndex} {policy.Hash}").Order(StringComparer.Ordinal));
+        string key = KeyOf(policies);
         if (_authorizers.TryGetValue(key, out Authorizer? known))
             return known;
+        Authorizer made = AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault);
+        if (IsLarge(tables, token))
+            MakeRoomFor(made, key);
         if (_authorizers.Count >= MaxAuthorizers)
             _authorizers.Clear();
-        return _authorizers.GetOrAdd(key, AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault));
+        return _authorizers.GetOrAdd(key, made);
+    }
+
+    /// <summary>Small tokens are not counted: their memory is in proportion to what they take in the state.</summary>
+    private void MakeRoomFor(Authorizer large, string key)
+    {
+        lock (_gate)
+        {
+            if (_largeBytes > MaxBytes)
+            {
+                _authorizers.Clear();
+                _resolved.BySecret.Clear();
+                _largeParts.Clear();
+                _largeBytes = 0;
+            }
+
+            _largeBytes += large.BytesBeside(_largeParts) + (sizeof(char) * key.Length);
+        }
     }
 
     private static AclPolicyRecord[] PoliciesOf(AclTables tables, AclToken token, string place) => [.. tables.PoliciesOf(token).Where(policy => policy.CountsIn(place))];

@@ -10,12 +10,17 @@ namespace Praetor.Runtime.Views;
 /// <param name="needsListRight">acl.enable_key_list_policy.</param>
 public sealed class TokenRights(StateCallers? tokens, bool allowsByDefault, bool needsListRight)
 {
-    /// <summary>Returns the rights on a server; null for a token that is not valid, or not in its state.</summary>
+    /// <summary>A token with longer rules gets no views. Server and agent would compile it on the threads that serve all views.</summary>
+    public const int MaxRulesLength = 256 * 1024;
+
+    /// <summary>Returns the rights on a server; null for a token that is not valid, not in its state, or too large.</summary>
     public ViewRights? Of(string secret)
     {
         byte policy = allowsByDefault ? (byte)1 : (byte)0;
         if (tokens is null)
             return new ViewRights(Caller.Unrestricted, new[] { policy });
+        if (tokens.RulesLengthOf(secret) > MaxRulesLength)
+            return null;
         // Outside the primary datacenter, a token that is missing here may exist there, also the anonymous one.
         if (!tokens.Has(secret) || tokens.Find(secret) is not { Token: { } token } answer || tokens.CallerOf(secret) is not { } caller)
             return null;

@@ -172,6 +172,27 @@ public class RemoteCallersTests
         Assert.Equal(before + 1, _asked);
     }
 
+    [Theory]
+    [InlineData(true, 20)]
+    [InlineData(false, 21)]
+    public async Task Large_tokens_make_room_by_their_bytes_and_shared_policies_count_once(bool isShared, int asked)
+    {
+        var options = new RemoteCallerOptions(false, DownPolicy.ExtendCache, s_ttl);
+        var callers = new RemoteCallers(AskAsync, options, _time, NullLogger.Instance) { MaxBytes = 300_000 };
+        for (int i = 0; i < 20; i++)
+        {
+            var policy = new AclPolicyRecord { Rules = LargeTokenTests.Rules(isShared ? "all" : $"own{i}") };
+            _answer = new TokenAnswer(new ResolvedToken("accessor", null, [policy]));
+            await ResolveAsync(callers, $"secret{i}");
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        await ResolveAsync(callers, "secret19");
+        await ResolveAsync(callers, "secret0");
+
+        Assert.Equal(asked, _asked);
+    }
+
     [Fact]
     public void An_answer_survives_its_encoding()
     {

@@ -44,8 +44,7 @@ public sealed record AclPolicyRecord : IAclRecord<AclPolicyRecord>
     public AclPolicyRecord Hashed() => this with { Hash = AclHash.Of([Name, Description, Rules, .. Datacenters]) };
 
     /// <summary>Parses the rules. If they are invalid, the result denies everything.</summary>
-    public AclPolicy Compile() =>
-        new(Id, Name, Description, AclRules.TryParse(Rules, out AclRules? rules, out _, isStored: true) ? rules : AclBuiltIn.Nothing, Datacenters);
+    public AclPolicy Compile() => new(Id, Name, Description, AclRules.OfStored(Rules), Datacenters);
 
     /// <summary>Returns what policies allow in a datacenter.</summary>
     public static Authorizer RightsOf(IEnumerable<AclPolicyRecord> policies, string datacenter, bool allowsByDefault) =>

@@ -1,0 +1,113 @@
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.State.Acl;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Views;
+using Praetor.Tests.State;
+
+namespace Praetor.Tests.Runtime.Acl;
+
+/// <summary>What tokens with many rules cost a server.</summary>
+public class LargeTokenTests
+{
+    private readonly StateHarness _state = new();
+
+    internal static string Rules(string prefix, int count = 200) =>
+        string.Concat(Enumerable.Range(0, count).Select(number => $$"""key_prefix "{{prefix}}/{{number}}/" { policy = "read" } """));
+
+    [Fact]
+    public async Task A_large_token_is_not_compiled_on_the_thread_that_asks()
+    {
+        StateCallers callers = Callers();
+        SetPolicy("large", Rules("thread", 2000));
+        SetToken("s", "large");
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        ValueTask<Caller> resolving = callers.ResolveAsync("s", TestContext.Current.CancellationToken);
+        long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        // Compiling allocates more than 1 KB for each rule.
+        Assert.InRange(allocated, 0, 100_000);
+        Assert.True((await resolving).Authorizer.KeyRead("thread/1999/a"u8));
+    }
+
+    [Fact]
+    public void Tokens_with_identities_of_their_own_share_the_rules_and_the_table_of_a_policy()
+    {
+        StateCallers callers = Callers();
+        SetPolicy("large", Rules("shared", 2000));
+        SetToken("web", "large");
+        SetToken("db", "large");
+        Authorizer web = callers.CallerOf("web")!.Authorizer, db = callers.CallerOf("db")!.Authorizer;
+        var write = new AclRight(AclResource.Service, AclLevel.Write, "web");
+        HashSet<object> counted = [];
+
+        Assert.Equal((true, false, true), (web.Allows(write), db.Allows(write), db.KeyRead("shared/7/a"u8)));
+        Assert.InRange(web.BytesBeside(counted), 500_000, 1_000_000);
+        Assert.InRange(db.BytesBeside(counted), 0, 5_000);
+    }
+
+    [Fact]
+    public void A_table_is_not_shared_between_other_policies_or_defaults()
+    {
+        AclPolicy Policy(string rules) => new AclPolicyRecord { Rules = rules }.Compile();
+        AclPolicy large = Policy(Rules("table")), deny = Policy("""key_prefix "table/7/" { policy = "deny" }""");
+        Authorizer[] all = [new([large], false), new([large, deny], false), new([large], true)];
+
+        Assert.Equal([true, false, true], all.Select(static rights => rights.KeyRead("table/7/a"u8)));
+        Assert.Equal([false, false, true], all.Select(static rights => rights.KeyRead("other"u8)));
+    }
+
+    [Fact]
+    public async Task A_large_token_has_the_new_rules_of_its_policy_at_once()
+    {
+        StateCallers callers = Callers();
+        SetPolicy("large", Rules("before"));
+        SetToken("s", "large");
+        await callers.ResolveAsync("s", TestContext.Current.CancellationToken);
+        SetPolicy("large", Rules("after"), AclWrite.Update);
+
+        Authorizer rights = (await callers.ResolveAsync("s", TestContext.Current.CancellationToken)).Authorizer;
+
+        Assert.Equal((false, true), (rights.KeyRead("before/1/"u8), rights.KeyRead("after/1/"u8)));
+    }
+
+    [Theory]
+    [InlineData(100_000, false)]
+    [InlineData(10_000_000, true)]
+    public void Large_tokens_are_forgotten_when_their_rules_take_too_much_memory(long maxBytes, bool isKept)
+    {
+        StateCallers callers = Callers(maxBytes);
+        string[] names = ["a", "b", "c", "d", "e"];
+        foreach (string name in names)
+        {
+            SetPolicy(name, Rules(name));
+            SetToken(name, name);
+        }
+
+        Caller[] first = [.. names.Select(name => callers.CallerOf(name)!)];
+
+        Assert.Equal(isKept, ReferenceEquals(first[0].Authorizer, callers.CallerOf("a")!.Authorizer));
+    }
+
+    [Theory]
+    [InlineData(200, true)]
+    [InlineData(7000, false)]
+    public void A_very_large_token_gets_no_views(int rules, bool hasViews)
+    {
+        SetPolicy("large", Rules("views", rules));
+        SetToken("s", "large");
+
+        Assert.Equal(hasViews, new TokenRights(Callers(), allowsByDefault: false, needsListRight: false).Of("s") is not null);
+    }
+
+    private StateCallers Callers(long maxBytes = long.MaxValue) =>
+        new(() => _state.Root, "dc1", allowsByDefault: false, TimeProvider.System) { MaxBytes = maxBytes };
+
+    private void SetPolicy(string name, string rules, AclWrite how = AclWrite.Create) =>
+        _state.Apply(new SetPolicy(new AclPolicyRecord { Id = name, Name = name, Rules = rules }, how).Encode());
+
+    private void SetToken(string name, string policy) => _state.Apply(new SetToken(
+        new AclToken { AccessorId = $"of-{name}", SecretId = name, PolicyIds = [policy], ServiceIdentities = [new(name, [])] },
+        AclWrite.Create).Encode());
+}
