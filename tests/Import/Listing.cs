@@ -20,6 +20,8 @@ internal static partial class Listing
         @"^/v1/(config|catalog/gateway-services)/.*\.(Hash|ServiceKind|AutoHostRewrite): ""absent""",
         @"TaggedAddresses: ""absent"" != {""consul-virtual",
         @"^/v1/acl/list status",
+        // Later versions of Consul answer an empty list, also without access control.
+        @"^/v1/catalog/gateway-services/[\w-]+ ?: null != \[\]$",
         // Hashes are computed again. They differ for tokens with a legacy type, and for intentions.
         @"^/v1/(acl/tokens \[[046]\]|acl/token/(4fc3e839|01a893f5|53d75ccd).*|connect/intentions .*)\.Hash:",
         // The report lists these: the legacy token, global-management, federation states.

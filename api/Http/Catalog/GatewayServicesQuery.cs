@@ -29,15 +29,8 @@ internal sealed class GatewayServicesQuery(string gateway, Authorizer rights) : 
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)
     {
-        GatewayService[] rows = [.. GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false)];
-        if (rows.Length == 0)
-        {
-            json.Null();
-            return ReadOutcome.Found;
-        }
-
         json.BeginArray();
-        foreach (GatewayService row in rows)
+        foreach (GatewayService row in GatewayServices.Of(root, gateway).Where(row => root.Viewer?.Sees(row) != false))
             Write(json, row);
         json.EndArray();
         return ReadOutcome.Found;

@@ -77,11 +77,11 @@ internal sealed class NodeServicesQuery(string nodeOrIdPrefix, bool asList, Filt
         json.EndObject();
     }
 
-    /// <summary><c>null</c> if the node has none, <c>[]</c> if the filter leaves none.</summary>
+    /// <summary>As in Consul: <c>null</c> if the node has none, but <c>[]</c> if rights or a filter leave none.</summary>
     private void WriteList(StateRoot root, NodeRecord? node, GoJsonWriter json)
     {
         List<ServiceRecord> services = node is null ? [] : [.. root.Catalog.ServicesOfNode(node.Name)];
-        if (services.Count == 0)
+        if (node is null || (services.Count == 0 && filter.IsEmpty && root.Viewer?.HasHidden != true))
         {
             json.Null();
             return;

@@ -13,7 +13,10 @@ internal sealed class UsageQuery(string datacenter, ReadConsistency consistency)
 {
     /// <summary>Kinds of the mesh in the order of the answer; plain services are in none of them.</summary>
     private static readonly string[] s_meshKinds =
-        [ServiceKinds.ApiGateway, "connect-native", ServiceKinds.ConnectProxy, ServiceKinds.IngressGateway, ServiceKinds.MeshGateway, ServiceKinds.TerminatingGateway];
+    [
+        ServiceKinds.ApiGateway, "connect-native", ServiceKinds.ConnectProxy, "inference-gateway", ServiceKinds.IngressGateway,
+        ServiceKinds.MeshGateway, ServiceKinds.TerminatingGateway,
+    ];
 
     /// <summary>The counts of other datacenters as JSON, by name.</summary>
     private SortedList<string, string> Others { get; init; } = [];

@@ -127,6 +127,9 @@ public sealed class Filter<T>
     /// <summary>The filter of the empty expression, which matches all items.</summary>
     internal static Filter<T> MatchesAll { get; } = new(static _ => true);
 
+    /// <summary>True for the filter of the empty expression.</summary>
+    public bool IsEmpty => this == MatchesAll;
+
     /// <summary>True if the item matches.</summary>
     public bool Matches(T item) => _test(item);
 }

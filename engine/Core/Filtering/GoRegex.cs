@@ -5,8 +5,8 @@ namespace Praetor.Core.Filtering;
 
 /// <summary>
 /// Regular expressions with the syntax and semantics of RE2 (Go's regexp package), for filters, events and query templates. Matching time
-/// is linear in the length of the text. Known differences: <c>\b</c> uses Unicode words, and <c>\p{...}</c> supports general categories but
-/// no scripts.
+/// is linear in the length of the text. Known differences: <c>\b</c> uses Unicode words, and <c>\p{...}</c> takes only the exact
+/// names of scripts and the short names of general categories.
 /// </summary>
 public static class GoRegex
 {
@@ -32,10 +32,12 @@ public static class GoRegex
     /// such as <c>error parsing regexp: missing closing ]: `[`</c>. A match that exceeds <paramref name="maxMatchTime"/> (default: some
     /// seconds) throws <see cref="RegexMatchTimeoutException"/>.
     /// </summary>
-    public static bool TryCompile(string expression, [NotNullWhen(true)] out Regex? regex, [NotNullWhen(false)] out string? error, TimeSpan? maxMatchTime = null)
+    /// <remarks>Code that applies the log must not allow scripts: earlier releases refuse them, and servers must agree.</remarks>
+    public static bool TryCompile(string expression, [NotNullWhen(true)] out Regex? regex, [NotNullWhen(false)] out string? error,
+        TimeSpan? maxMatchTime = null, bool allowsScripts = true)
     {
         regex = null;
-        if (!GoRegexTranslator.TryTranslate(expression, out var pattern, out error))
+        if (!GoRegexTranslator.TryTranslate(expression, allowsScripts, out var pattern, out error))
             return false;
         try
         {

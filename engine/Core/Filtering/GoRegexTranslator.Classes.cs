@@ -155,9 +155,20 @@ internal sealed partial class GoRegexTranslator
             members.Add([(0, 0x10ffff)], negated);
         else if (GoRegexGroups.IsCategory(name))
             members.AddCategory(name, negated);
+        else if (_allowsScripts && GoRegexScripts.Find(name) is { } script)
+            return AddScript(members, script, negated);
         else
             return Refuse(Cause, _expression[start.._position]);
         return true;
+    }
+
+    /// <summary>A script has up to 200 ranges. To compile them takes as long as many small classes, so they count as that.</summary>
+    private bool AddScript(GoRegexClass members, (int Low, int High)[] script, bool negated)
+    {
+        const int RangesPerClass = 4;
+        members.Add(script, negated);
+        _classCount += script.Length / RangesPerClass;
+        return _classCount <= GoRegex.MaxClasses || Refuse("expression too large", _expression);
     }
 
     private void AddGroup(GoRegexClass members, (int Low, int High)[] group, bool negated) =>

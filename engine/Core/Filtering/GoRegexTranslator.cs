@@ -13,6 +13,7 @@ internal sealed partial class GoRegexTranslator
     private const int MaxRepeat = 1000;
 
     private readonly string _expression;
+    private readonly bool _allowsScripts;
     private readonly Stack<Group> _outer = new();
     private Group _group = new(default, false);
     private Flags _flags;
@@ -20,7 +21,7 @@ internal sealed partial class GoRegexTranslator
     private int _classCount;
     private string? _error;
 
-    private GoRegexTranslator(string expression) => _expression = expression;
+    private GoRegexTranslator(string expression, bool allowsScripts) => (_expression, _allowsScripts) = (expression, allowsScripts);
 
     [Flags]
     private enum Flags
@@ -33,9 +34,10 @@ internal sealed partial class GoRegexTranslator
     }
 
     /// <summary>Returns the .NET pattern, or the error.</summary>
-    internal static bool TryTranslate(string expression, [NotNullWhen(true)] out string? pattern, [NotNullWhen(false)] out string? error)
+    internal static bool TryTranslate(
+        string expression, bool allowsScripts, [NotNullWhen(true)] out string? pattern, [NotNullWhen(false)] out string? error)
     {
-        var translator = new GoRegexTranslator(expression);
+        var translator = new GoRegexTranslator(expression, allowsScripts);
         pattern = null;
         if (expression.Length > GoRegex.MaxLength)
             translator.Refuse("expression too large", expression);

@@ -45,7 +45,7 @@ public sealed partial class ConformanceTests
         GET /v1/catalog/node-services/conf||200|{"Node":
         GET /v1/catalog/node-services/none||200|={"Node":null,"Services":null}
         GET /v1/catalog/node-services/||400|=Missing node name
-        GET /v1/catalog/gateway-services/x||200|=null
+        GET /v1/catalog/gateway-services/x||200|=[]
         GET /v1/catalog/gateway-services/||400|=Missing gateway name
         # health
         GET /v1/health/node/conf||200|[

@@ -33,6 +33,7 @@ public sealed class GuardedServer : IAsyncLifetime
             node "n2" { policy = "deny" } service "db" { policy = "deny" } session "n2" { policy = "deny" }
             node "N2" { policy = "write" } service "DB" { policy = "write" } session "N2" { policy = "write" }
             """,
+        ["nodes"] = """node_prefix "" { policy = "read" }""",
         ["events"] = """event_prefix "deploy" { policy = "write" }""",
         ["operator"] = """operator = "read" """,
         ["query"] = """query_prefix "web" { policy = "write" }""",
@@ -141,13 +142,17 @@ public class EnforcementTests(GuardedServer guarded) : IClassFixture<GuardedServ
     public async Task What_is_hidden_looks_as_if_it_were_not_there(string token, string target, string expected) =>
         Assert.Equal(expected, (await guarded.SendAsync(token, "GET", target)).Body);
 
+    [Fact]
+    public async Task A_node_whose_services_are_all_hidden_has_an_empty_list() =>
+        Assert.EndsWith("\"Services\":[]}", (await guarded.SendAsync("nodes", "GET", "/v1/catalog/node-services/n1")).Body);
+
     [Theory]
     [InlineData("web", "/v1/health/connect/web", 200, "[]")]
     [InlineData("web", "/v1/health/connect/db", 403, "Permission denied")]
     [InlineData("web", "/v1/health/ingress/web", 200, "[]")]
     [InlineData("web", "/v1/health/ingress/db", 403, "Permission denied")]
     [InlineData("web", "/v1/catalog/connect/db", 200, "[]")]
-    [InlineData("web", "/v1/catalog/gateway-services/web", 200, "null")]
+    [InlineData("web", "/v1/catalog/gateway-services/web", 200, "[]")]
     [InlineData("web", "/v1/catalog/gateway-services/db", 403, Denied + "'service:read' on \"db\"")]
     [InlineData("web", "/v1/internal/ui/gateway-services-nodes/db", 403, Denied + "'service:read' on \"db\"")]
     [InlineData("web", "/v1/internal/ui/gateway-intentions/db", 403, Denied + "'service:read' on \"db\"")]

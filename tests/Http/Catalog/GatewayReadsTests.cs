@@ -56,7 +56,7 @@ public sealed class GatewayReadsTests : IAsyncLifetime
             [{"Gateway":{"Name":"in"},"Service":{"Name":"db"},"GatewayKind":"ingress-gateway","Port":81,"Protocol":"tcp","CreateIndex":#,"ModifyIndex":#},
             {"Gateway":{"Name":"in"},"Service":{"Name":"web"},"GatewayKind":"ingress-gateway","Port":80,"Protocol":"http","Hosts":["a.example"],"CreateIndex":#,"ModifyIndex":#}]
             """.ReplaceLineEndings(""), CatalogServer.Masked(await _server.GetAsync("/v1/catalog/gateway-services/in")));
-        Assert.Equal("null", (await _server.GetAsync("/v1/catalog/gateway-services/other")).Body);
+        Assert.Equal("[]", (await _server.GetAsync("/v1/catalog/gateway-services/other")).Body);
     }
 
     [Fact]

@@ -94,6 +94,8 @@ public sealed class QueryTests : IAsyncLifetime
     [InlineData("""{"Name": "q", "Template": {"Type": "name_prefix_match", "Regexp": "("}, "Service": {"Service": "web"}}""", 500, "raft apply failed: failed compiling template: Bad Regexp: error parsing regexp: missing closing ): `(`")]
     [InlineData("""{"Name": "q", "Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${x"}}""", 500, "raft apply failed: failed compiling template: Bad format '${x' in Service.Service: 1:1: expected a closing brace")]
     [InlineData("""{"Name": "q", "Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${x}"}}""", 500, "raft apply failed: failed compiling template: Bad evaluation for '${x}' in Service.Service: 1:3: unknown variable accessed: x")]
+    [InlineData("""{"Name": "q", "Template": {"Type": "name_prefix_match", "Regexp": "\\p{Han}"}, "Service": {"Service": "web"}}""", 500,
+        "raft apply failed: failed compiling template: Bad Regexp: error parsing regexp: invalid character class range: `\\p{Han}`")]
     public async Task A_definition_that_cannot_be_is_refused(string body, int status, string text)
     {
         await CreateAsync("""{"Name": "there", "Service": {"Service": "web"}}""");

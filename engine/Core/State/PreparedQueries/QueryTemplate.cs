@@ -38,7 +38,8 @@ internal sealed class QueryTemplate
         _query = query;
         if (query.TemplateType != NamePrefixMatch)
             throw new InterpolationException($"Bad Template.Type '{query.TemplateType}'");
-        if (query.TemplateRegexp.Length > 0 && !GoRegex.TryCompile(query.TemplateRegexp, out _regex, out string? error))
+        if (query.TemplateRegexp.Length > 0
+            && !GoRegex.TryCompile(query.TemplateRegexp, out _regex, out string? error, allowsScripts: false))
             throw new InterpolationException($"Bad Regexp: {error}");
     }
 
