@@ -22,6 +22,9 @@ public sealed class LoginMethods(TimeProvider time)
     /// <summary>Maximum number of cached methods. The cache is cleared when it is full.</summary>
     private const int MaxMethods = 256;
 
+    /// <summary>The same for the length of all their settings.</summary>
+    private const int MaxSettingsLength = 8 * 1024 * 1024;
+
     private readonly ConcurrentDictionary<(string Type, string ConfigJson), ILoginMethod> _methods = [];
 
     /// <summary>Returns why a type is refused, or null. <c>oidc</c> is not supported.</summary>
@@ -97,7 +100,7 @@ public sealed class LoginMethods(TimeProvider time)
 
     private void Keep(string type, string configJson, ILoginMethod method)
     {
-        if (_methods.Count >= MaxMethods)
+        if (_methods.Count >= MaxMethods || _methods.Keys.Sum(static known => known.ConfigJson.Length) > MaxSettingsLength)
             _methods.Clear();
         _methods[(type, configJson)] = method;
     }

@@ -25,6 +25,9 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>The same for large answers. They are apart, because a client needs no token to begin a request and never end it.</summary>
     public SemaphoreSlim LargeAnswers { get; } = new(32);
 
+    /// <summary>Limits a server's shared answers beyond the usual forms of each service, such as those with filters.</summary>
+    public RenderedBudget FurtherForms { get; } = new(64 * 1024 * 1024);
+
     /// <summary>Limits the time of slow filters.</summary>
     public FilterTime Filters { get; } = new(options.FilterTime);
 

@@ -15,6 +15,7 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
     private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(10);
 
     private const int MaxPlans = 1024;
+    private const int MaxKeyLength = 4096;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, Plan> _plans = [];
@@ -37,11 +38,15 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
         }
 
         (ProxyNeeds? needs, DatacenterAnswer? failure) = await reading.ConfigureAwait(false);
+        // Failures and long keys are not cached: any client can cause them.
+        if (needs is null || id.Length + node.Length + token.Length > MaxKeyLength)
+        {
+            lock (_gate)
+                _plans.Remove(key);
+        }
+
         if (needs is not null)
             return isNeeded(needs) ? null : new DatacenterAnswer(403, 0, "the plan of this proxy does not call for that"u8.ToArray());
-        // Failures are not cached: any client can cause them, with a key of any length.
-        lock (_gate)
-            _plans.Remove(key);
         // At 403 or 404 a proxy drops what it has, which a plan that is missing for a moment must not cause.
         return new DatacenterAnswer(failure!.Status == 403 ? 403 : 503, 0, failure.Body);
     }

@@ -22,7 +22,15 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
     private HttpMeters.InstanceQueries? _queries;
     private readonly Kept?[] _recent = new Kept?[SlotCount];
 
-    private sealed record Kept(string Target, BlockingQuery Query);
+    /// <summary>A regular expression holds 200 KB and more, so a query with one is only kept until the next garbage collection.</summary>
+    private sealed class Kept(string target, BlockingQuery query, bool mayHaveRegex)
+    {
+        private readonly BlockingQuery? _strong = mayHaveRegex ? null : query;
+        private readonly WeakReference<BlockingQuery>? _weak = mayHaveRegex ? new(query) : null;
+
+        public BlockingQuery? QueryOf(ReadOnlySpan<char> wanted) =>
+            !wanted.SequenceEqual(target) ? null : _strong ?? (_weak!.TryGetTarget(out BlockingQuery? alive) ? alive : null);
+    }
 
     /// <summary>For <see cref="RouteRules.IsQuick"/>: compiling a filter can take long.</summary>
     public static bool HasNoFilter(ApiRequest request) => !request.Query.Has("filter");
@@ -34,13 +42,13 @@ internal sealed class ReadEndpoint(QueryMaker make, string meters = "")
             (_queries ??= counted.QueriesOf(meters)).Count(request);
         ReadOnlySpan<char> target = request.TargetChars;
         ref Kept? slot = ref _recent[(uint)string.GetHashCode(target) % SlotCount];
-        if (slot is { } kept && target.SequenceEqual(kept.Target))
-            return kept.Query.AnswerAsync(request);
+        if (slot?.QueryOf(target) is { } kept)
+            return kept.AnswerAsync(request);
         if (!make(request, out BlockingQuery? query, out Refusal refusal))
             return request.RefuseAsync(refusal);
         query = ImportedQuery.IfWanted(request, query);
         if (MayBeKept(request))
-            slot = new Kept(request.RawTarget, query);
+            slot = new Kept(request.RawTarget, query, request.Query.Get("filter").Contains("matches", StringComparison.Ordinal));
         return query.AnswerAsync(request);
     }
 

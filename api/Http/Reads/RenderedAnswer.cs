@@ -9,6 +9,8 @@ namespace Praetor.Api.Http.Reads;
 /// <summary>The body of an answer. Requests that share it render and compress it only once. Thread-safe.</summary>
 internal sealed class RenderedAnswer
 {
+    private const int UsualForms = 4;
+
     private readonly Lock _gate = new();
     private ReadOnlyMemory<byte> _compressed;
     private volatile bool _isRendered;
@@ -46,7 +48,7 @@ internal sealed class RenderedAnswer
 
         isReused = shared._isRendered || !shared.TryRender(query, root, request);
         if (!isReused)
-            request.State.Rendered?.Add(owner!, key, shared.Body.Length);
+            BudgetOf(owner!, request)?.Add(owner!, key, shared.Body.Length);
         return shared;
     }
 
@@ -94,6 +96,10 @@ internal sealed class RenderedAnswer
             return _compressed;
         }
     }
+
+    /// <summary>On a server the first forms are not counted: their memory is in proportion to the state.</summary>
+    private static RenderedBudget? BudgetOf(DerivedAnswers owner, ApiRequest request) =>
+        request.State.Rendered ?? (owner.Count > UsualForms ? request.Services.Budgets.FurtherForms : null);
 
     /// <summary>Null if the owner is full. A copy that it does not keep would only be garbage.</summary>
     private static RenderedAnswer? KeptBy(DerivedAnswers owner, string key)

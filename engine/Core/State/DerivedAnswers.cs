@@ -11,7 +11,13 @@ public sealed class DerivedAnswers
     /// <summary>Maximum number of entries. More distinct queries are hostile or generated, and gain nothing from sharing.</summary>
     public const int Capacity = 32;
 
+    /// <summary>An answer with a longer key is not stored. Keys contain what clients have sent.</summary>
+    public const int MaxKeyLength = 4096;
+
     private ConcurrentDictionary<string, object>? _answers;
+
+    /// <summary>Number of answers.</summary>
+    public int Count => _answers?.Count ?? 0;
 
     /// <summary>Returns the answer stored under <paramref name="key"/>, or null.</summary>
     public T? Find<T>(string key) where T : class =>
@@ -21,7 +27,7 @@ public sealed class DerivedAnswers
     public T Keep<T>(string key, T answer) where T : class
     {
         ConcurrentDictionary<string, object> answers = _answers ?? Interlocked.CompareExchange(ref _answers, new(), null) ?? _answers!;
-        if (answers.Count >= Capacity)
+        if (key.Length > MaxKeyLength || answers.Count >= Capacity)
             return Find<T>(key) ?? answer;
         return answers.GetOrAdd(key, answer) as T ?? answer;
     }

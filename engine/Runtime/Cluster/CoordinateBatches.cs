@@ -17,14 +17,23 @@ public sealed class CoordinateBatches(Func<StateRoot> root, Func<CommandBuffer, 
     /// <summary>Smaller moves are ignored, so that an idle datacenter writes nothing.</summary>
     private const double LeastMoveSeconds = 0.0002;
 
+    /// <summary>Memory of the updates of one period, and of one update besides the name of its node.</summary>
+    private const int MaxPendingBytes = 16 * 1024 * 1024, UpdateBytes = 256;
+
     private readonly Lock _gate = new();
+    private long _pendingBytes;
     private Dictionary<string, NodeCoordinate> _pending = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Adds an update.</summary>
     public void Add(NodeCoordinate update)
     {
         lock (_gate)
-            _pending[update.Node] = update;
+        {
+            // Beyond the limit the update is dropped. Its node sends another.
+            _pendingBytes += UpdateBytes + (sizeof(char) * update.Node.Length);
+            if (_pendingBytes <= MaxPendingBytes)
+                _pending[update.Node] = update;
+        }
     }
 
     /// <summary>Writes until cancelled.</summary>
@@ -40,6 +49,7 @@ public sealed class CoordinateBatches(Func<StateRoot> root, Func<CommandBuffer, 
         Dictionary<string, NodeCoordinate> pending;
         lock (_gate)
         {
+            _pendingBytes = 0;
             if (_pending.Count == 0)
                 return;
             (pending, _pending) = (_pending, new Dictionary<string, NodeCoordinate>(StringComparer.OrdinalIgnoreCase));

@@ -34,6 +34,10 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Target, string Token), WatchedQuery> _queries = [];
     private readonly CancellationTokenSource _stopping = new();
+    private long _bytes;
+
+    /// <summary>Memory of all answers with their targets and tokens. Those without readers make room.</summary>
+    public long MaxBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>Number of answers.</summary>
     public int Count
@@ -67,7 +71,10 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         finally
         {
             lock (_gate)
+            {
                 query.EndRead();
+                Trim();
+            }
         }
     }
 
@@ -88,8 +95,8 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             ObjectDisposedException.ThrowIf(_stopping.IsCancellationRequested, this);
             if (!_queries.TryGetValue(key, out WatchedQuery? query))
             {
-                if (_queries.Count >= MaxAnswers)
-                    MakeRoom();
+                if (_queries.Count >= MaxAnswers && !TryMakeRoom())
+                    throw new TooManyWaitersException();
                 _queries[key] = query = new WatchedQuery(time, CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token));
                 query.Running = BackgroundLoop.Run("watched answer", async () =>
                 {
@@ -103,13 +110,42 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         }
     }
 
-    private void MakeRoom()
+    /// <summary>Drops the least recently read answer. False if all have readers.</summary>
+    private bool TryMakeRoom()
     {
-        ((string, string) key, WatchedQuery? oldest) = _queries.Where(static each => !each.Value.IsRead).MinBy(static each => each.Value.LastRead);
+        (string, string) key = ("", "");
+        WatchedQuery? oldest = null;
+        foreach (((string, string) each, WatchedQuery query) in _queries)
+        {
+            if (!query.IsRead && !(oldest?.LastRead <= query.LastRead))
+                (key, oldest) = (each, query);
+        }
+
         if (oldest is null)
-            throw new TooManyWaitersException();
-        _queries.Remove(key);
+            return false;
+        Remove(key, oldest);
         oldest.Stopping.Cancel();
+        return true;
+    }
+
+    private void Trim()
+    {
+        while (_bytes > MaxBytes && TryMakeRoom())
+        {
+        }
+    }
+
+    private void Weigh((string Target, string Token) key, WatchedQuery query, DatacenterAnswer answer)
+    {
+        lock (_gate)
+        {
+            if (_queries.GetValueOrDefault(key) != query)
+                return;
+            // The request under way has a copy of target and token.
+            long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Body.Length;
+            (_bytes, query.Bytes) = (_bytes + bytes - query.Bytes, bytes);
+            Trim();
+        }
     }
 
     /// <summary>Asks until the answer has no readers for a long time, or is an error. Never throws.</summary>
@@ -130,6 +166,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
 
             if (answer.Status == 200)
             {
+                Weigh(key, query, answer);
                 query.Publish(answer);
                 attempt = 1;
                 // Queries must not follow each other at once if the server does not wait.
@@ -175,7 +212,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         {
             if (query.IsRead || time.GetElapsedTime(query.LastRead) < IdleTime)
                 return false;
-            _queries.Remove(key);
+            Remove(key, query);
             return true;
         }
     }
@@ -184,8 +221,8 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     {
         lock (_gate)
         {
-            if (_queries.GetValueOrDefault(key) == query)
-                _queries.Remove(key);
+            if (_queries.GetValueOrDefault(key) == query && _queries.Remove(key))
+                _bytes -= query.Bytes;
         }
     }
 

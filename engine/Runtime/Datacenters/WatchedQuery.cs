@@ -12,6 +12,9 @@ internal sealed class WatchedQuery(TimeProvider time, CancellationTokenSource st
     /// <summary>Ends the query.</summary>
     public CancellationTokenSource Stopping { get; } = stopping;
 
+    /// <summary>Its memory, as the owner has counted it.</summary>
+    public long Bytes { get; set; }
+
     /// <summary>The loop that asks.</summary>
     public Task Running { get; set; } = Task.CompletedTask;
 

@@ -37,6 +37,9 @@ public sealed class MetricStore : IDisposable
     /// <summary>Series of one instrument: labels may carry names that clients choose.</summary>
     private const int MaxSeries = 2000;
 
+    /// <summary>Longer values of labels are cut. Clients choose some, such as the name of a service that they ask for.</summary>
+    private const int MaxLabelLength = 512;
+
     /// <summary>Intervals after which the older half of what quantiles are made of goes.</summary>
     private const int AgeAfter = 30;
 
@@ -242,17 +245,22 @@ public sealed class MetricStore : IDisposable
         {
             if (tags.IsEmpty)
                 return _bare ?? Interlocked.CompareExchange(ref _bare, new MetricSeries(kind, name, [], _isCumulative), null) ?? _bare;
-            var values = new LabelValues(tags[0].Value as string, tags.Length > 1 ? tags[1].Value as string : null, tags.Length > 2 ? tags[2].Value as string : null);
+            var values = new LabelValues(
+                ValueOf(tags[0]), tags.Length > 1 ? ValueOf(tags[1]) : null, tags.Length > 2 ? ValueOf(tags[2]) : null);
             if (_series.TryGetValue(values, out MetricSeries? known))
                 return known;
             if (_series.Count >= MaxSeries)
                 return null;
             var labels = new List<KeyValuePair<string, string>>();
             foreach (KeyValuePair<string, object?> tag in tags[..Math.Min(tags.Length, 3)])
-                labels.Add(KeyValuePair.Create(tag.Key, tag.Value as string ?? ""));
+                labels.Add(KeyValuePair.Create(tag.Key, ValueOf(tag) ?? ""));
             labels.Sort(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
             return _series.GetOrAdd(values, new MetricSeries(kind, name, labels, _isCumulative));
         }
+
+        private static string? ValueOf(KeyValuePair<string, object?> tag) => tag.Value is not string text ? null
+            : text.Length <= MaxLabelLength ? text
+            : text[..(char.IsHighSurrogate(text[MaxLabelLength - 1]) ? MaxLabelLength - 1 : MaxLabelLength)];
     }
 
     /// <summary>Values of up to three labels, in the order in which the instrument gives them.</summary>

@@ -21,4 +21,12 @@ public sealed class RenderedBudgetTests
 
         Assert.Equal(kept, string.Concat(keys.Select(owner.Find<string>)));
     }
+
+    [Fact]
+    public void An_answer_with_a_long_key_is_not_kept()
+    {
+        var owner = new DerivedAnswers();
+        owner.Keep(new string('k', DerivedAnswers.MaxKeyLength + 1), "answer");
+        Assert.Equal(0, owner.Count);
+    }
 }

@@ -127,6 +127,24 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
             await Task.Delay(1, limit.Token);
     }
 
+    [Theory]
+    [InlineData(300_000, 1)]
+    [InlineData(1, 75_000)]
+    public async Task Large_answers_and_long_tokens_make_room_by_their_bytes(int bodyBytes, int tokenLength)
+    {
+        async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)
+        {
+            await Task.Delay(request.Wait, _time, stopping);
+            return new DatacenterAnswer(200, 1, new byte[bodyBytes]);
+        }
+
+        await using var answers = new WatchedAnswers(AskAsync, _time, new Random(1), NullLogger.Instance) { MaxBytes = 1_000_000 };
+        for (int i = 0; i < 10; i++)
+            await answers.ReadAsync($"/v1/{i}", new string('t', tokenLength), 0, TimeSpan.Zero, TestContext.Current.CancellationToken);
+
+        Assert.Equal(3, answers.Count);
+    }
+
     [Fact]
     public async Task The_least_recently_read_answer_makes_room_for_a_new_one()
     {

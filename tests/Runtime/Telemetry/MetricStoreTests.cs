@@ -280,6 +280,14 @@ public sealed class MetricStoreTests : IDisposable
     }
 
     [Fact]
+    public void A_label_that_a_client_has_made_long_is_cut()
+    {
+        _counter.Add(1, KeyValuePair.Create<string, object?>("service", new string('a', 100_000)));
+
+        Assert.Equal(new string('a', 512), Assert.Single(Of(Next(), "raft.apply").Series.Labels).Value);
+    }
+
+    [Fact]
     public void Quantiles_ignore_old_measurements()
     {
         _store.Dispose();

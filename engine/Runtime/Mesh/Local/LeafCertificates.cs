@@ -24,6 +24,8 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <summary>Certificates that are requested at the same time.</summary>
     private const int MaxRequests = 16;
 
+    private const int MaxTokenLength = 2048;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ManagedLeaf> _leaves = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _turns = new(MaxRequests);
@@ -127,7 +129,8 @@ public sealed class LeafCertificates : IAsyncDisposable
             }
 
             leaf.Readers++;
-            leaf.Token = token;
+            // While access control is off, any text passes as a token. No secret is this long, so the cut one does the same.
+            leaf.Token = token.Length > MaxTokenLength ? token[..MaxTokenLength] : token;
             return leaf;
         }
     }

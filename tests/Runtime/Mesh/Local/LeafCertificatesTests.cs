@@ -176,6 +176,21 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_certificate_is_asked_for_again_after_an_unexpected_exception()
+    {
+        int signings = 0;
+        ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
+            request.Method != "GET" && ++signings == 1
+                ? throw new OperationCanceledException("planted")
+                : _datacenter.AskAsync(request, cancellation);
+        await using var mesh = new LocalMesh(AskAsync, "dc1", IntentionDecision.Default("", true), _time, seed: 1, NullLogger.Instance);
+        ValueTask<LeafRead> ReadAsync() => mesh.Leaves.ReadAsync("web", "t", 0, default, TestContext.Current.CancellationToken);
+
+        Assert.Null((await ReadAsync()).Result.Certificate);
+        Assert.NotNull((await ReadAsync()).Result.Certificate);
+    }
+
+    [Fact]
     public async Task Hundreds_of_certificates_are_renewed_without_a_spike()
     {
         const int Count = 600;
