@@ -15,7 +15,10 @@ public sealed class UsageTests(SharedCluster cluster) : IClassFixture<SharedClus
         JsonElement answer = await cluster.Client.JsonAsync("/v1/operator/usage");
 
         Assert.Equal(["Usage", "Index", "LastContact", "KnownLeader", "ConsistencyLevel", "NotModified", "Backend", "ResultsFilteredByACLs"], answer.EnumerateObject().Select(static member => member.Name));
-        Assert.Equal("""{"Services":4,"ServiceInstances":7,"ConnectServiceInstances":{"api-gateway":0,"connect-native":1,"connect-proxy":1,"inference-gateway":0,"ingress-gateway":0,"mesh-gateway":0,"terminating-gateway":0},"BillableServiceInstances":3,"Nodes":5}""",
+        Assert.Equal("""{"Services":4,"ServiceInstances":7,"ConnectServiceInstances":{"api-gateway":0,"connect-native":1,"""
+            + "\"connect-proxy\":1,"
+            + "\"inference-gateway\":0,\"ingress-gateway\":0,\"mesh-gateway\":0,\"terminating-gateway\":0},"
+            + "\"BillableServiceInstances\":3,\"Nodes\":5}",
             answer.GetProperty("Usage").GetProperty("dc1").GetRawText());
         Assert.Equal("stale", (await cluster.Client.JsonAsync("/v1/operator/usage?stale")).GetProperty("ConsistencyLevel").GetString());
     }

@@ -25,6 +25,8 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     /// <summary>What a link to a policy, and an identity or template, add to the length of a token's rules.</summary>
     private const int LinkLength = 32, IdentityLength = 256;
 
+    private const int BytesBetweenCollections = 8 * 1024 * 1024;
+
     private readonly ConcurrentDictionary<string, Authorizer> _authorizers = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private readonly HashSet<object> _largeParts = [];
@@ -134,9 +136,30 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         const TaskContinuationOptions OwnThread =
             TaskContinuationOptions.LongRunning | TaskContinuationOptions.RunContinuationsAsynchronously;
-        void Compile(Task before) => CallerOf(secret);
         lock (_gate)
-            return _compiling = _compiling.ContinueWith(Compile, CancellationToken.None, OwnThread, TaskScheduler.Default);
+            return _compiling = _compiling.ContinueWith(_ => Compile(secret), default, OwnThread, TaskScheduler.Default);
+    }
+
+    /// <summary>
+    /// A garbage collection stops all threads while it copies what is new. In the middle of a large policy that takes 40 ms. Between two
+    /// policies the syntax tree is garbage, so collections there are short.
+    /// </summary>
+    private void Compile(string secret)
+    {
+        AclTables tables = root().Acl;
+        List<AclPolicy> parsed = [];
+        long collectedAt = GC.GetAllocatedBytesForCurrentThread();
+        foreach (AclPolicyRecord policy in TokenOf(tables, secret) is { } token ? PoliciesOf(tables, token, datacenter) : [])
+        {
+            parsed.Add(policy.Compile());
+            if (GC.GetAllocatedBytesForCurrentThread() - collectedAt < BytesBetweenCollections)
+                continue;
+            GC.Collect(1);
+            collectedAt = GC.GetAllocatedBytesForCurrentThread();
+        }
+
+        CallerOf(secret);
+        GC.KeepAlive(parsed);
     }
 
     /// <summary>Only tokens that exist are kept, so wrong ones cannot fill the memory.</summary>
