@@ -65,8 +65,10 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     /// <summary>Prefixes that are copied from other datacenters.</summary>
     public IReadOnlyList<KeyRule> KeyRules { get; } = KeyReplicationBlocks.Read(Keys);
     public string DefaultIntentionPolicy { get; } = Keys.Text("default_intention_policy");
-    /// <summary>Whether a service may call another one if no intention decides (acl 8).</summary>
-    public IntentionDecision DefaultIntention => IntentionDecision.Default(DefaultIntentionPolicy, !Acl.Enabled || Acl.DefaultPolicy == "allow");
+    /// <summary>Whether a service may call another one if no intention decides. The default policy counts without ACLs, too.</summary>
+    public IntentionDecision DefaultIntention => IntentionDecision.Default(DefaultIntentionPolicy, Acl.DefaultPolicy == "allow");
+    /// <summary>True if this agent's proxies deny by default, whatever the servers do. With ACLs on, the servers' policy counts.</summary>
+    public bool ClosesOwnProxies => !DefaultIntention.IsAllowed && (DefaultIntentionPolicy.Length > 0 || !Acl.Enabled);
     /// <summary>Empty means the node name.</summary>
     public string ServerName { get; } = Keys.Text("server_name");
     public IReadOnlyList<string> Experiments { get; } = Keys.List("experiments");

@@ -21,6 +21,7 @@ using Praetor.Api.Http.Txn;
 using Praetor.Api.Http.Ui;
 using Praetor.Api.Http.Watch;
 using Praetor.Core.Gossip;
+using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Archives;
 using Praetor.Runtime.Gossip;
 using Praetor.Storage;
@@ -57,7 +58,9 @@ internal static class StateEndpoints
         {
             AuthorityEndpoints.Map(routes);
             DiscoveryChainEndpoints.Map(routes);
-            new IntentionEndpoints(config.DefaultIntention, Guid.NewGuid).Map(routes);
+            // Unlike proxies, Consul's check of an intention ignores the default policy while ACLs are off.
+            bool aclAllows = !config.Acl.Enabled || config.Acl.DefaultPolicy == "allow";
+            new IntentionEndpoints(IntentionDecision.Default(config.DefaultIntentionPolicy, aclAllows), Guid.NewGuid).Map(routes);
             new PlanEndpoints(config.DefaultIntention, config.Dns.Domain.Trim('.')).Map(routes);
         }
 

@@ -27,10 +27,15 @@ internal static class UnsupportedSettings
         return config.Acl.DownPolicy is "allow" or "deny" or "extend-cache" or "async-cache" ? null : $"Failed to start Consul server: Unsupported down ACL policy: {config.Acl.DownPolicy}";
     }
 
-    /// <summary>Returns a warning for each unsupported feature that the configuration enables.</summary>
+    /// <summary>Returns a warning for each enabled feature that is unsupported, or works although it seems off.</summary>
     public static IEnumerable<string> Warnings(AgentConfig config)
     {
         if (config.Telemetry.HasCirconus)
             yield return "telemetry.circonus_* is set: this version does not send metrics to Circonus";
+        if (config is { Acl: { Enabled: false, DefaultPolicy: "deny" }, DefaultIntentionPolicy: "", Mesh.ConnectEnabled: true })
+        {
+            yield return "acl.default_policy is \"deny\" while ACLs are off: the mesh denies each call that no intention allows. "
+                + "To keep the mesh open, set default_intention_policy = \"allow\" on each agent that logs this";
+        }
     }
 }

@@ -43,6 +43,9 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>True if the setups are for an Envoy, which reads certificates from files and from SDS by itself.</summary>
     public bool IsForEnvoy { get; init; }
 
+    /// <summary>True if calls without an intention are denied, even if the plan of the servers allows them.</summary>
+    public bool DeniesByDefault { get; init; }
+
     /// <summary>Follows roots and leaves together with other proxies. Optional.</summary>
     public FollowerShare? Share { get; init; }
 

@@ -15,6 +15,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private readonly NamedCertificates _certificates = new(source, inputs, follow, fence);
     private readonly string _id = Uri.EscapeDataString(source.Id);
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
+    private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
     public ProxySetup? Compose(ProxySetup? inUse) => Complete((ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source)).Value, inUse);
@@ -28,6 +29,8 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         Followed trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
         if (plan is null || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
             return null;
+        if (source.DeniesByDefault)
+            plan = Close(plan);
         IReadOnlyList<string> hosts = [];
         bool namesHosts = NodeFacts.NamesHosts(plan);
         if (plan.ExposesChecks || namesHosts)
@@ -55,6 +58,18 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         if (!ReferenceEquals(_exposed.Planned, plan.Listeners) || !ReferenceEquals(_exposed.Facts, facts))
             _exposed = (plan.Listeners, facts, exposed.Listeners);
         return exposed with { Listeners = _exposed.All };
+    }
+
+    private ProxyPlan Close(ProxyPlan plan)
+    {
+        static PlanEntrance Closed(PlanEntrance entrance) =>
+            entrance.Access is { AllowsByDefault: true } open ? entrance with { Access = open with { AllowsByDefault = false } } : entrance;
+
+        static PlanListener ClosedListener(PlanListener listener) => listener with { Entrances = [.. listener.Entrances.Select(Closed)] };
+
+        if (!ReferenceEquals(_closed.Planned, plan.Listeners))
+            _closed = (plan.Listeners, [.. plan.Listeners.Select(ClosedListener)]);
+        return plan with { Listeners = _closed.All };
     }
 
     private static Follower FollowRoots(Followers follow) => follow.Blocking(TrustedRoots.Path, ReadRoots);

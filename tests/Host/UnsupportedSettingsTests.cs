@@ -14,8 +14,15 @@ public sealed class UnsupportedSettingsTests
     [InlineData("""{"telemetry": {"circonus_api_token": "t"}}""", Circonus)]
     public void A_setting_without_effect_causes_a_warning(string config, string warning) => Assert.Equal([warning], UnsupportedSettings.Warnings(ConfigHarness.Good(config)));
 
+    [Fact]
+    public void A_default_policy_that_closes_the_mesh_without_ACLs_names_the_setting_that_keeps_it_open() => Assert.Contains(
+        "default_intention_policy = \"allow\"",
+        Assert.Single(UnsupportedSettings.Warnings(ConfigHarness.Good("""{"acl": {"default_policy": "deny"}}"""))),
+        StringComparison.Ordinal);
+
     [Theory]
     [InlineData("{}")]
+    [InlineData("""{"acl": {"default_policy": "deny"}, "default_intention_policy": "allow"}""")]
     [InlineData("""{"ports": {"grpc": 8502}, "xds": {"update_max_per_second": 10}}""")]
     [InlineData("""{"server": true, "connect": {"enabled": true}, "ports": {"grpc": -1}, "peering": {"enabled": false}}""")]
     [InlineData("""{"ui_config": {"dir": "/srv/ui"}}""")]

@@ -27,6 +27,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         var source = new ProxySource(request.Id, NodeFacts.InAgent(parts.Ask, token, parts.Agent, parts.Domains, localId))
         {
             IsForEnvoy = true,
+            DeniesByDefault = parts.DeniesByDefault,
             Sets = parts.Sets,
             Share = new FollowerShare(parts.Followers, token, reader.Authorizer),
             RootChangeSpread = parts.RootChangeSpread,

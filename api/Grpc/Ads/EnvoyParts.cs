@@ -35,6 +35,9 @@ internal sealed class EnvoyParts
     /// <summary>The request for a proxy of this node, without its id.</summary>
     public required PlanRequest Request { get; init; }
 
+    /// <summary>See <see cref="ProxySource.DeniesByDefault"/>.</summary>
+    public bool DeniesByDefault { get; init; }
+
     /// <summary>The DNS domains of the agent.</summary>
     public required IReadOnlyList<string> Domains { get; init; }
 

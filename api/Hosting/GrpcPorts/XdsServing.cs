@@ -58,6 +58,7 @@ internal sealed class XdsServing : IAsyncDisposable
                 Domain = config.Dns.Domain.Trim('.'),
                 IsForEnvoy = true,
             },
+            DeniesByDefault = config.ClosesOwnProxies,
             Domains = config.Dns.Domains,
             RootChangeSpread = config.Mesh.RootChangeSpread,
             Leaves = context.Leaves,

@@ -263,6 +263,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             var source = new ProxySource(id, own)
             {
                 RootChangeSpread = _context.Config.Mesh.RootChangeSpread,
+                DeniesByDefault = _context.Config.ClosesOwnProxies,
                 Sets = _sets,
                 Leaves = _context.Leaves,
             };

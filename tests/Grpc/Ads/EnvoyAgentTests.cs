@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Tests.Grpc.Serving;
 using Praetor.Tests.Host;
 using Praetor.Tests.Host.Proxies;
 
@@ -26,6 +27,29 @@ public sealed class EnvoyAgentTests
         Assert.Equal((StatusCode.ResourceExhausted, XdsCapacity.Exhausted), await await Task.WhenAny(one.EndAsync(), two.EndAsync()));
         foreach (string metric in new[] { "streams", "streamsUnauthenticated", "idealStreamsMax", "streamDrained", "streamStart" })
             await server.UntilBodyAsync("/v1/agent/metrics?format=prometheus", $"xds_server_{metric} ");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task With_ACLs_off_the_default_policy_of_its_agent_closes_an_Envoy(bool isAtServer)
+    {
+        const string Deny = """{"acl":{"default_policy":"deny"}}""";
+        await using AgentCluster cluster = AgentCluster.Empty();
+        await cluster.AddAsync(true, 1, GrpcCall.Ports, more: isAtServer ? Deny : "{}");
+        if (!isAtServer)
+            await cluster.AddAsync(false, 0, GrpcCall.Ports, more: Deny);
+        await cluster.WaitUntilWholeAsync();
+        await cluster.Agents[0].EntryAsync(
+            "service-intentions", "web", "'Sources':[{'Name':'friend','Action':'allow'},{'Name':'stranger','Action':'deny'}]");
+        var web = new MeshedProxy(cluster.Agents[^1], "", "web", "", "");
+        await web.RegisterAsync();
+
+        await using ScriptedEnvoy envoy = await web.StartAsync();
+
+        // The rules list the exceptions to the default.
+        Assert.Contains("svc/friend", envoy.Text(XdsType.Listener), StringComparison.Ordinal);
+        Assert.DoesNotContain("svc/stranger", envoy.Text(XdsType.Listener), StringComparison.Ordinal);
     }
 
     [Fact]
