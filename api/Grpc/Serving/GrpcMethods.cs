@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Primitives;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -73,6 +74,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
             return;
         }
 
+        KeepFirstValues(context.Request.Headers);
         (context.Connection.RemoteIpAddress, context.Connection.RemotePort) = (client?.Address, client?.Port ?? 0);
         ArrivingMessages.Body body = _arriving.Count(context.Request.BodyReader);
         stream.Set<IRequestBodyPipeFeature>(body);
@@ -86,6 +88,19 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
             if (client is not null)
                 _calls.Leave(client.Address);
         }
+    }
+
+    /// <summary>Of repeated metadata the first value counts, as in Consul. The library would join the values with commas.</summary>
+    private static void KeepFirstValues(IHeaderDictionary headers)
+    {
+        List<string>? repeated = null;
+        foreach ((string name, StringValues values) in headers)
+        {
+            if (values.Count > 1)
+                (repeated ??= []).Add(name);
+        }
+
+        repeated?.ForEach(name => headers[name] = headers[name][0]);
     }
 
     private static void Refuse(HttpResponse response, StatusCode code, string text)
