@@ -26,11 +26,14 @@ public static class ProcessReplacement
 
     /// <summary>Replaces this process with the command. Does not return.</summary>
     /// <param name="args">Program and arguments.</param>
+    /// <param name="withheld">Variables of the environment that the command does not get.</param>
     /// <exception cref="ChildStartException">The command cannot be started.</exception>
-    public static unsafe void Exec(IReadOnlyList<string> args)
+    public static unsafe void Exec(IReadOnlyList<string> args, IEnumerable<string> withheld)
     {
         string path = ChildPath.Find(args[0]);
         using var argv = new ChildSpawn.NativeStrings(args);
+        foreach (string name in withheld)
+            _ = Native.UnsetVariable(name);
         _ = Native.Exec(path, argv.Pointer);
         throw Failure($"exec {path}");
     }

@@ -222,7 +222,9 @@ public sealed class EnvoyCommandTests(EnvoyCommandTests.Agents agents) : IClassF
         string envoy = Path.Combine(folder.Path, "envoy");
         await File.WriteAllTextAsync(envoy, """
             #!/bin/sh
+            [ -z "$CONSUL_HTTP_TOKEN$CONSUL_HTTP_AUTH$VAULT_TOKEN" ] || exit 1
             [ "$1" = --version ] && { echo 'envoy  version: 0a1b/1.36.2/Clean/RELEASE/BoringSSL'; exit; }
+            [ "$COPY,$AWS_SESSION_TOKEN" = ,aws ] || exit 2
             [ -p "$2" ] && echo "$$ $1 $3 $4 $5" >&2
             cat "$2" "$2"
             exit 7
@@ -236,6 +238,9 @@ public sealed class EnvoyCommandTests(EnvoyCommandTests.Agents agents) : IClassF
             RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{folder.Path}:{start.Environment["PATH"]}";
+        foreach (string name in (string[])["CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH", "VAULT_TOKEN"])
+            start.Environment[name] = "secret";
+        (start.Environment["COPY"], start.Environment["AWS_SESSION_TOKEN"]) = ($"-token={Cart}", "aws");
 
         using Process process = Process.Start(start)!;
         string output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);

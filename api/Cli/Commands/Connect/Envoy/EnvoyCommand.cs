@@ -91,7 +91,7 @@ internal sealed class EnvoyCommand : ClientCommand
             if (await HostLookups.DialAsync(request.Agent, call.Io.Time).ConfigureAwait(false) is { } cause)
                 Warn(call, $"the agent's gRPC port {request.Agent} cannot be reached, and Envoy will wait for it: {cause}");
             LogStep(call, $"running {binary}");
-            EnvoyProcess.Exec(binary, bootstrap, call.Arguments);
+            EnvoyProcess.Exec(binary, bootstrap, request.Token, call.Arguments);
             return ExitCode.Failure;
         }
         catch (FormatException wrong)

@@ -9,6 +9,10 @@ internal static class EnvoyProcess
 {
     private const string Skip = "-ignore-envoy-compatibility skips this check";
 
+    /// <summary>A shorter token, such as <c>root</c>, is also part of harmless values.</summary>
+    private const int MinDistinctiveLength = 16;
+
+    private static readonly string[] s_products = ["CONSUL_", "PRAETOR_", "NOMAD_", "VAULT_"];
     private static readonly TimeSpan s_versionTime = TimeSpan.FromSeconds(30);
     private static readonly string[] s_hotRestart =
         ["--restart-epoch", "--hot-restart-version", "--drain-time-s", "--parent-shutdown-time-s"];
@@ -23,7 +27,10 @@ internal static class EnvoyProcess
         int length;
         try
         {
-            ChildProcess child = ChildProcess.Start(new ChildCommand([binary, "--version"]));
+            List<KeyValuePair<string, string>> emptied = [];
+            foreach (string name in SecretVariables(""))
+                emptied.Add(new(name, ""));
+            ChildProcess child = ChildProcess.Start(new ChildCommand([binary, "--version"]) { Environment = emptied });
             await using (child.ConfigureAwait(false))
                 length = await child.Output.ReadAtLeastAsync(printed, printed.Length, false, either.Token).ConfigureAwait(false);
         }
@@ -65,16 +72,24 @@ internal static class EnvoyProcess
 
     /// <summary>Does not return. The bootstrap holds the token, so it is passed in a pipe.</summary>
     /// <exception cref="FormatException">The message is for the user.</exception>
-    public static void Exec(string binary, string bootstrap, IReadOnlyList<string> arguments)
+    public static void Exec(string binary, string bootstrap, string token, IReadOnlyList<string> arguments)
     {
         try
         {
             string configPath = ProcessReplacement.WriteToInheritedPipe(Encoding.UTF8.GetBytes(bootstrap));
-            ProcessReplacement.Exec(Arguments(binary, configPath, arguments));
+            ProcessReplacement.Exec(Arguments(binary, configPath, arguments), SecretVariables(token));
         }
         catch (ChildStartException error)
         {
             throw new FormatException($"Failed to exec envoy: {error.Message}");
         }
     }
+
+    /// <summary>Envoy can copy its environment into logs and requests. It keeps other credentials, since it needs those of AWS.</summary>
+    private static IEnumerable<string> SecretVariables(string token) =>
+        from string name in Environment.GetEnvironmentVariables().Keys
+        where name == "CONSUL_HTTP_AUTH"
+            || (name.Contains("TOKEN", StringComparison.Ordinal) && s_products.Any(each => name.StartsWith(each, StringComparison.Ordinal)))
+            || (token.Length >= MinDistinctiveLength && Environment.GetEnvironmentVariable(name)!.Contains(token, StringComparison.Ordinal))
+        select name;
 }
