@@ -24,6 +24,31 @@ public sealed class Http1Tests : ProxyTest
         Assert.Equal("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nab", await client.ReadToEndAsync());
     }
 
+    [Theory]
+    [InlineData("102 Processing")]
+    [InlineData("103 Early Hints")]
+    public async Task Any_number_of_interim_responses_may_precede_the_final_one(string status)
+    {
+        await StartAsync("http");
+        Task<string> answer = AskAsync();
+        await (await App.AcceptRequestAsync()).SendAsync(string.Concat(Enumerable.Repeat($"HTTP/1.1 {status}\r\n\r\n", 200)) + Ok);
+        Assert.Equal("200 ok", await answer);
+    }
+
+    [Theory]
+    [InlineData(204, "Content-Length: 2\r\n\r\n")]
+    [InlineData(205, "Content-Length: 2\r\n\r\nok")]
+    [InlineData(205, "Transfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n")]
+    [InlineData(304, "Content-Length: 2\r\n\r\n")]
+    public async Task A_status_without_content_reaches_a_client_of_http_2_without_a_body(int status, string rest)
+    {
+        await StartAsync("http");
+        Task<HttpResponseMessage> call = Client.SendAsync(RequestTo(isHttp2: true));
+        await (await App.AcceptRequestAsync()).SendAsync($"HTTP/1.1 {status} X\r\n{rest}");
+        using HttpResponseMessage response = await call;
+        Assert.Equal((status, ""), ((int)response.StatusCode, await response.Content.ReadAsStringAsync()));
+    }
+
     [Fact]
     public async Task A_response_that_breaks_off_resets_a_client_of_http_1_0()
     {

@@ -11,7 +11,8 @@ namespace Praetor.Api.Proxy.Http1;
 /// <summary>An HTTP/1.1 connection to an instance, and the request that currently uses it.</summary>
 internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDisposable
 {
-    private const int MaxInterimResponses = 8;
+    /// <summary>Other interim responses may report progress for as long as the route waits.</summary>
+    private const int MaxContinues = 8;
 
     private readonly MessageReader _reader = new(link);
     private readonly MessageWriter _writer = new(link);
@@ -41,7 +42,7 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
         {
             // The response may begin before the body is sent.
             _sending = TryWriteAsync(request, body);
-            int interim = 0;
+            int continues = 0;
             do
             {
                 while (!_reader.TryReadHead(Response))
@@ -55,7 +56,7 @@ internal sealed class Http1Call(Link link, Http1Pool pool) : IUpstreamCall, IDis
                 if (Response.Status == 100)
                     body?.Expectation?.Grant();
             }
-            while (Response.Status is < 200 and not 101 && ++interim <= MaxInterimResponses);
+            while (Response.Status is > 101 and < 200 || (Response.Status == 100 && ++continues <= MaxContinues));
             if (Response.Status >= 200)
                 Response.Upgrade = null;
             else if (Response.Status != 101 || request.Upgrade?.Equals(Response.Upgrade, StringComparison.OrdinalIgnoreCase) != true)

@@ -41,11 +41,13 @@ internal sealed class Http2Exchange(Connection connection, IFeatureCollection fe
             WebSocketStream.Translate(response);
         IHttpResponseFeature sent = features.GetRequiredFeature<IHttpResponseFeature>();
         sent.StatusCode = response.Status;
-        sent.Headers.ContentLength = response.Status == 204 ? null : response.ContentLength;
+        // Kestrel refuses a body for these (RFC 9110 15.3.5, 15.3.6).
+        bool isEmpty = response.Status is 204 or 205;
+        sent.Headers.ContentLength = isEmpty ? null : response.ContentLength;
         Copy(response.Headers, sent.Headers);
         if (response.Upgrade is not null)
             await _webSocket!.AcceptAsync().ConfigureAwait(false);
-        if (body is null)
+        if (body is null || isEmpty)
             return;
         Stream bytes = features.GetRequiredFeature<IHttpResponseBodyFeature>().Stream;
         await StreamBody.CopyAsync(body, bytes, lane: null, Watchdog.Token).ConfigureAwait(false);
