@@ -32,7 +32,8 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
                 ? cluster with { Endpoints = [] }
                 : cluster;
 
-        EnvoyResources all = ProxyResources.Of(setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } });
+        EnvoyResources all = ProxyResources.Of(
+            setup with { Plan = plan with { Clusters = [.. plan.Clusters.Select(WithoutEndpoints)] } }, envoyVersion);
         EnvoyPatches.Apply(all, envoy, new PatchedProxy(plan.Kind, plan.Service, envoyVersion, ProductVersion.ConsulLevel));
         XdsResource Endpoints(JsonObject assignment) => separate.TryGetValue(assignment.Text("clusterName"), out PlanCluster? cluster)
             ? shared.Endpoints(cluster.Name, cluster.Endpoints)

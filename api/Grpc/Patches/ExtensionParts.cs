@@ -34,7 +34,7 @@ internal static class ExtensionParts
         // Envoy would refuse the listener.
         if ((key + value).AsSpan().ContainsAny('\0', '\r', '\n'))
             throw header.Error("Key", "and Value must be one line each");
-        return Message(("key", key), ("value", value));
+        return Message(("key", key), ("value", Formats.Common.OfHeader(value)));
     }
 
     private static JsonObject? BackOff(Arguments? backOff)

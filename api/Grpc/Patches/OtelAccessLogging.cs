@@ -31,9 +31,9 @@ internal sealed class OtelAccessLogging : Extension
             ("grpcStreamRetryPolicy", ExtensionParts.RetryPolicy(config)));
         _config = Message(
             ("commonConfig", common),
-            ("body", config.Raw("Body") is { } body ? AnyValue(body) : null),
-            ("attributes", Pairs(config.Map("Attributes"))),
-            ("resourceAttributes", Pairs(config.Map("ResourceAttributes"))));
+            ("body", config.Raw("Body") is { } body ? AnyValue(body, Formats.Common.OfLog) : null),
+            ("attributes", Pairs(config.Map("Attributes"), Formats.Common.OfLog)),
+            ("resourceAttributes", Pairs(config.Map("ResourceAttributes"), static text => text)));
     }
 
     public override string? Upstream => _collector.Target.Upstream;
@@ -48,19 +48,19 @@ internal sealed class OtelAccessLogging : Extension
         }
     }
 
-    private static JsonObject? Pairs(JsonObject map)
+    private static JsonObject? Pairs(JsonObject map, Func<string, string> format)
     {
         var pairs = new List<JsonNode?>();
         foreach ((string key, JsonNode? value) in map)
-            pairs.Add(Message(("key", key), ("value", AnyValue(value))));
+            pairs.Add(Message(("key", key), ("value", AnyValue(value, format))));
         return Messages.Repeated(pairs) is { } values ? Message(("values", values)) : null;
     }
 
     /// <summary>Envoy formats only strings, lists and maps, so numbers and flags become strings.</summary>
-    private static JsonObject AnyValue(JsonNode? value) => value switch
+    private static JsonObject AnyValue(JsonNode? value, Func<string, string> format) => value switch
     {
-        JsonObject map => Message(("kvlistValue", Pairs(map) ?? new JsonObject())),
-        JsonArray list => Message(("arrayValue", Message(("values", Messages.Repeated(list.Select(AnyValue)))))),
-        _ => new JsonObject { ["stringValue"] = value?.ToString() ?? "" },
+        JsonObject map => Message(("kvlistValue", Pairs(map, format) ?? new JsonObject())),
+        JsonArray list => Message(("arrayValue", Message(("values", Messages.Repeated(list.Select(item => AnyValue(item, format))))))),
+        _ => new JsonObject { ["stringValue"] = format(value?.ToString() ?? "") },
     };
 }

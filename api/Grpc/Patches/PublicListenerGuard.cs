@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Grpc.Xds;
 using static Praetor.Api.Grpc.Patches.Shapes;
 
 namespace Praetor.Api.Grpc.Patches;
@@ -64,7 +65,7 @@ internal static class PublicListenerGuard
         Refuse(manager["routeConfig"]?["vhds"] is not null, "vhds");
         foreach (JsonObject part in Objects(manager["routeConfig"]))
         {
-            foreach (string name in (string[])["envoy.filters.http.rbac", "envoy.filters.http.jwt_authn"])
+            foreach (string name in (string[])["envoy.filters.http.rbac", "envoy.filters.http.jwt_authn", RequestConditions.JoinedHeaders])
                 Refuse((part["typedPerFilterConfig"] as JsonObject)?.ContainsKey(name) == true, $"typedPerFilterConfig for {name}");
         }
 
@@ -75,9 +76,10 @@ internal static class PublicListenerGuard
 
     private static void ProtectRequests(JsonObject manager, JsonObject model, JsonObject rules)
     {
-        // Without the verified claims, a rule that denies by a JWT would never match.
+        // The rules read the verified claims and the joined headers.
         JsonObject[] guards = [.. model.Items("httpFilters")
-            .Where(static filter => IsSet(ConfigOf(filter, JwtAuthn) ?? ConfigOf(filter, HttpRbac)))];
+            .Where(static filter => IsSet(ConfigOf(filter, JwtAuthn) ?? ConfigOf(filter, HttpRbac))
+                || filter.Text("name") == RequestConditions.JoinedHeaders)];
         foreach (JsonArray filters in HttpFilterLists(manager))
         {
             for (int i = 0; i < guards.Length; i++)

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.State.Catalog;
-using static Praetor.Api.Grpc.Xds.HeaderOptions;
 using static Praetor.Api.Grpc.Xds.Messages;
 
 namespace Praetor.Api.Grpc.Xds;
@@ -20,9 +19,9 @@ internal static class AccessLoggers
         Logger(work, "Consul Listener Log")?.With(("filter", Message(("responseFlagFilter", Message(("flags", Strings(["NR"]))))))));
 
     /// <summary>Returns one logger; null, after a report, if the settings are wrong.</summary>
-    public static JsonObject? Of(AccessLogs logs, string name, Action<string> report)
+    public static JsonObject? Of(AccessLogs logs, string name, Action<string> report, Formats? formats = null)
     {
-        if (Format(logs) is not { } format || logs is { Type: "file", Path: "" })
+        if (Format(logs, formats ?? new Formats("", report)) is not { } format || logs is { Type: "file", Path: "" })
         {
             report("there are no access logs: JSONFormat must be a JSON object, and a file must have a path");
             return null;
@@ -34,32 +33,33 @@ internal static class AccessLoggers
     }
 
     private static JsonObject? Logger(Translation work, string name) =>
-        work.Plan.AccessLogs is { } logs ? Of(logs, name, work.Report) : null;
+        work.Plan.AccessLogs is { } logs ? Of(logs, name, work.Report, work.Formats) : null;
 
-    private static JsonObject? Format(AccessLogs logs)
+    private static JsonObject? Format(AccessLogs logs, Formats formats)
     {
         if (logs.TextFormat.Length > 0)
-            return Message(("textFormatSource", Message(("inlineString", AsFormat(logs.TextFormat).TrimEnd('\n') + "\n"))));
-        return IfFilled(Message(("jsonFormat", Parse(logs.JsonFormat.Length > 0 ? logs.JsonFormat : AccessLog.DefaultFormat))));
+            return Message(("textFormatSource", Message(("inlineString", formats.OfLog(logs.TextFormat).TrimEnd('\n') + "\n"))));
+        return IfFilled(Message(("jsonFormat", Parse(logs.JsonFormat.Length > 0 ? logs.JsonFormat : AccessLog.DefaultFormat, formats))));
     }
 
-    private static JsonNode? Escaped(JsonNode? format)
+    private static JsonNode? Escaped(JsonNode? format, Formats formats)
     {
         if (format is JsonArray items)
-            return new JsonArray([.. items.Select(Escaped)]);
+            return new JsonArray([.. items.Select(item => Escaped(item, formats))]);
         if (format is not JsonObject members)
-            return format?.GetValueKind() == JsonValueKind.String ? AsFormat((string)format!) : format?.DeepClone();
+            return format?.GetValueKind() == JsonValueKind.String ? formats.OfLog((string)format!) : format?.DeepClone();
         var escaped = new JsonObject();
         foreach ((string name, JsonNode? value) in members)
-            escaped[name] = Escaped(value);
+            escaped[name] = Escaped(value, formats);
         return escaped;
     }
 
-    private static JsonObject? Parse(string format)
+    private static JsonObject? Parse(string format, Formats formats)
     {
         try
         {
-            return Escaped(JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false })) as JsonObject;
+            JsonNode? parsed = JsonNode.Parse(format, null, new JsonDocumentOptions { AllowDuplicateProperties = false });
+            return Escaped(parsed, formats) as JsonObject;
         }
         catch (JsonException)
         {

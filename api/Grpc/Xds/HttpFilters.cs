@@ -24,9 +24,8 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
     private readonly IntentionJwt[] _ofRoutes =
         [.. entrance.Hosts!.SelectMany(static host => host.Routes).SelectMany(static route => route.Tokens)];
 
-    private IEnumerable<IntentionJwt?> RequiredTokens => (entrance.Access?.Intentions ?? [])
-        .SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt))
-        .Concat(_ofRoutes);
+    private IEnumerable<IntentionJwt?> RequiredTokens =>
+        (entrance.Access?.Intentions ?? []).SelectMany(static intention => intention.AllJwts).Concat(_ofRoutes);
 
     /// <summary>True if requests carry the caller's identity to the service (dataplane 12.2).</summary>
     private bool ShowsCaller =>
@@ -84,8 +83,10 @@ internal sealed class HttpFilters(Translation work, PlanEntrance entrance, Entra
         }
 
         yield return work.Tokens.Filter(RequiredTokens);
+        RbacRules? intentions = entrance.Access is { } access ? new RbacRules(work, access, entrance.Tls, hasRequests: true) : null;
+        JsonObject? rules = intentions?.Rules();
+        yield return intentions?.Conditions.Filter();
         // Without rules the filter lets all pass, except on routes with rules of their own.
-        JsonObject? rules = entrance.Access is { } access ? new RbacRules(work, access, entrance.Tls, hasRequests: true).Rules() : null;
         if (rules is not null || _ofRoutes.Length > 0)
             yield return Named(Rbac, Typed("filters.http.rbac.v3.RBAC", ("rules", rules)));
         if (ShowsCaller && work.Plan.Kind == ServiceKinds.ConnectProxy)

@@ -58,8 +58,12 @@ internal sealed class JwtProviders
         : rule.Any(providers.Where(wanted => _usable.ContainsKey(wanted.Name)).Select(wanted => rule.All([
             Verified(_all[wanted.Name]),
             .. (wanted.VerifyClaims ?? []).Select(claim => claim.Path is { Count: > 0 } path && !path.Contains("")
-                ? Metadata([PayloadOf(wanted.Name), .. path], Exactly(claim.Value))
+                ? Matchers.Metadata(FilterName, [PayloadOf(wanted.Name), .. path], Exactly(claim.Value))
                 : rule.Not(Rule.Always()))])));
+
+    /// <summary>Returns the permission's condition that none of the named providers has verified a token.</summary>
+    public JsonObject NoneVerified(IEnumerable<IntentionJwt?> named) =>
+        Rule.Permissions.Not(Rule.Permissions.Any(NamesOf(named).Where(_usable.ContainsKey).Select(name => Verified(_all[name]))));
 
     private static IEnumerable<string> NamesOf(IEnumerable<IntentionJwt?> required) => required
         .SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name).Distinct().Order(StringComparer.Ordinal);
@@ -72,13 +76,10 @@ internal sealed class JwtProviders
 
     /// <summary>Without an issuer no claim is certain to be there, but the algorithm in the header of the token is.</summary>
     private static JsonObject Verified(JwtProvider provider) => provider.Issuer.Length > 0
-        ? Metadata([PayloadOf(provider.Name), "iss"], Exactly(provider.Issuer))
-        : Metadata([HeaderOf(provider.Name), "alg"], Message(("presentMatch", true)));
+        ? Matchers.Metadata(FilterName, [PayloadOf(provider.Name), "iss"], Exactly(provider.Issuer))
+        : Matchers.Metadata(FilterName, [HeaderOf(provider.Name), "alg"], null);
 
-    private static JsonObject Exactly(string value) => Message(("stringMatch", Message(("exact", value))));
-
-    private static JsonObject Metadata(string[] path, JsonObject value) => Message(("metadata", Message(
-        ("filter", FilterName), ("path", Repeated(path.Select(static key => Message(("key", key))))), ("value", value))));
+    private static JsonObject Exactly(string value) => Message(("exact", value));
 
     private static bool HasValidHeaders(JwtProvider provider) =>
         (provider.Forwarding is not { HeaderName: { Length: > 0 } name } || HttpSyntax.IsToken(name))

@@ -8,9 +8,9 @@ namespace Praetor.Api.Grpc.Xds;
 internal static class ProxyResources
 {
     /// <summary>Returns all resources, each kind sorted by name. Escape hatches and extensions are not applied.</summary>
-    public static EnvoyResources Of(ProxySetup setup)
+    public static EnvoyResources Of(ProxySetup setup, string envoyVersion = "")
     {
-        var work = new Translation(setup);
+        var work = new Translation(setup, envoyVersion);
         var clusters = new ClusterResources(work);
         foreach (PlanCluster cluster in setup.Plan.Clusters)
             clusters.Add(cluster);

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
@@ -19,6 +20,9 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
 
     private readonly PlanPeer[] _peers = TlsSockets.PeersOf(work.Plan, tls);
 
+    /// <summary>Has the filter that <see cref="Rules"/> needs in front of it.</summary>
+    public RequestConditions Conditions { get; } = new();
+
     public JsonObject Rules()
     {
         var policies = new JsonObject();
@@ -34,7 +38,8 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
             JsonObject Principal() => Rule.Principals.All([
                 Source(intention),
                 .. IsWildcard(intention) ? ofPeer.Select(other => Rule.Principals.Not(Source(other))) : [],
-                hasRequests ? work.Tokens.Condition(intention.Jwt, Rule.Principals) : null]);
+                // Under a default that allows, the rules list what is denied, and a token must not narrow that.
+                hasRequests && !access.AllowsByDefault ? work.Tokens.Condition(intention.Jwt, Rule.Principals) : null]);
 
             if (!hasRequests || intention.Permissions is not { Count: > 0 } permissions)
             {
@@ -43,7 +48,7 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
                 whole.Add(Principal());
                 kept++;
             }
-            else if (Exceptions(permissions) is { } exceptions)
+            else if (Exceptions(intention, permissions) is { } exceptions)
             {
                 policies[$"{Prefix}layer7-{kept++}"] = Message(("permissions", exceptions), ("principals", Repeated(Principal())));
             }
@@ -63,16 +68,18 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
     private bool AllowsAll(Intention intention) => intention is { Allows: true, Permissions: not { Count: > 0 } }
         && (hasRequests || access.AllowsByDefault || intention.Jwt?.Providers is not { Count: > 0 });
 
-    private JsonArray? Exceptions(IReadOnlyList<IntentionPermission> permissions)
+    /// <summary>The permissions that change the default, each without the earlier ones that keep it.</summary>
+    private JsonArray? Exceptions(Intention intention, IReadOnlyList<IntentionPermission> permissions)
     {
         List<JsonObject> found = [];
-        for (int at = 0; at < permissions.Count; at++)
+        List<IntentionPermission> keeping = [];
+        foreach (IntentionPermission permission in permissions)
         {
-            IntentionPermission permission = permissions[at];
-            bool allows = Compiles(permission) && permission.Action == "allow";
-            if (allows != access.AllowsByDefault)
+            if ((Compiles(permission) && permission.Action == "allow") == access.AllowsByDefault)
+                keeping.Add(permission);
+            else
                 found.Add(Rule.Permissions.All(
-                    [Request(permission), .. permissions.Take(at).Select(each => Rule.Permissions.Not(Request(each)))]));
+                    [Request(intention, permission), .. keeping.Select(each => Rule.Permissions.Not(Request(intention, each)))]));
         }
 
         return Repeated(found);
@@ -81,18 +88,15 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
     private bool Compiles(IntentionPermission permission) => work.Compiles(permission.Http?.PathRegex ?? "")
         && (permission.Http?.Header ?? []).All(header => work.Compiles(header.Regex) && work.IsHeader(header.Name));
 
-    private JsonObject Request(IntentionPermission permission)
+    private JsonObject Request(Intention intention, IntentionPermission permission)
     {
         if (!Compiles(permission))
             return Rule.Always();
-        IntentionHttpMatch? http = permission.Http;
-        JsonObject? path = http is null ? null : Matchers.Test(http.PathExact, http.PathRegex, http.PathPrefix);
-        IEnumerable<JsonObject?> headers = (http?.Header ?? []).Select(static JsonObject? (each) => Matchers.Value(
-            each.Name, Matchers.Test(each.Exact, each.Regex, each.Prefix, each.Suffix, each.Contains, each.IgnoreCase), each.Invert));
-        return Rule.Permissions.All([
-            path is null ? null : Message(("urlPath", Message(("path", path)))),
-            .. headers.Append(Matchers.Methods(http?.Methods)).Select(static header => IfFilled(Message(("header", header)))),
-            work.Tokens.Condition(permission.Jwt, Rule.Permissions)]);
+        bool denies = permission.Action != "allow";
+        JsonObject? token = work.Tokens.Condition(permission.Jwt, Rule.Permissions);
+        if (denies && token is not null)
+            token = Rule.Permissions.Any([token, work.Tokens.NoneVerified(intention.AllJwts)]);
+        return Rule.Permissions.All([.. permission.Http is { } http ? Conditions.Of(http, denies) : [], token]);
     }
 
     private string? DomainOf(Intention intention) => Array.Find(_peers, peer => peer.Name == intention.SourcePeer)?.TrustDomain;
@@ -101,10 +105,10 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
     private JsonObject Source(Intention intention)
     {
         bool isPeer = intention.SourcePeer.Length > 0;
-        string domain = Matchers.Quote(DomainOf(intention) ?? work.Plan.TrustDomain);
+        string domain = Spellings.Quote(DomainOf(intention) ?? work.Plan.TrustDomain);
         string spelled = SpiffeId.OfService("td", "dc", intention.SourceName).ToString().Split('/')[^1];
         string Identity(string part) => $"spiffe://{domain}{(isPeer ? $"(?:/ap/{part})?" : "")}/ns/default/dc/{part}/svc/"
-            + (IsWildcard(intention) ? part : Matchers.Quote(spelled));
+            + (IsWildcard(intention) ? part : Spellings.Quote(spelled));
 
         JsonObject direct = Authenticated(Identity("[^/]+"));
         return isPeer && hasRequests ? Rule.Principals.Any([direct, Rule.Principals.All([Gateway(), Forwarded(Identity("[^/,;]+"))])])
@@ -116,19 +120,19 @@ internal sealed class RbacRules(Translation work, PlanAccess access, PlanServerT
     {
         if (!hasRequests || !access.AllowsByDefault)
             return null;
-        string domains = string.Join('|', _peers.Select(static peer => Matchers.Quote(peer.TrustDomain)));
+        string domains = string.Join('|', _peers.Select(static peer => Spellings.Quote(peer.TrustDomain)));
         return Rule.Principals.All(
             [Gateway(), _peers.Length > 0 ? Rule.Principals.Not(Forwarded($"spiffe://(?:{domains})/[^,;]+")) : null]);
     }
 
-    private JsonObject Gateway() => Authenticated($"spiffe://{Matchers.Quote(work.Plan.TrustDomain)}/gateway/mesh/dc/[^/]+");
+    private JsonObject Gateway() => Authenticated($"spiffe://{Spellings.Quote(work.Plan.TrustDomain)}/gateway/mesh/dc/[^/]+");
 
     private static JsonObject Authenticated(string identity) =>
-        Message(("authenticated", Message(("principalName", Matchers.Test("", $"^{identity}$")))));
+        Message(("authenticated", Message(("principalName", Matchers.Pattern($"^{identity}$")))));
 
     /// <summary>
     /// The only URI of the first element (dataplane 12.2). A peer chooses the quoted parts, and must not fake one in them.
     /// </summary>
-    private static JsonObject Forwarded(string identity) => Message(("header", Matchers.Value(CallerHeader, Matchers.Test(
-        "", $"""^(?:(?:By|Hash)=[^,;"]*;|(?:Cert|Chain|Subject)="[^,;"\\]*";)*URI={identity}(?:;DNS=[^,;]*)*(?:,.*)?$"""))));
+    private static JsonObject Forwarded(string identity) => Message(("header", Matchers.Value(CallerHeader, Matchers.Pattern(
+        $"""^(?:(?:By|Hash)=[^,;"]*;|(?:Cert|Chain|Subject)="[^,;"\\]*";)*URI={identity}(?:;DNS=[^,;]*)*(?:,.*)?$"""))));
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Plans;
@@ -25,7 +26,7 @@ internal sealed class RouteResources(Translation work)
             string[] domains = [.. host.Domains.Where(domain => domain.Length > 0 && HttpSyntax.IsValue(domain) && taken.Add(domain))];
             if (domains.Length == 0)
                 continue;
-            JsonArray? routes = Repeated(host.Routes.SelectMany(route => Limited(route, entrance.RateLimit)));
+            JsonArray? routes = Repeated(Routes(host, entrance.RateLimit));
             hosts.Add(Message(("name", domains[0] == "*" ? name : domains[0]), ("domains", Strings(domains)), ("routes", routes))
                 .WithHeaders(work, host.RequestHeaders, host.ResponseHeaders));
         }
@@ -38,6 +39,24 @@ internal sealed class RouteResources(Translation work)
             // Another port must not lead past the routes of a name, and the tokens they require, to those of a wildcard.
             ("ignorePortInHostMatching", Flag(work.Plan.Kind == ServiceKinds.ApiGateway)));
     }
+
+    /// <summary>Another spelling must not lead past a route that requires a token, to one that does not (dataplane 7.3).</summary>
+    private IEnumerable<JsonObject?> Routes(PlanHost host, InstanceRate? rates)
+    {
+        if (host.IsGuarded)
+            yield return Refusal(Matchers.Pattern(Spellings.Envoy.Ambiguous));
+        for (int at = 0; at < host.Routes.Count; at++)
+        {
+            PlanRoute route = host.Routes[at];
+            foreach (JsonObject? made in Limited(route, rates))
+                yield return made;
+            if (host.HasGuard(at) && Match(route.Match!, guards: true) is { } wide && !JsonNode.DeepEquals(wide, Match(route.Match!)))
+                yield return route.Settings?.PrefixRewrite is { Length: > 0 } ? Refusal(wide) : Route(route, rates)!.With(("match", wide));
+        }
+    }
+
+    private static JsonObject Refusal(JsonObject match) => Message(
+        ("match", match), ("directResponse", Message(("status", 403), ("body", Message(("inlineString", "RBAC: access denied"))))));
 
     /// <summary>
     /// Envoy keeps a token bucket for each route, so the only route of a sidecar becomes one for each limit (dataplane 12.10).
@@ -60,24 +79,30 @@ internal sealed class RouteResources(Translation work)
             .WithHeaders(work, route.Settings?.RequestHeaders, route.Settings?.ResponseHeaders);
     }
 
-    private JsonObject? Match(RouteHttpMatch match)
+    private JsonObject? Match(RouteHttpMatch match, bool guards = false)
     {
         IReadOnlyList<RouteHeaderMatch> headers = match.Header ?? [];
         IReadOnlyList<RouteQueryMatch> parameters = match.QueryParam ?? [];
         string[] regexes = [match.PathRegex, .. headers.Select(static each => each.Regex), .. parameters.Select(static each => each.Regex)];
         if (!regexes.All(work.Compiles) || !headers.All(header => work.IsHeader(header.Name)))
             return null;
-        JsonObject made = match.PathRegex.Length > 0 ? Message(("safeRegex", Matchers.Expression(match.PathRegex, match.CaseInsensitive)))
+        var path = new TextRule(match.PathExact, match.PathRegex, match.PathPrefix, IgnoresCase: match.CaseInsensitive);
+        JsonObject made = guards && path.SelectsPaths ? Matchers.Pattern(Spellings.Envoy.OfDenied(path))
+            : match.PathRegex.Length > 0 ? Matchers.Pattern(match.PathRegex, match.CaseInsensitive)
             : match.PathExact.Length > 0 ? Message(("path", match.PathExact))
             : Message(("prefix", Text(match.PathPrefix) ?? "/"));
         return made.With(
             ("caseSensitive", match.CaseInsensitive ? false : null),
-            ("headers", Repeated([
-                .. headers.Select(static each =>
-                    Matchers.Value(each.Name, Matchers.Test(each.Exact, each.Regex, each.Prefix, each.Suffix), each.Invert)),
-                Matchers.Methods(match.Methods)])),
+            ("headers", Repeated([.. headers.Select(each => Header(each, guards)), Matchers.Methods(match.Methods)])),
             ("queryParameters",
-                Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(each.Exact, each.Regex))))));
+                Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(new(each.Exact, each.Regex)))))));
+    }
+
+    private static JsonObject Header(RouteHeaderMatch header, bool guards)
+    {
+        var rule = new TextRule(header.Exact, header.Regex, header.Prefix, header.Suffix);
+        string? wide = guards && !header.Invert && rule.Text.Length > 0 ? Spellings.Envoy.OfDenied(header.Name, rule) : null;
+        return Matchers.Value(header.Name, wide is null ? Matchers.Test(rule) : Matchers.Pattern(wide), header.Invert);
     }
 
     private JsonObject Action(PlanRoute route)

@@ -9,7 +9,7 @@ using static Praetor.Api.Grpc.Xds.Messages;
 namespace Praetor.Api.Grpc.Xds;
 
 /// <summary>What all parts of one translation share: its input, and the resources so far. Use once.</summary>
-internal sealed class Translation(ProxySetup setup)
+internal sealed class Translation(ProxySetup setup, string envoyVersion)
 {
     private readonly Dictionary<string, bool> _expressions = [];
     private readonly Dictionary<string, JsonObject> _routes = [];
@@ -24,6 +24,8 @@ internal sealed class Translation(ProxySetup setup)
     public EnvoyResources Resources { get; } = new();
 
     public EnvoySettings Settings => field ??= new EnvoySettings(Envoy.ConfigJson, Report);
+
+    public Formats Formats => field ??= new Formats(envoyVersion, Report);
 
     public JwtProviders Tokens => field ??= new JwtProviders(this);
 

@@ -35,9 +35,10 @@ internal sealed class Forwarder(Exchange exchange)
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<Answer?> ForwardAsync(IBody? body)
     {
-        if (exchange.Entrance.Routes!.Find(Request) is not { } route)
+        if (exchange.Entrance.Routes!.Find(Request, out bool isRefused) is not { } route)
             return Answer.NoRoute;
-        if (exchange.Entrance.Tokens is { } tokens && !await tokens.AllowsAsync(route, Request, Watchdog.Token).ConfigureAwait(false))
+        if (isRefused
+            || (exchange.Entrance.Tokens is { } tokens && !await tokens.AllowsAsync(route, Request, Watchdog.Token).ConfigureAwait(false)))
         {
             exchange.Entrance.Stats.Denied.Add(1);
             return Answer.Denied;

@@ -84,10 +84,11 @@ internal sealed class RequestHygiene(RequestNormalization? settings)
         return decoded.ToString();
     }
 
-    /// <summary>RFC 3986, 5.2.4.</summary>
+    /// <summary>RFC 3986, 5.2.4. Servlet containers also take <c>..;a</c> for a dot segment, and so does Envoy 1.40.</summary>
     private static string WithoutDots(string path)
     {
-        string[] segments = path[1..].Split('/');
+        string[] segments = Array.ConvertAll(
+            path[1..].Split('/'), static segment => segment.Split(';', 2)[0] is ("." or "..") and var dots ? dots : segment);
         var kept = new List<string>();
         foreach (string segment in segments)
         {

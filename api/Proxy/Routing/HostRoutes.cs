@@ -1,3 +1,4 @@
+using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Transport.Http1;
 
@@ -13,7 +14,12 @@ internal sealed class HostRoutes
     {
         foreach (PlanHost host in hosts)
         {
-            Route[] routes = [.. host.Routes.Select(route => new Route(route, host, parts))];
+            bool isGuarded = host.IsGuarded;
+            Route[] routes = [.. host.Routes.Select((route, at) => new Route(route, host, parts)
+            {
+                Guard = host.HasGuard(at) ? RequestMatch.Of(route.Match, parts.Pattern, guards: true) : null,
+                IsHostGuarded = isGuarded,
+            })];
             foreach (string domain in host.Domains)
             {
                 if (domain.StartsWith('*') || domain.EndsWith('*'))
@@ -35,14 +41,21 @@ internal sealed class HostRoutes
     };
 
     /// <summary>Returns the first route of the request's host that matches; null for none.</summary>
-    public Route? Find(RequestHead request)
+    /// <param name="request">With its path normalized.</param>
+    /// <param name="isRefused">True if its spelling could lead past a route that requires a token (dataplane 7.3).</param>
+    public Route? Find(RequestHead request, out bool isRefused)
     {
         foreach (Route route in RoutesOf(request.Host))
         {
-            if (route.Match.Matches(request))
-                return route;
+            bool isAsWritten = route.Match.Matches(request);
+            if (!isAsWritten && route.Guard?.Matches(request) != true)
+                continue;
+            // A rewrite replaces a prefix of a known length.
+            isRefused = route.IsHostGuarded && ((!isAsWritten && route.RewritesPath) || RequestMatch.IsAmbiguous(request.Path));
+            return route;
         }
 
+        isRefused = false;
         return null;
     }
 

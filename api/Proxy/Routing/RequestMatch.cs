@@ -1,53 +1,75 @@
+using System.Buffers;
 using System.Text.RegularExpressions;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 
-/// <summary>The conditions of a route or a permission (dataplane 12.3). Immutable once made.</summary>
+/// <summary>The conditions of a route (dataplane 12.3) or a permission (dataplane 11.3). Immutable once made.</summary>
 internal sealed class RequestMatch
 {
+    private static readonly SearchValues<char> s_plainInPath =
+        SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/");
+    private static readonly TextTest s_isAmbiguous = Deferred(static () => Spellings.BuiltIn.Ambiguous, otherwise: true);
+
     private readonly List<Func<RequestHead, bool>> _conditions = [];
     private readonly Func<string, Regex?> _compile;
+    private readonly Purpose _purpose;
 
-    private RequestMatch(IReadOnlyList<string>? methods, Func<string, Regex?> compile)
+    private RequestMatch(IReadOnlyList<string>? methods, Func<string, Regex?> compile, Purpose purpose)
     {
-        _compile = compile;
+        (_compile, _purpose) = (compile, purpose);
         if (methods is { Count: > 0 })
             _conditions.Add(request => methods.Contains(request.Method));
     }
 
     private delegate bool TextTest(ReadOnlySpan<char> text);
 
+    /// <summary>Decides what a request with several readings matches: a deny takes any of them.</summary>
+    private enum Purpose
+    {
+        Route,
+        Allow,
+        Deny,
+    }
+
     /// <summary>True if one of its expressions does not compile. It then matches nothing.</summary>
     public bool IsBroken { get; private set; }
 
-    public static RequestMatch Of(RouteHttpMatch? given, Func<string, Regex?> compile)
+    /// <summary>With <paramref name="guards"/>, it matches like a deny.</summary>
+    public static RequestMatch Of(RouteHttpMatch? given, Func<string, Regex?> compile, bool guards = false)
     {
-        var match = new RequestMatch(given?.Methods, compile);
+        var match = new RequestMatch(given?.Methods, compile, guards ? Purpose.Deny : Purpose.Route);
         if (given is null)
             return match;
-        match.AddPath(match.TestOf(given.PathExact, given.PathRegex, given.PathPrefix, ignoresCase: given.CaseInsensitive));
+        match.AddPath(new TextRule(given.PathExact, given.PathRegex, given.PathPrefix, IgnoresCase: given.CaseInsensitive));
         foreach (RouteHeaderMatch header in given.Header ?? [])
-            match.AddHeader(header.Name, header.Invert, match.TestOf(header.Exact, header.Regex, header.Prefix, header.Suffix));
+            match.AddHeader(header.Name, header.Invert, new TextRule(header.Exact, header.Regex, header.Prefix, header.Suffix));
         foreach (RouteQueryMatch parameter in given.QueryParam ?? [])
         {
-            TextTest? test = match.TestOf(parameter.Exact, parameter.Regex);
+            TextTest? test = match.TestOf(new TextRule(parameter.Exact, parameter.Regex));
             match._conditions.Add(request => request.Parameter(parameter.Name) is { } value && test?.Invoke(value) != false);
         }
 
         return match;
     }
 
-    public static RequestMatch Of(IntentionHttpMatch? given, Func<string, Regex?> compile)
+    public static RequestMatch Of(IntentionPermission permission, Func<string, Regex?> compile)
     {
-        var match = new RequestMatch(given?.Methods, compile);
-        match.AddPath(given is null ? null : match.TestOf(given.PathExact, given.PathRegex, given.PathPrefix));
-        foreach (IntentionHeaderMatch header in given?.Header ?? [])
-            match.AddHeader(header.Name, header.Invert, match.TestOf(header.Exact, header.Regex, header.Prefix, header.Suffix, header.Contains, header.IgnoreCase));
+        IntentionHttpMatch? given = permission.Http;
+        var match = new RequestMatch(given?.Methods, compile, permission.Action == "allow" ? Purpose.Allow : Purpose.Deny);
+        if (given is null)
+            return match;
+        match.AddPath(new TextRule(given.PathExact, given.PathRegex, given.PathPrefix));
+        foreach (IntentionHeaderMatch each in given.Header ?? [])
+            match.AddHeader(each.Name, each.Invert, new(each.Exact, each.Regex, each.Prefix, each.Suffix, each.Contains, each.IgnoreCase));
         return match;
     }
+
+    /// <summary>See <see cref="Spellings.Ambiguous"/>.</summary>
+    public static bool IsAmbiguous(ReadOnlySpan<char> path) => !IsPlain(path) && s_isAmbiguous(path);
 
     public bool Matches(RequestHead request)
     {
@@ -60,35 +82,87 @@ internal sealed class RequestMatch
         return !IsBroken;
     }
 
-    private void AddPath(TextTest? test)
+    /// <summary>True if a path has only one reading.</summary>
+    private static bool IsPlain(ReadOnlySpan<char> path) => !path.ContainsAnyExcept(s_plainInPath)
+        && !path.Contains("//", StringComparison.Ordinal) && !path.Contains("/.", StringComparison.Ordinal);
+
+    /// <summary>Most requests never need these expressions, so the first that does compiles them.</summary>
+    /// <param name="expression">Returns null if nothing matches.</param>
+    /// <param name="otherwise">The result if the expression is too large.</param>
+    private static TextTest Deferred(Func<string?> expression, bool otherwise)
     {
-        if (test is not null)
+        var test = new Lazy<TextTest>(() => expression() is not { } text ? static _ => false
+            : GoRegex.TryCompile($"^(?:{text})$", out Regex? regex, out _) ? new TextTest(regex.IsMatch)
+            : _ => otherwise);
+        return text => test.Value(text);
+    }
+
+    private void AddPath(TextRule rule)
+    {
+        if (TestOf(rule) is not { } test)
+            return;
+        if (_purpose == Purpose.Route || !rule.SelectsPaths)
+        {
             _conditions.Add(request => test(request.Path));
+            return;
+        }
+
+        bool denies = _purpose == Purpose.Deny, hasEscapes = rule.Text.Contains('%', StringComparison.Ordinal);
+        TextTest respelled = Deferred(() => denies ? Spellings.BuiltIn.OfDenied(rule) : Spellings.BuiltIn.OfAllowed(rule), denies);
+        _conditions.Add(request => !hasEscapes && IsPlain(request.Path) ? test(request.Path)
+            : IsAmbiguous(request.Path) ? denies
+            : test(request.Path) || respelled(HttpSyntax.AsAscii(request.Path.ToString())));
     }
 
     /// <summary>Without a test, the header must be present. A missing header fails every test of its value, inverted or not.</summary>
-    private void AddHeader(string name, bool inverts, TextTest? test)
+    private void AddHeader(string name, bool inverts, TextRule rule)
     {
         name = name.ToLowerInvariant();
-        _conditions.Add(request => request.Find(name) is { } value ? (test?.Invoke(value) ?? true) != inverts : test is null && inverts);
+        TextTest? test = TestOf(rule);
+        // A match of the value leads to a refusal if the permission denies, or if it allows all other values.
+        if (test is not null && _purpose == (inverts ? Purpose.Allow : Purpose.Deny))
+            test = InAnySpelling(name, rule, test);
+        bool deniesOthers = inverts && _purpose == Purpose.Deny;
+        _conditions.Add(request => request.Find(name) is not { } value ? test is null && inverts
+            : (test?.Invoke(value) ?? true) != inverts || (deniesOthers && test is not null && !EachLinePasses(request, name, test)));
     }
 
-    /// <summary>At most one of the texts is given. Returns null for none.</summary>
-    private TextTest? TestOf(string exact, string regex, string prefix = "", string suffix = "", string part = "", bool ignoresCase = false)
+    private static TextTest InAnySpelling(string name, TextRule rule, TextTest test)
     {
-        if (regex.Length > 0)
+        // Values hold one character for each byte. So do the texts that they are compared with, but not expressions.
+        TextTest respelled = Deferred(() => Spellings.BuiltIn.OfDenied(name, rule) is not { } wide ? null
+            : rule.Regex.Length > 0 ? wide : HttpSyntax.BytesOf(wide), otherwise: true);
+        bool isHost = Spellings.IsHost(name);
+        return value => test(value) || ((isHost || value.Contains(',')) && respelled(value));
+    }
+
+    private static bool EachLinePasses(RequestHead request, string name, TextTest test)
+    {
+        foreach (Header header in request.Headers.All)
         {
-            Regex? compiled = _compile($"{(ignoresCase ? "(?i)" : "")}^(?:{regex})$");
+            if (header.Is(name) && !test(header.Value))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns null for a rule without a text.</summary>
+    private TextTest? TestOf(TextRule rule)
+    {
+        if (rule.Regex.Length > 0)
+        {
+            Regex? compiled = _compile($"{(rule.IgnoresCase ? "(?i)" : "")}^(?:{rule.Regex})$");
             IsBroken |= compiled is null;
             return compiled is null ? null : compiled.IsMatch;
         }
 
-        StringComparison comparison = ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        string wanted = HttpSyntax.BytesOf(exact + prefix + suffix + part);
-        return exact.Length > 0 ? text => text.Equals(wanted, comparison)
-            : prefix.Length > 0 ? text => text.StartsWith(wanted, comparison)
-            : suffix.Length > 0 ? text => text.EndsWith(wanted, comparison)
-            : part.Length > 0 ? text => text.Contains(wanted, comparison)
+        StringComparison comparison = rule.IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        string wanted = HttpSyntax.BytesOf(rule.Text);
+        return rule.Exact.Length > 0 ? text => text.Equals(wanted, comparison)
+            : rule.Prefix.Length > 0 ? text => text.StartsWith(wanted, comparison)
+            : rule.Suffix.Length > 0 ? text => text.EndsWith(wanted, comparison)
+            : rule.Part.Length > 0 ? text => text.Contains(wanted, comparison)
             : null;
     }
 }

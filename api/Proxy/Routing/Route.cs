@@ -45,6 +45,14 @@ internal sealed class Route
 
     public RequestMatch Match { get; }
 
+    /// <summary>Matches the other spellings of its requests, which must not reach a later route without a token. Optional.</summary>
+    public RequestMatch? Guard { get; init; }
+
+    /// <summary>True if a route of its host requires a token.</summary>
+    public bool IsHostGuarded { get; init; }
+
+    public bool RewritesPath => _newPrefix.Length > 0;
+
     /// <summary>From the end of the request to the end of the response, or of its head.</summary>
     public TimeSpan Timeout { get; }
 

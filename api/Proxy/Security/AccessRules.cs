@@ -25,10 +25,11 @@ internal sealed class AccessRules
                 _byPeer.Add(intention.SourcePeer, rules = []);
             // The first match decides, so nothing after a wildcard counts.
             if (!rules.ContainsKey(ServiceIntentions.Wildcard))
-                rules.TryAdd(intention.SourceName, new Rule(intention, [.. (intention.Permissions ?? []).Select(permission => RequestMatch.Of(permission.Http, parts.Pattern))]));
+                rules.TryAdd(intention.SourceName, new Rule(
+                    intention, [.. (intention.Permissions ?? []).Select(permission => RequestMatch.Of(permission, parts.Pattern))]));
         }
 
-        Verifiers = VerifiersOf(plan.Intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Append(intention.Jwt)), parts);
+        Verifiers = VerifiersOf(plan.Intentions.SelectMany(static intention => intention.AllJwts), parts);
     }
 
     public static TokenVerifier[] VerifiersOf(IEnumerable<IntentionJwt?> required, PlanParts parts) =>
@@ -55,15 +56,19 @@ internal sealed class AccessRules
         // A gateway speaks for peers only. A local service could otherwise take that way around its intentions.
         if (id is null || _trust.BundleOf(id) is not { } bundle || (forwarded is not null && bundle.Peer.Length == 0))
             return false;
-        if (Find(id, bundle) is not { } rule || !Satisfies(rule.Intention.Jwt, tokens))
+        if (Find(id, bundle) is not { } rule)
             return _allowsByDefault;
+        // The JWT of the entry is a condition for what it allows, and never for what it denies.
+        if (!_allowsByDefault && !Satisfies(rule.Intention.Jwt, tokens))
+            return false;
         for (int at = 0; at < rule.Matches.Length; at++)
         {
             IntentionPermission permission = rule.Intention.Permissions![at];
             if (rule.Matches[at].IsBroken)
                 return false;
-            if (rule.Matches[at].Matches(request) && Satisfies(permission.Jwt, tokens))
-                return permission.Action == "allow";
+            bool allows = permission.Action == "allow";
+            if (rule.Matches[at].Matches(request) && (Satisfies(permission.Jwt, tokens) || (!allows && HasNone(rule.Intention, tokens))))
+                return allows;
         }
 
         return rule.Matches.Length == 0 ? rule.Intention.Allows : _allowsByDefault;
@@ -74,6 +79,10 @@ internal sealed class AccessRules
         : null;
 
     public static bool Satisfies(IntentionJwt? wanted, IReadOnlyList<VerifiedToken> tokens) => wanted?.Providers is not { Count: > 0 } providers || HasAny(providers, tokens);
+
+    /// <summary>Leaving a token out, or spoiling it, must not lift a deny by its claims.</summary>
+    private static bool HasNone(Intention intention, IReadOnlyList<VerifiedToken> tokens) =>
+        !intention.AllJwts.SelectMany(static jwt => jwt?.Providers ?? []).Any(named => tokens.Any(token => token.Provider == named.Name));
 
     private static bool HasAny(IReadOnlyList<IntentionJwtProvider> providers, IReadOnlyList<VerifiedToken> tokens) =>
         providers.Any(provider => tokens.Any(token => token.Provider == provider.Name && (provider.VerifyClaims ?? []).All(claim => Has(token.Claims, claim))));

@@ -56,7 +56,7 @@ public sealed class Peerings(ServerRuntime server, PeerCalls calls, PeerStreams 
 
     /// <summary>Makes this cluster the dialer. If the exchange fails, a new peering stays pending, and an existing one stays as it is.</summary>
     /// <exception cref="PeeringException">Refused, here or by the acceptor.</exception>
-    /// <exception cref="InvalidDataException">The token claims the identity of another mesh.</exception>
+    /// <exception cref="InvalidDataException">The facts in the token are malformed.</exception>
     public async Task EstablishAsync(string name, IReadOnlyDictionary<string, string>? meta, string encodedToken, CancellationToken cancellation)
     {
         using var timer = new PeeringTimer(meter, "establish");

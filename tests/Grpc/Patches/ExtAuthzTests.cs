@@ -40,7 +40,7 @@ public sealed class ExtAuthzTests
          'withRequestBody':{'maxRequestBytes':9,'allowPartialMessage':true,'packAsBytes':true},
          'allowedHeaders':{'patterns':[{'exact':'a','ignoreCase':true}]},
          'httpService':{'serverUri':{'uri':'pay.dc1','cluster':'pay.dc1','timeout':'2s'},'pathPrefix':'/p',
-          'authorizationRequest':{'headersToAdd':[{'key':'k','value':'v'}]},
+          'authorizationRequest':{'headersToAdd':[{'key':'k','value':'v%%'}]},
           'authorizationResponse':{'allowedUpstreamHeaders':{'patterns':[{'prefix':'b'}]},
            'allowedUpstreamHeadersToAppend':{'patterns':[{'suffix':'c'}]},'allowedClientHeaders':{'patterns':[{'contains':'d'}]},
            'allowedClientHeadersOnSuccess':{'patterns':[{'safeRegex':{'regex':'e'}}]},
@@ -50,7 +50,8 @@ public sealed class ExtAuthzTests
          'MetadataContextNamespaces':['n'],'StatusOnError':503,
          'WithRequestBody':{'MaxRequestBytes':9,'AllowPartialMessage':true,'PackAsBytes':true},
          'HttpService':{'Target':{'Service':{'Name':'PAY','Namespace':'default','Partition':''},'Timeout':'2s'},'PathPrefix':'/p',
-          'AuthorizationRequest':{'AllowedHeaders':[{'Exact':'a','IgnoreCase':true}],'HeadersToAdd':[{'Key':'k','Value':'v'}]},
+          'AuthorizationRequest':{'AllowedHeaders':[{'Exact':'a','IgnoreCase':true}],
+            'HeadersToAdd':[{'Key':'k','Value':'%ENVIRONMENT(A)%v%'}]},
           'AuthorizationResponse':{'AllowedUpstreamHeaders':{'Prefix':'b'},'AllowedUpstreamHeadersToAppend':[{'Suffix':'c'}],
            'AllowedClientHeaders':[{'Contains':'d'}],'AllowedClientHeadersOnSuccess':[{'SafeRegex':'e'}],
            'DynamicMetadataFromHeaders':[{'SafeRegex':'f','IgnoreCase':true}]}}}}

@@ -95,6 +95,13 @@ public sealed class PropertyOverrideTests
         Assert.True(problems[1].Split(", ").Length > 20, problems[1]);
     }
 
+    [Theory]
+    [InlineData("'/request_headers_to_add/header','Value':{'key':'a','value':'%ENVIRONMENT(A)%'}")]
+    [InlineData("'/request_headers_to_add','Value':{'header':{'key':'a','value':'%ENVIRONMENT(A)%'}}")]
+    [InlineData("'/request_headers_to_add','Value':[{'header':{'key':'a','value':'%ENVIRONMENT(A)%'}}]")]
+    public void No_patch_reaches_the_value_of_a_header(string pathAndValue) => Assert.StartsWith("failed to construct",
+        new TestProxy().With(Patch("'Op':'add','Path':" + pathAndValue, "route")).Failure().Message, StringComparison.Ordinal);
+
     private static EnvoyExtension Patch(string members, string type = "cluster", string direction = "outbound", string services = "") =>
         Extension(
             "property-override",

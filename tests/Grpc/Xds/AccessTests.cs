@@ -141,7 +141,7 @@ public sealed class AccessTests
         Strict.CheckSchema(made);
     }
 
-    private static JsonNode RulesOf(EnvoyResources made) =>
+    internal static JsonNode RulesOf(EnvoyResources made) =>
         made.Listeners.All("typedConfig").SelectMany(static config => config.All("typedConfig").Append(config))
             .Single(static config => ((string)config["@type"]!).EndsWith(".RBAC", StringComparison.Ordinal))["rules"]!;
 

@@ -124,7 +124,7 @@ internal static class GatewayScenes
     private static string Certificates(params string[] names) => $",'TLS':{{'Certificates':[{string.Join(',', names.Select(static name =>
         $"{{'Kind':'{name.Split('/')[0]}','Name':'{name.Split('/')[1]}'}}"))}]}}";
 
-    private static Scene Api(string protocol, string tls, string route, string own = "", string config = "{}") =>
+    public static Scene Api(string protocol, string tls, string route, string own = "", string config = "{}") =>
         Gateway(ServiceKinds.ApiGateway, config).Speaks(protocol)
         .Entry("inline-certificate", "a", "'Certificate':'a','PrivateKey':'a'")
         .Entry("inline-certificate", "b", "'Certificate':'b','PrivateKey':'b'")

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -7,11 +8,19 @@ namespace Praetor.Tests.Grpc.Xds;
 /// <summary>Decides one call as the documentation of Envoy's RBAC says.</summary>
 /// <param name="identity">The URI in the certificate of the connection.</param>
 /// <param name="path">The path of the request.</param>
-/// <param name="headers">Its headers, with <c>:method</c>.</param>
+/// <param name="headers">Its headers, with <c>:method</c>. A line break separates the lines of a repeated one.</param>
 /// <param name="tokens">What the filter for tokens has left in the metadata.</param>
 internal sealed class RbacModel(string identity, string path = "/", Dictionary<string, string>? headers = null, JsonObject? tokens = null)
 {
     private static readonly ConcurrentDictionary<string, Regex> s_patterns = new();
+
+    /// <summary>True for Envoy 1.40, where one matching line of a header is enough. 1.36 joins the lines.</summary>
+    public bool TestsEachLine { get; init; }
+
+    /// <summary>Returns the route that takes the request.</summary>
+    public JsonNode RouteIn(JsonNode host) => host["routes"]!.AsArray().First(route => route!["match"] is { } match
+        && Fits(match["path"] is { } exact ? new JsonObject { ["exact"] = (string?)exact } : match, path)
+        && (match["headers"]?.AsArray() ?? []).All(header => HasHeader(header!)))!;
 
     public bool Passes(JsonNode rules) => (string?)rules["action"] == "DENY" != (rules["policies"]?.AsObject() ?? []).Any(policy =>
         policy.Value!["principals"]!.AsArray().Any(Holds) && policy.Value["permissions"]!.AsArray().Any(Holds));
@@ -27,13 +36,34 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             "notId" or "notRule" => !Holds(inner),
             "authenticated" => Fits(inner!["principalName"], identity),
             "urlPath" => Fits(inner!["path"], path),
-            "header" => headers?.GetValueOrDefault((string)inner!["name"]!) is { } value
-                ? Fits(inner!["stringMatch"], value) != (inner["invertMatch"] is not null)
-                : inner!["presentMatch"] is not null && inner["invertMatch"] is not null,
-            "metadata" => inner!["path"].All("key").Texts().Aggregate((JsonNode?)tokens, static (at, key) => at?[key]) is JsonValue found
-                && Fits(inner["value"]!["stringMatch"], found.ToString()),
+            "header" => HasHeader(inner!),
+            "metadata" => MetadataOf(inner!) is { } found && Fits(inner!["value"]!["stringMatch"], found),
             _ => throw new InvalidOperationException(kind),
         };
+    }
+
+    private bool HasHeader(JsonNode test)
+    {
+        bool inverts = test["invertMatch"] is not null;
+        if (headers?.GetValueOrDefault(((string)test["name"]!).ToLowerInvariant()) is not { } value)
+            return test["presentMatch"] is not null && inverts;
+        return (TestsEachLine ? value.Split('\n') : [value.Replace('\n', ',')]).Any(line => Fits(test["stringMatch"], line)) != inverts;
+    }
+
+    /// <summary>A header is in the metadata if an earlier filter copies it, unless it is empty or too long.</summary>
+    private string? MetadataOf(JsonNode test)
+    {
+        string[] keys = test["path"].All("key").Texts();
+        if ((string?)test["filter"] == "envoy.filters.http.jwt_authn")
+            return (keys.Aggregate((JsonNode?)tokens, static (at, key) => at?[key]) as JsonValue)?.ToString();
+        JsonNode filter = test;
+        while (filter.Parent!.Parent?.GetValueKind() != JsonValueKind.Object || filter.Parent.Parent["httpFilters"] != filter.Parent)
+            filter = filter.Parent;
+        JsonNode? copy = filter.Parent.AsArray().Take(filter.GetElementIndex()).SelectMany(static each => each.All("onHeaderPresent"))
+            .SingleOrDefault(each => (string?)each["metadataNamespace"] == (string?)test["filter"] && (string?)each["key"] == keys[0]);
+        return copy is not null && headers?.GetValueOrDefault((string)copy.Parent!["header"]!) is { Length: > 0 and < 8192 } value
+            ? value.Replace('\n', ',')
+            : null;
     }
 
     private static bool Fits(JsonNode? test, string text)
@@ -46,7 +76,8 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             { Key: "prefix", Value: var wanted } => text.StartsWith((string)wanted!, comparison),
             { Key: "suffix", Value: var wanted } => text.EndsWith((string)wanted!, comparison),
             { Key: "contains", Value: var wanted } => text.Contains((string)wanted!, comparison),
-            _ => s_patterns.GetOrAdd((string)test!["safeRegex"]!["regex"]!, static regex => new Regex($@"\A(?:{regex})\z")).IsMatch(text),
+            _ => s_patterns.GetOrAdd((string)test!["safeRegex"]!["regex"]!, static regex =>
+                new Regex($@"\A(?:{regex.Replace(@"\C", "(?s:.)", StringComparison.Ordinal)})\z")).IsMatch(text),
         };
     }
 }

@@ -101,6 +101,8 @@ public sealed class FrontDoorTests(SmallCompany company) : IClassFixture<SmallCo
 
         await UntilAsync("200 shop /admin", () => Agent.CallAsync(8071, "/admin", Bearer("ops")));
         Assert.Equal("200 shop /open", await Agent.CallAsync(8071, "/open"));
+        foreach (string path in new[] { "/open/..;/admin", "/open/..%2Fadmin", "//admin" })
+            Assert.Equal("403 RBAC: access denied", await Agent.CallAsync(8071, path));
         foreach ((string path, string header) in new[] { ("/admin", Bearer("guest")), ("/admin", ""), ("/open/../admin", ""), ("/%61dmin", ""), ("/typo", Bearer("ops")) })
             Assert.Equal("403 RBAC: access denied", await Agent.CallAsync(8071, path, header));
     }

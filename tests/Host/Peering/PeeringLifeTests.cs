@@ -25,6 +25,21 @@ public sealed class PeeringLifeTests(PeeredClusters both) : IClassFixture<Peered
     }
 
     [Fact]
+    public async Task Clusters_with_one_cluster_id_peer_and_find_each_others_services()
+    {
+        const string Id = """ "connect": {"ca_config": {"cluster_id": "11111111-2222-3333-4444-555555555555"}} """;
+        await using AgentCluster one = await AgentCluster.StartAsync(1, 0, $"{{{Id}}}");
+        await using AgentCluster other = await AgentCluster.StartAsync(1, 0, $"{{\"datacenter\": \"dc2\", {Id}}}");
+        await other.Agents[0].TokenAsync("waiting");
+
+        await other.Agents[0].DialAsync(one.Agents[0], "twin");
+        await Task.WhenAll(one.Agents[0].ExportWebAsync("twin"), other.Agents[0].ExportWebAsync("twin"));
+
+        await Task.WhenAll(one.Agents[0].UntilWebAsync("twin", Passing), other.Agents[0].UntilWebAsync("twin", Passing));
+        await other.Agents[0].UntilBodyAsync("/v1/internal/mesh/explain?source=peer:twin/a&destination=web", "but other roots");
+    }
+
+    [Fact]
     public async Task A_token_works_once_and_its_second_use_harms_nothing_38()
     {
         string token = await both.West.DialAsync(both.East, "twice");

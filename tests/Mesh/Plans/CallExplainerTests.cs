@@ -76,6 +76,19 @@ public sealed class CallExplainerTests
     }
 
     [Fact]
+    public void A_deny_holds_without_the_token_that_its_entry_names()
+    {
+        MeshState mesh = Mesh(
+            Http,
+            """{"Kind":"jwt-provider","Name":"login","JSONWebKeySet":{"Remote":{"URI":"https://login.example/keys"}}}""",
+            """
+            {"Kind":"service-intentions","Name":"api","JWT":{"Providers":[{"Name":"login"}]},"Sources":[{"Name":"*","Action":"deny"}]}
+            """);
+
+        Assert.False(CallExplainer.Explain(mesh.Root, new("web", "api", "/", "GET", "dc1", IntentionDecision.Default("", true))).Arrives);
+    }
+
+    [Fact]
     public void The_caller_needs_a_proxy_that_leads_to_the_service()
     {
         MeshState mesh = Mesh();

@@ -162,6 +162,26 @@ public sealed class PeerPlanTests
         Assert.Equal(["north"], Inbound(mesh.Plan(Web)).Tls!.Peers);
     }
 
+    [Theory]
+    [InlineData("td.consul", false)]
+    [InlineData("td.consul", true)]
+    [InlineData("td2.consul", false)]
+    public void A_peer_with_the_trust_domain_of_another_cluster_and_other_roots_gets_no_traffic(string trustDomain, bool claimsIt)
+    {
+        MeshState mesh = Mesh(Export);
+        PeeringRecord east = mesh.Root.Peerings.Find("east")!;
+        mesh.Apply(new SetPeering(new PeeringRecord { Id = "3", Name = "north", Remote = east.Remote, OwnsTrustDomain = true }).Encode());
+        PeerFacts twin = east.Remote with { TrustDomain = trustDomain, Roots = ["other root"] };
+        mesh.Apply(new SetPeering(east with { Remote = twin, OwnsTrustDomain = claimsIt }).Encode());
+        ProxyPlan plan = mesh.Plan(Web);
+
+        Assert.Equal(["north"], plan.Peers.Select(static peer => peer.Name));
+        string problem = Assert.Single(plan.Problems);
+        Assert.StartsWith($"peer east has the trust domain {trustDomain} of another cluster", problem, StringComparison.Ordinal);
+        Assert.Contains(problem, Explain(mesh, "", "web", "east", "pay").Obstacles);
+        Assert.Contains(problem, Explain(mesh, "east", "shop", "", "web").Obstacles);
+    }
+
     private static CallExplanation Explain(MeshState mesh, string sourcePeer, string source, string destinationPeer, string destination) => CallExplainer.Explain(
         mesh.Root, new CallQuestion(source, destination, "/", "GET", "dc1", IntentionDecision.Default("deny", aclAllows: true)) { SourcePeer = sourcePeer, DestinationPeer = destinationPeer });
 

@@ -104,7 +104,7 @@ public sealed class ImportRulesTests
         StateRoot root = _both.West.Root with { CertificateAuthority = new CertificateAuthority { ClusterId = "local", Roots = [new AuthorityRoot { Id = "1", Certificate = "local root" }] } };
         PeeringRecord Claim(params string[] roots) => ImportRules.WithFacts(root, new PeeringRecord { Id = "2", Name = "north" }, new PeerFacts { TrustDomain = trustDomain, Roots = roots });
 
-        Assert.Contains("of another cluster", Assert.Throws<InvalidDataException>(() => Claim("forged")).Message);
+        Assert.False(Claim("forged").OwnsTrustDomain);
         Assert.Equal([genuine], Claim("forged", genuine).Remote.Roots);
     }
 

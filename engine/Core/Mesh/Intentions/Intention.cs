@@ -121,6 +121,9 @@ public sealed class Intention
     /// <summary>True if the action is to allow. False for intentions with <see cref="Permissions"/>.</summary>
     public bool Allows => Action == "allow";
 
+    /// <summary>Its own <see cref="Jwt"/>, and those of its permissions.</summary>
+    public IEnumerable<IntentionJwt?> AllJwts => (Permissions ?? []).Select(static permission => permission.Jwt).Prepend(Jwt);
+
     /// <summary>Returns the intention of one source.</summary>
     public static Intention Of(ServiceIntentions entry, IntentionSource source)
     {

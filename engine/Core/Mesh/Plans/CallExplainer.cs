@@ -149,8 +149,8 @@ public sealed class CallExplainer
     /// <summary>The proxies of a peer are not known here, only what this cluster must do for them.</summary>
     private void CheckExport()
     {
-        if (PeerService.TrustIn(_root, _call.SourcePeer) is null)
-            Hinder(PeerService.NoTrust(_call.SourcePeer));
+        if (PeerTrust.Of(_root, _call.SourcePeer) is { Facts: null } trust)
+            Hinder(trust.Problem);
         if (Importers.Of(_root.ConfigEntries, _call.Destination).Contains(_call.SourcePeer))
             _entries.Add($"{ExportedServices.Description.Name}/{ExportedServices.Default}");
         else
@@ -235,7 +235,7 @@ public sealed class CallExplainer
     private PeerService Imported(TargetName name)
     {
         ServiceView view = _root.OfPeer(name.Peer).Catalog.EndpointsOf(name.Service);
-        return new(name, PeerService.TrustIn(_root, name.Peer), PeerService.MetaOf(view), view);
+        return new(name, PeerTrust.Of(_root, name.Peer), PeerService.MetaOf(view), view);
     }
 
     /// <summary>A call from a peer is never passed on to a peer (dataplane 7.1).</summary>
@@ -262,7 +262,10 @@ public sealed class CallExplainer
         IntentionDecision decision = IntentionMatches.Decide(_root.ConfigEntries, source, service, _call.Otherwise, _call.SourcePeer);
         if (decision.Intention is { } intention)
             _entries.Add($"{ServiceIntentions.Description.Name}/{intention.DestinationName}");
-        if (decision.Intention?.Jwt?.Providers is { Count: > 0 } && (DiscoveryChain.HasRequests(protocol) || !_call.Otherwise.IsAllowed))
+        // The JWT of the entry is a condition only for what it allows.
+        bool asksForJwt = _call.Otherwise.IsAllowed ? decision.IsAllowed && DiscoveryChain.HasRequests(protocol)
+            : decision.IsAllowed || decision.Intention?.Permissions is not null;
+        if (asksForJwt && decision.Intention?.Jwt?.Providers is { Count: > 0 })
             return (_call.Otherwise.IsAllowed, $"{decision.Reason}, which needs a JWT; without one: {_call.Otherwise.Reason}");
         if (decision.Intention?.Permissions is not { } permissions || !DiscoveryChain.HasRequests(protocol))
             return (decision.IsAllowed, decision.Reason);

@@ -4,7 +4,6 @@ using Praetor.Core.Mesh.Graph;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
-using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.Mesh.Plans;
 
@@ -45,12 +44,17 @@ internal sealed class PeerPlans(PlanBuilder builder)
     public string[] Recognized(IEnumerable<string> peers) => [.. peers.Where(Trusts).GroupBy(peer => _trusted[peer].TrustDomain)
         .Select(same => same.FirstOrDefault(peer => builder.Ask(new PeerTrustRead(peer, mustOwnDomain: true)) is not null) ?? same.First())];
 
-    /// <summary>Adds the roots of a peer to the plan. False if they are not known.</summary>
+    /// <summary>Adds the roots of a peer to the plan. False if proxies trust none.</summary>
     public bool Trusts(string peer)
     {
-        if (!_trusted.ContainsKey(peer) && TrustIn(peer) is { } facts)
+        if (_trusted.ContainsKey(peer))
+            return true;
+        PeerTrust trust = TrustIn(peer);
+        if (trust.Facts is { } facts)
             _trusted.Add(peer, new PlanPeer(peer, facts.TrustDomain, facts.Roots));
-        return _trusted.ContainsKey(peer);
+        else if (trust.Clashes)
+            builder.AddProblem(trust.Problem);
+        return trust.Facts is not null;
     }
 
     /// <summary>Returns the entrance for an upstream in a peer, and adds its cluster. It has no chain: the peer says what the protocol is.</summary>
@@ -96,5 +100,5 @@ internal sealed class PeerPlans(PlanBuilder builder)
         bool IsService(string name) => string.Equals(name, service, StringComparison.OrdinalIgnoreCase);
     }
 
-    private PeerFacts? TrustIn(string peer) => (PeerFacts?)builder.Ask(new PeerTrustRead(peer));
+    private PeerTrust TrustIn(string peer) => (PeerTrust)builder.Ask(new PeerTrustRead(peer))!;
 }

@@ -154,7 +154,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     public PlanAccess AccessTo(string service)
     {
         Intention[] intentions = [.. IntentionMatches.OfDestination(this, service).Where(intention => intention.SourcePeer.Length == 0 || Peers.CallersOf(service).Contains(intention.SourcePeer))];
-        AddProviders(intentions.SelectMany(static intention => (intention.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(intention.Jwt)));
+        AddProviders(intentions.SelectMany(static intention => intention.AllJwts));
         return new PlanAccess(Request.AllowsByDefault, intentions);
     }
 

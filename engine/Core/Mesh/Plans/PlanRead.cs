@@ -300,7 +300,8 @@ internal class PeeringsRead() : TableRead(WatchTable.Peerings)
 /// <summary>Trust domain and roots of a peer.</summary>
 internal sealed class PeerTrustRead(string peer, bool mustOwnDomain = false) : PeeringsRead
 {
-    public override object? Ask(StateRoot root) => mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerService.TrustIn(root, peer);
+    public override object? Ask(StateRoot root) =>
+        mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerTrust.Of(root, peer);
 }
 
 /// <summary>Trust domain and roots.</summary>

@@ -196,6 +196,12 @@ public sealed record PlanHost(IReadOnlyList<string> Domains, IReadOnlyList<PlanR
 {
     private static readonly string[] s_all = ["*"];
 
+    /// <summary>True if a route requires a token, and a request could take another route.</summary>
+    public bool IsGuarded => Routes.Count > 1 && Routes.Any(static route => route.Tokens.Count > 0);
+
+    /// <summary>True if a route requires a token, and the requests that it does not match go on to others.</summary>
+    public bool HasGuard(int route) => route < Routes.Count - 1 && Routes[route] is { Tokens.Count: > 0, Match: not null };
+
     /// <summary>Returns the routes for requests of any host.</summary>
     public static PlanHost All(params IReadOnlyList<PlanRoute> routes) => new(s_all, routes);
 

@@ -73,7 +73,7 @@ public static class ImportRules
     }
 
     /// <summary>Returns the peering with what the peer says about itself.</summary>
-    /// <exception cref="InvalidDataException">The facts are malformed, or claim the identity of another mesh.</exception>
+    /// <exception cref="InvalidDataException">The facts are malformed.</exception>
     public static PeeringRecord WithFacts(StateRoot root, PeeringRecord peering, PeerFacts facts)
     {
         if (!IsHostName(facts.Datacenter) || !IsHostName(facts.TrustDomain) || !facts.Addresses.All(IsName))
@@ -83,20 +83,23 @@ public static class ImportRules
         // Invalid UTF-8 grows threefold when it is stored. A record near the size of a log entry would make every snapshot impossible to restore.
         if (FieldWriter.ToBytes(facts.Write).Length > MaxMessageBytes)
             throw new InvalidDataException("the roots, addresses and names of the peer are too long");
-        // Proxies know a caller by its trust domain. Datacenters of one mesh share it, and then they share the roots, too.
-        IEnumerable<string>? owners = facts.TrustDomain == root.CertificateAuthority.TrustDomain ? root.CertificateAuthority.Roots.Select(static each => each.Certificate)
-            : root.Peerings.All().FirstOrDefault(other => other.Id != peering.Id && other.OwnsTrustDomain && other.Remote.TrustDomain == facts.TrustDomain)?.Remote.Roots;
-        if (owners is not null && facts.Roots.Count > 0)
-        {
-            facts = facts with { Roots = [.. facts.Roots.Intersect(owners)] };
-            if (facts.Roots.Count == 0)
-                throw new InvalidDataException($"the peer claims the trust domain {Quote(facts.TrustDomain)} of another cluster, and has other roots");
-        }
-
+        IEnumerable<string>? owners = RootsOfOwner(root, peering, facts.TrustDomain);
+        // Without a common root the peer keeps its own. They secure the stream, and plans leave them out.
+        if (owners is not null && facts.Roots.Intersect(owners).ToArray() is { Length: > 0 } common)
+            facts = facts with { Roots = common };
         IReadOnlyList<string> addresses = !peering.IsDialer ? [] : facts.Addresses.Count > 0 ? facts.Addresses : peering.Remote.Addresses;
         facts = facts with { Addresses = addresses, Services = [.. facts.Services.Where(IsName)] };
         return peering with { Remote = facts.IsSameAs(peering.Remote) ? peering.Remote : facts, OwnsTrustDomain = owners is null };
     }
+
+    /// <summary>
+    /// Returns the roots of the other cluster that has a trust domain; null if there is none. Proxies know a caller by its trust domain,
+    /// so only these roots count for it. Datacenters of one mesh share both.
+    /// </summary>
+    public static IEnumerable<string>? RootsOfOwner(StateRoot root, PeeringRecord peering, string trustDomain) =>
+        trustDomain == root.CertificateAuthority.TrustDomain ? root.CertificateAuthority.Roots.Select(static each => each.Certificate)
+        : root.Peerings.All().FirstOrDefault(other => other.Id != peering.Id && other.OwnsTrustDomain
+            && other.Remote.TrustDomain == trustDomain)?.Remote.Roots;
 
     /// <summary>A text of a peer as it may appear in logs and errors.</summary>
     public static string Quote(string text) => GoQuote.Quote(text.Length > MaxNameLength ? text[..MaxNameLength] : text);

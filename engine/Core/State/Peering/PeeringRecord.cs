@@ -44,7 +44,7 @@ public sealed record PeeringRecord
     /// <summary>What the peer has said about itself.</summary>
     public PeerFacts Remote { get; init; } = new();
 
-    /// <summary>True if the peer was the first to claim its trust domain. Later ones must have the same roots.</summary>
+    /// <summary>True if the peer was the first to claim its trust domain. Later ones need its roots for mesh traffic.</summary>
     public bool OwnsTrustDomain { get; init; }
 
     /// <summary>Never shown or logged.</summary>

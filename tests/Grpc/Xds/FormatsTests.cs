@@ -1,0 +1,57 @@
+using Praetor.Api.Grpc.Xds;
+
+namespace Praetor.Tests.Grpc.Xds;
+
+/// <summary>Which operators reach Envoy's formatter (dataplane 5.7).</summary>
+public sealed class FormatsTests
+{
+    [Theory]
+    [InlineData("%PROTOCOL%%DURATION% %%PROTOCOL%% %PROTOCOL()%")]
+    [InlineData("%REQ(:path)% %RESP(a?b):5% %PATH(NQ:ORIG)% %QUERY_PARAM(a)%")]
+    [InlineData("%START_TIME(%Y-%m-%dT%H:%M:%S%z)% %START_TIME(%s.%3f)%")]
+    [InlineData("""%DYNAMIC_METADATA(consul:service)% %UPSTREAM_METADATA(["a", "b"])% %PER_REQUEST_STATE(a)%""")]
+    public void Listed_operators_stay(string text) => Assert.Equal(text, Formats.Common.OfHeader(text));
+
+    [Theory]
+    [InlineData("a%ENVIRONMENT(CONSUL_HTTP_TOKEN)%b%ENVIRONMENT(A):5%", "ab")]
+    [InlineData("%USERNAME%%CEL(request.path)%%FILE_CONTENT(a)%", "")]
+    [InlineData("%REQ% %REQ()% %REQ(a?b?c)% %REQ(a)b)% %PROTOCOL(a)% %PROTOCOL:5%", "     ")]
+    [InlineData("%START_TIME(%n)%%START_TIME(%-2n)%%START_TIME(a):5%%FILTER_STATE(a:b)%", "")]
+    [InlineData("%REQ(a):99999999999999999999%", "")]
+    [InlineData("p%40ss %C3%A9 100%", "p%%40ss %%C3%%A9 100%%")]
+    [InlineData("%%FOO%ENVIRONMENT(A)%", "%%FOO")]
+    [InlineData("%ENVIRON%FOO%MENT(A)%", "FOO")]
+    [InlineData("""%DYNAMIC_METADATA(["a\u0029\u0025\u0025ENVIRONMENT(A"])%""", "")]
+    [InlineData("""%%DYNAMIC_METADATA(["\u0025ENVIRONMENT(A\u0029\u0025"])%%""", "")]
+    [InlineData("""%PROTOCOL%UPSTREAM_%FOO%METADATA(["\u0025ENVIRONMENT(A\u0029\u0025"])%%""", "")]
+    public void Other_operators_are_left_out_of_a_header(string text, string sent) => Assert.Equal(sent, Formats.Common.OfHeader(text));
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("1.36.4", false)]
+    [InlineData("1.40.2", true)]
+    public void A_new_operator_reaches_only_an_Envoy_that_knows_it(string version, bool isKnown)
+    {
+        const string Value = "%SPAN_ID%%REQUEST_HEADER(a)%";
+
+        Assert.Equal(isKnown, ProxyResources.Of(Routed(Value).Setup(), version).Routes.All("value").Texts().Contains(Value));
+    }
+
+    [Fact]
+    public void A_stored_router_cannot_read_the_environment_of_its_callers_nor_let_them_set_its_header()
+    {
+        EnvoyResources made = Routed("%ENVIRONMENT(CONSUL_HTTP_TOKEN)%").Resources();
+
+        Assert.DoesNotContain(made.Routes, static routes => routes.ToJsonString().Contains("ENVIRONMENT", StringComparison.Ordinal));
+        Assert.Equal(["x-a"], made.Routes.All("requestHeadersToRemove").Texts());
+        Assert.Contains("\"ENVIRONMENT\" is left out", Assert.Single(made.Problems), StringComparison.Ordinal);
+        Strict.CheckSchema(made);
+    }
+
+    [Fact]
+    public void A_log_may_read_the_environment_and_loses_an_operator_that_Envoy_would_refuse() =>
+        Assert.Equal("%ENVIRONMENT(POD)% ", Formats.Common.OfLog("%ENVIRONMENT(POD)% %RESPONSE_STATUS%"));
+
+    private static Scene Routed(string value) => Scene.Sidecar().Speaks("http").Entry("service-router", "db",
+        $"'Routes':[{{'Match':{{'HTTP':{{'PathPrefix':'/'}}}},'Destination':{{'RequestHeaders':{{'Set':{{'x-a':'{value}'}}}}}}}}]");
+}
