@@ -27,6 +27,26 @@ internal static partial class RuntimeLog
     [LoggerMessage(119, LogLevel.Warning, "the vote file is empty, missing or older than the log; this server is the only voter and goes on: path={Path}")]
     public static partial void VoteLost(ILogger logger, string path);
 
+    [LoggerMessage(121, LogLevel.Error, "the last write to the log or the vote file is damaged and was dropped; this server is the only "
+        + "voter and goes on, so an acknowledged write may be lost. Check the disk: last_index={LastIndex}")]
+    public static partial void WritesLost(ILogger logger, long lastIndex);
+
+    [LoggerMessage(122, LogLevel.Warning, "this server has lost data, and counts for no majority until a leader has caught it up: {Cause}")]
+    public static partial void Recovering(ILogger logger, string cause);
+
+    [LoggerMessage(123, LogLevel.Information, "caught up, this server now counts for majorities: last_index={LastIndex}")]
+    public static partial void CaughtUp(ILogger logger, long lastIndex);
+
+    [LoggerMessage(124, LogLevel.Warning, "a follower has lost entries that it had acknowledged, sending them again. Check its disk: "
+        + "id={Id} address={Address} acknowledged={Acknowledged}")]
+    public static partial void FollowerLostEntries(ILogger logger, string id, string address, long acknowledged);
+
+    [LoggerMessage(125, LogLevel.Error, "the newest snapshot cannot be used, taking a new one. Check the disk: error={Error}")]
+    public static partial void SnapshotReplaced(ILogger logger, string error);
+
+    [LoggerMessage(126, LogLevel.Error, "a snapshot is set aside, the older one and the log replace it. Check the disk: error={Error}")]
+    public static partial void SnapshotSetAside(ILogger logger, string error);
+
     [LoggerMessage(EventId = 308, Message = "background duty failed, beginning again: duty={Duty}")]
     public static partial void DutyFailed(ILogger logger, LogLevel level, Exception cause, string duty);
 

@@ -45,6 +45,11 @@ public sealed class DiagnosisTests
             "critical quorum s1 s2 s3 s4 s5: has not formed"),
         ["a server is cut off"] = (Reporting(report => report with { LeaderId = report.LastIndex == 5 ? "" : "s1", Unheard = ["s5"] }),
             "warning quorum s5: cut off from the leader"),
+        ["a server has lost data"] = (Faulty("s5", "s5", ServerFaults.Recovering), "warning quorum s5: not yet caught up"),
+        ["the leader sees no progress"] = (Faulty("s1", "s4", ServerFaults.NotAdvancing), "warning quorum s4: not storing or applying"),
+        ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
+        ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
+            Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),
         ["autopilot has removed a server"] = (Reporting(report => report with { Peers = [.. report.Peers.Take(4)] }),
             "warning quorum : only 4 servers of the 5"),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
@@ -160,6 +165,10 @@ public sealed class DiagnosisTests
 
     private static Func<SeenAgent, SeenAgent?> Reporting(Func<ServerReport, ServerReport> change) =>
         agent => agent.Report is null ? agent : agent with { Report = change(agent.Report) };
+
+    private static Func<SeenAgent, SeenAgent?> Faulty(string reporter, string id, ServerFaults faults) =>
+        Only(reporter, Reporting(report => ServerReport.Decode(
+            (report with { Faults = new Dictionary<string, ServerFaults> { [id] = faults } }).Encode())));
 
     private static Func<SeenAgent, SeenAgent?> Gone(string names) =>
         agent => Only(names, Silent)(Reporting(report => report with { Unheard = names.Split(' ') })(agent)!);

@@ -13,6 +13,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     private readonly TemporaryDirectory _data = new();
     private readonly List<AgentProcess> _ended = [];
     private readonly string _relayed = Loopback.FreshNetwork();
+    private string[] _settings = [];
 
     private ClusterOfProcesses(string prefix) => Prefix = prefix;
 
@@ -33,10 +34,12 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
     public IEnumerable<string> Addresses => Agents.Select(static agent => agent.Address);
 
-    public static async Task<ClusterOfProcesses> StartAsync(bool splittable = false, string? program = null, string? token = null)
+    public static async Task<ClusterOfProcesses> StartAsync(
+        bool splittable = false, string? program = null, string? token = null, string? settings = null)
     {
         string prefix = Loopback.FreshNetwork();
         var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program, Token = token };
+        cluster._settings = settings is null ? [] : [settings];
         for (int i = 0; i < cluster.Agents.Length; i++)
         {
             cluster.Network?.Add(NameOf(i), $"{prefix}.{i + 1}", $"{cluster._relayed}.{i + 1}", 8300, 8301);
@@ -65,7 +68,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
         if (Agents[number] is { } before)
             _ended.Add(before);
-        string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common] : common;
+        string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common, .. _settings] : common;
         Agents[number] = Program is null ? AgentProcess.LaunchAgent(address, flags) : AgentProcess.LaunchRelease(Program, address, flags);
         if (Token is not null)
             Agents[number].Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);

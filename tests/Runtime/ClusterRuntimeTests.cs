@@ -362,6 +362,8 @@ public sealed class ClusterRuntimeTests : IAsyncDisposable
             Assert.True(refusal is null or "bootstrap only works on new clusters", refusal);
         }
 
+        // Until the third is caught up, it counts for no majority.
+        await EventuallyAsync(() => _servers.Values.All(static server => !server.IsRecovering));
         await LeaderAsync();
     }
 

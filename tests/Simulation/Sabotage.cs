@@ -85,4 +85,19 @@ public enum Sabotage
 
     /// <summary>Lock-delays end at once.</summary>
     LockDelayForgotten,
+
+    /// <summary>A leader ignores a follower that refuses what it had acknowledged.</summary>
+    LostEntriesIgnored,
+
+    /// <summary>The vote of a server that has lost data counts in full.</summary>
+    RecoveringServerVotes,
+
+    /// <summary>A recovery ends with the first message that matches.</summary>
+    CaughtUpTooEarly,
+
+    /// <summary>A damaged end of the log is dropped as if it had never been acknowledged.</summary>
+    DamageTakenForCrash,
+
+    /// <summary>A leader does not replace its damaged snapshot.</summary>
+    DamagedSnapshotKept,
 }

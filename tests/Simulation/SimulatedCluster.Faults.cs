@@ -38,6 +38,9 @@ internal sealed record FaultPlan
     /// <summary>The leader is isolated repeatedly, for longer than its lease.</summary>
     public bool Isolations { get; private init; }
 
+    /// <summary>Disks lose data. The cluster then keeps three voters, because two tolerate no failure.</summary>
+    public bool DiskFaults { get; init; }
+
     public static FaultPlan Draw(Random random) => new()
     {
         Voters = random.Next(3) == 0 ? 5 : 3,
@@ -58,6 +61,8 @@ internal sealed record FaultPlan
     public FaultPlan Tempting(Sabotage sabotage) => sabotage switch
     {
         Sabotage.VoteNotPersisted => this with { Loss = 0.1, Cut = 0.01, MaxDelayMs = 250, TornTurns = false, Pauses = false, Transfers = true, Voters = 3, Spares = 0 },
+        Sabotage.RecoveringServerVotes or Sabotage.CaughtUpTooEarly or Sabotage.DamageTakenForCrash =>
+            this with { Voters = 3, Spares = 0, Cut = 0.005, Crash = 0.001, Loss = 0, MaxDelayMs = 5 },
         Sabotage.ClocksBeyondBound => this with { Cut = 0, Crash = 0, Loss = 0, MaxDelayMs = 5, Isolations = true },
         Sabotage.OwnLeaseTrusted => this with { Cut = 0, Crash = 0, Loss = 0, MaxDelayMs = 2, Isolations = true, MixedOptions = true, SlowStates = false, TornTurns = false, Pauses = false },
         Sabotage.RenewedByDeposed => this with { Crash = 0, Loss = 0, MaxDelayMs = 5, Pauses = true, MaxPauseMs = 3000 },
@@ -78,7 +83,7 @@ internal sealed record FaultPlan
             return now.With(new ServerMember(pick, "", IsVoter: random.Next(2) == 0));
         if (!now.IsVoter(pick))
             return now.With(new ServerMember(pick, "", IsVoter: true));
-        return now.VoterCount > 2 ? now.Without(pick) : now;
+        return now.VoterCount > (DiskFaults ? 3 : 2) ? now.Without(pick) : now;
     }
 }
 
@@ -104,10 +109,22 @@ internal sealed partial class SimulatedCluster
             server.PausedUntilMs = _nowMs + _random.Next(10, _plan.MaxPauseMs);
         if (_plan.MixedOptions && server.IsUp && _random.NextDouble() < 0.002)
             server.Core.Tune(DrawOptions());
+        if (_plan.DiskFaults && server.IsUp)
+            MaybeHarmDisk(server);
     }
 
-    /// <summary>Crashes a server. Any prefix of its unsynced writes may survive.</summary>
     private void Crash(SimulatedServer server)
+    {
+        Stop(server);
+        Later(_random.Next(1, _sabotage == Sabotage.VoteNotPersisted ? 3 : 600), () =>
+        {
+            if (!server.IsUp && HasFaults)
+                Start(server);
+        });
+    }
+
+    /// <summary>Kills a server. Any prefix of its unsynced writes may survive.</summary>
+    private void Stop(SimulatedServer server)
     {
         Trace($"{server.Id} crashes");
         int survive = _random.Next(server.Unsynced.Count + 1);
@@ -122,12 +139,6 @@ internal sealed partial class SimulatedCluster
             if (other.IsUp && _random.Next(2) == 0)
                 Step(other, RaftEvent.PeerUnreachable(other.ClockOf(_nowMs), server.Id));
         }
-
-        Later(_random.Next(1, _sabotage == Sabotage.VoteNotPersisted ? 3 : 600), () =>
-        {
-            if (!server.IsUp)
-                Start(server);
-        });
     }
 
     private void MaybeCut()

@@ -14,7 +14,7 @@ internal sealed partial class SimulatedCluster
     private void Send(SimulatedServer from, RaftMessage message)
     {
         List<SimulatedEntry>? entries = null;
-        message = message with { ClusterId = from.Core.Servers.ClusterId };
+        message = WithoutRepair(message) with { ClusterId = from.Core.Servers.ClusterId };
         if (message.Count > 0)
         {
             // Entries compacted in the meantime cannot be sent.
@@ -82,14 +82,15 @@ internal sealed partial class SimulatedCluster
         SimulatedDisk disk = from.Disk;
         (long index, long term, ClusterConfiguration servers, SimulatedState state) = (disk.SnapshotIndex, disk.SnapshotTerm, disk.SnapshotServers, disk.SnapshotState.Copy());
         Raft sender = from.Core;
+        if (disk.IsSnapshotDamaged)
+            (index, from.MustReplaceSnapshot) = (0, _sabotage != Sabotage.DamagedSnapshotKept);
         Later(_random.Next(5, HasFaults ? 200 : 20), () =>
         {
             bool arrives = to.IsUp && !to.Core.Servers.IsForeign(from.Id, from.Core.Servers.ClusterId) && !IsEmptyAndForeign(to, from.Id) && !_cut.Contains((from.Id, to.Id)) && index > 0 && (!HasFaults || _random.Next(5) > 0);
             Trace($"snapshot {index} {from.Id} -> {to.Id}: {(arrives ? "arrives" : "breaks off")}");
             if (arrives)
             {
-                if (index > to.Disk.SnapshotIndex)
-                    (to.Disk.SnapshotIndex, to.Disk.SnapshotTerm, to.Disk.SnapshotServers, to.Disk.SnapshotState) = (index, term, servers, state);
+                to.Disk.Store(index, term, servers, state);
                 receiver.Step(to, RaftEvent.SnapshotReceived(to.ClockOf(_nowMs), index, term, servers));
             }
 

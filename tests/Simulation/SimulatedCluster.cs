@@ -16,7 +16,6 @@ internal sealed partial class SimulatedCluster
     public const int EntryBytes = 8;
 
     public const int FaultsEndMs = 4000;
-    private const int ProposalsEndMs = 5200;
     public const int EndMs = 6000;
 
     private static readonly RaftOptions s_options =
@@ -40,18 +39,21 @@ internal sealed partial class SimulatedCluster
     private readonly SimulatedLocks _locks;
     private readonly SimulatedRights _rights;
     private long _nowMs;
+    private long _proposalsEndMs = 5200;
 
     /// <param name="seed">Determines the whole run.</param>
     /// <param name="sabotage">A deliberate fault.</param>
     /// <param name="trace">Receives a line for each event.</param>
     /// <param name="meets">Name of this cluster if two clusters meet; prefix of its servers' names.</param>
-    public SimulatedCluster(int seed, Sabotage sabotage = Sabotage.None, Action<string>? trace = null, string? meets = null)
+    /// <param name="hasDiskFaults">Disks lose data.</param>
+    public SimulatedCluster(
+        int seed, Sabotage sabotage = Sabotage.None, Action<string>? trace = null, string? meets = null, bool hasDiskFaults = false)
     {
         _seed = seed;
         _sabotage = sabotage;
         _trace = trace;
         _random = new Random(seed);
-        _plan = FaultPlan.Draw(_random).Tempting(sabotage);
+        _plan = FaultPlan.Draw(_random).Tempting(sabotage) with { DiskFaults = hasDiskFaults };
         if (meets is not null)
             _plan = _plan.OfAnySize(_random);
         double drift = sabotage == Sabotage.ClocksBeyondBound ? 1.2 : 0.08;
@@ -117,13 +119,13 @@ internal sealed partial class SimulatedCluster
             Heal();
         // Before the servers check their clocks: a server may receive a read before it has noticed its own pause.
         _reads.Pass(_nowMs, _servers, DrawDelay);
-        if (_nowMs < ProposalsEndMs)
+        if (_nowMs < _proposalsEndMs)
         {
             _clients.Act(_nowMs, _servers, Propose);
             _reads.Act(_nowMs, _servers);
         }
 
-        if (_nowMs < ProposalsEndMs && Applied is null)
+        if (_nowMs < _proposalsEndMs && Applied is null)
         {
             _locks.Act(_nowMs, _servers, Propose);
             _rights.Act(_nowMs, _servers, Propose);
@@ -156,7 +158,7 @@ internal sealed partial class SimulatedCluster
         Tick(server);
         if (server.Confirmations.TakeWaiting() is { } token)
             Step(server, RaftEvent.ConfirmRead(server.ClockOf(_nowMs), token));
-        if (_nowMs < ProposalsEndMs)
+        if (_nowMs < _proposalsEndMs)
             _locks.Look(server, _nowMs, Propose);
         if (server.Leads)
             Lead(server);
@@ -427,9 +429,12 @@ internal sealed partial class SimulatedCluster
     /// </summary>
     private void MaybeSnapshot(SimulatedServer server)
     {
-        if (server.IsTakingSnapshot || server.Applied - server.Disk.SnapshotIndex <= 15 || _random.Next(20) != 0)
+        // After the faults, a cluster with a damaged snapshot writes too little for a regular one.
+        bool isQuiet = server.Disk.IsSnapshotDamaged && !HasFaults;
+        bool isDue = !server.IsTakingSnapshot && server.Applied - server.Disk.SnapshotIndex > 15 && !isQuiet && _random.Next(20) == 0;
+        if (!isDue && (server.IsTakingSnapshot || !server.MustReplaceSnapshot))
             return;
-        server.IsTakingSnapshot = true;
+        (server.IsTakingSnapshot, server.MustReplaceSnapshot) = (true, false);
         Raft taker = server.Core;
         long index = server.Applied;
         SimulatedState state = _sabotage == Sabotage.SnapshotTooOld ? _invariants.StateBefore(index) : server.State.Copy();
@@ -438,9 +443,7 @@ internal sealed partial class SimulatedCluster
             if (!server.IsUp || server.Core != taker)
                 return;
             server.IsTakingSnapshot = false;
-            SimulatedDisk disk = server.Disk;
-            if (index > disk.SnapshotIndex)
-                (disk.SnapshotIndex, disk.SnapshotTerm, disk.SnapshotServers, disk.SnapshotState) = (index, _invariants.TermOf(index), _invariants.ServersAt(index) ?? _first, state);
+            server.Disk.Store(index, _invariants.TermOf(index), _invariants.ServersAt(index) ?? _first, state);
             Step(server, RaftEvent.SnapshotPersisted(server.ClockOf(_nowMs), index));
         });
     }

@@ -78,21 +78,30 @@ internal sealed class SimulatedState
 /// <summary>What survives a crash: log from a base on, term and vote, the newest snapshot.</summary>
 internal sealed class SimulatedDisk
 {
+    private Snapshot _newest = new(0, 0, ClusterConfiguration.Empty, new());
+    private Snapshot? _older;
+
+    private sealed record Snapshot(long Index, long Term, ClusterConfiguration Servers, SimulatedState State);
+
     public HardState HardState { get; set; }
 
-    public List<SimulatedEntry> Log { get; } = [];
+    public List<SimulatedEntry> Log { get; private set; } = [];
 
     public long Base { get; set; }
 
     public long BaseTerm { get; set; }
 
-    public long SnapshotIndex { get; set; }
+    public bool HasLostWrites { get; set; }
 
-    public long SnapshotTerm { get; set; }
+    public bool IsSnapshotDamaged { get; set; }
 
-    public ClusterConfiguration SnapshotServers { get; set; } = ClusterConfiguration.Empty;
+    public long SnapshotIndex => _newest.Index;
 
-    public SimulatedState SnapshotState { get; set; } = new();
+    public long SnapshotTerm => _newest.Term;
+
+    public ClusterConfiguration SnapshotServers => _newest.Servers;
+
+    public SimulatedState SnapshotState => _newest.State;
 
     public long LastIndex => Base + Log.Count;
 
@@ -100,6 +109,31 @@ internal sealed class SimulatedDisk
 
     /// <summary>An entry that the state reads back.</summary>
     public SimulatedEntry At(long index) => index > Base && index <= LastIndex ? Log[(int)(index - Base - 1)] : throw new InvalidOperationException($"log entry {index} is missing");
+
+    public SimulatedDisk Copy()
+    {
+        var copy = (SimulatedDisk)MemberwiseClone();
+        copy.Log = [.. Log];
+        return copy;
+    }
+
+    /// <summary>Stores a snapshot, unless a newer one is there.</summary>
+    public void Store(long index, long term, ClusterConfiguration servers, SimulatedState state)
+    {
+        if (index > SnapshotIndex)
+            _older = IsSnapshotDamaged ? null : _newest;
+        if (index >= SnapshotIndex)
+            (_newest, IsSnapshotDamaged) = (new Snapshot(index, term, servers, state), false);
+    }
+
+    /// <summary>Goes back to the older snapshot; false if the log does not lead from it to the damaged one.</summary>
+    public bool TrySetAsideSnapshot()
+    {
+        if (_older is null || _older.Index < Base)
+            return false;
+        (_newest, _older, IsSnapshotDamaged) = (_older, null, false);
+        return true;
+    }
 
     public void StartAfter(long index, long term)
     {
@@ -123,7 +157,7 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
 
     public string Id { get; } = id;
 
-    public SimulatedDisk Disk { get; } = new();
+    public SimulatedDisk Disk { get; set; } = new();
 
     public Raft Core { get; set; } = null!;
 
@@ -168,6 +202,8 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
 
     public bool IsTakingSnapshot { get; set; }
 
+    public bool MustReplaceSnapshot { get; set; }
+
     /// <summary>What the log may forget since the last snapshot.</summary>
     public long CompactThrough { get; set; }
 
@@ -199,6 +235,10 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
     /// <summary>Reads the disk as a start does; what its snapshot has made superfluous is forgotten.</summary>
     public RaftStart Recover()
     {
+        bool endsBeforeSnapshot = Disk.IsSnapshotDamaged && Disk.TermOf(Disk.SnapshotIndex) != Disk.SnapshotTerm;
+        // The server refuses to start, and an operator empties its directory.
+        if (Disk.IsSnapshotDamaged && (endsBeforeSnapshot || !Disk.TrySetAsideSnapshot()))
+            Disk = new SimulatedDisk();
         SimulatedDisk disk = Disk;
         if (disk.SnapshotIndex > 0 && (disk.LastIndex < disk.SnapshotIndex || disk.TermOf(disk.SnapshotIndex) != disk.SnapshotTerm))
             disk.StartAfter(disk.SnapshotIndex, disk.SnapshotTerm);
@@ -213,7 +253,8 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
         Callers = new StateCallers(() => (sabotage == Sabotage.OlderRightsChecked ? Disk.SnapshotState : State).Product.Root, "dc1", allowsByDefault: false, Time);
         Applied = disk.SnapshotIndex;
         Seen = Applied;
-        IsTakingSnapshot = false;
+        IsTakingSnapshot = MustReplaceSnapshot = false;
+        CompactThrough = 0;
         New.Clear();
         TurnLeft.Clear();
         TurnHeldUntilMs = 0;
@@ -233,7 +274,10 @@ internal sealed class SimulatedServer(string id, double drift, Sabotage sabotage
                 configurations.Add((index, servers));
         }
 
-        return new RaftStart(Id, disk.SnapshotServers, configurations, disk.HardState, shape, disk.SnapshotIndex);
+        var start = new RaftStart(Id, disk.SnapshotServers, configurations, disk.HardState, shape, disk.SnapshotIndex);
+        if (disk.HasLostWrites || (disk.HardState.Term < shape.LastTerm && sabotage != Sabotage.VoteNotPersisted))
+            (disk.HardState, disk.HasLostWrites) = (start.AfterLoss(), false);
+        return start with { HardState = disk.HardState };
     }
 
     /// <summary>Takes the next round of questions for the leader.</summary>

@@ -60,16 +60,78 @@ public sealed class WriteAheadLogCrashTests : IDisposable
     }
 
     [Fact]
-    public void A_truncated_file_ends_at_its_last_complete_batch()
+    public void A_shortened_segment_prevents_the_start()
     {
         long[] ends = ThreeBatches();
         byte[] whole = File.ReadAllBytes(Segments()[0]);
-        for (long cut = ends[1]; cut <= ends[3]; cut += 5)
+        foreach (long cut in (long[])[.. ends, ends[2] + 5, whole.Length - 1])
         {
             File.WriteAllBytes(Segments()[0], whole[..(int)cut]);
-            using WriteAheadLog log = Open();
-            Assert.Equal(cut >= ends[3] ? 8 : cut >= ends[2] ? 5 : 3, log.LastIndex);
+            Assert.Contains(Segments()[0], Assert.Throws<InvalidDataException>(() => Open()).Message, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20)]
+    public void A_missing_newest_segment_prevents_the_start(int batches)
+    {
+        using (WriteAheadLog log = Open(segmentBytes: 512))
+        {
+            log.SaveHardState(new HardState(1, null));
+            for (int i = 0; i < batches; i++)
+                log.Append(RaftLogConformance.Entries(1 + (i * 3), 3, 30));
+        }
+
+        string newest = Segments()[^1];
+        File.Delete(newest);
+        Assert.Equal($"log segment {newest} is missing", Assert.Throws<InvalidDataException>(() => Open(512)).Message);
+    }
+
+    [Fact]
+    public void A_reset_that_was_interrupted_without_any_segment_is_no_damage()
+    {
+        var options = new WriteAheadLogOptions(512) { SyncDeletions = static _ => throw new IOException("power lost") };
+        using (WriteAheadLog log = WriteAheadLog.Open(_directory.Path, options, _logger))
+        {
+            log.SaveHardState(new HardState(1, null));
+            log.Append(RaftLogConformance.Entries(1, 3));
+            Assert.Throws<IOException>(() => log.Reset(50));
+            Assert.Equal((1, 3), (log.FirstIndex, log.LastIndex));
+        }
+
+        Assert.Empty(Segments());
+        using WriteAheadLog again = Open(512);
+        Assert.Equal(0, again.LastIndex);
+    }
+
+    [Theory]
+    [InlineData(512, 512)]
+    [InlineData(1024, 4096)]
+    [InlineData(24, 488)]
+    public void A_last_batch_with_unwritten_sectors_is_no_lost_write(int from, int length)
+    {
+        using (WriteAheadLog log = Open())
+            log.Append(RaftLogConformance.Entries(1, 3, 600));
+
+        Overwrite(Segments()[0], from, static bytes => Array.Clear(bytes), length);
+
+        using WriteAheadLog again = Open();
+        Assert.Equal((0, false), (again.LastIndex, again.HasLostWrites));
+    }
+
+    [Fact]
+    public void A_lost_write_stays_on_record_until_the_next_vote_is_saved()
+    {
+        long[] ends = ThreeBatches();
+        Overwrite(Segments()[0], ends[3] - 1, static bytes => bytes[0] ^= 0x41);
+        Open().Dispose();
+
+        using WriteAheadLog again = Open();
+
+        Assert.True(again.HasLostWrites);
+        again.SaveHardState(new HardState(1, null));
+        Assert.False(again.HasLostWrites);
     }
 
     [Fact]
@@ -83,7 +145,8 @@ public sealed class WriteAheadLogCrashTests : IDisposable
             bad[at] ^= 0x41;
             File.WriteAllBytes(Segments()[0], bad);
             using WriteAheadLog log = Open();
-            Assert.Equal(5, log.LastIndex);
+            Assert.Equal((5, true), (log.LastIndex, log.HasLostWrites));
+            log.SaveHardState(default);
             log.Append(RaftLogConformance.Entries(6, 1));
             Assert.Equal(6, log.Read(1, int.MaxValue).Count);
         }
@@ -215,7 +278,7 @@ public sealed class WriteAheadLogCrashTests : IDisposable
 
         Overwrite(Path.Combine(_directory.Path, "vote"), damagedAt + 20, b => b[0] ^= 1);
         using WriteAheadLog again = Open();
-        Assert.Equal(damagedAt == 0 ? 1 : 2, again.HardState.Term);
+        Assert.Equal((damagedAt == 0 ? 2 : 1, true), (again.HardState.Term, again.HasLostWrites));
     }
 
     [Fact]

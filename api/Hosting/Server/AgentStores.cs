@@ -28,9 +28,16 @@ internal sealed class AgentStores : IAsyncDisposable
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException or UnauthorizedAccessException)
         {
-            throw new AgentStartException(cause.Message, cause);
+            throw new AgentStartException(WithRemedy(cause, config), cause);
         }
     }
+
+    /// <summary>Returns the message of a failure. If files of Raft are damaged or missing, it adds the way out.</summary>
+    public static string WithRemedy(Exception cause, AgentConfig config) =>
+        cause is not InvalidDataException || DirectoryOf(config) is not { } directory ? cause.Message
+        : $"{cause.Message}. If the other servers have a leader, move {directory} away and start this server without bootstrap: it "
+            + "votes only after the leader has caught it up. If they have none, bring them back first. If this is the only server, "
+            + "move that directory away, start, and restore a backup (operating.md, \"A damaged disk\")";
 
     /// <summary>Returns the directory of the server's files; null if it keeps everything in memory.</summary>
     public static string? DirectoryOf(AgentConfig config) => config.DevMode || config.DataDirectory.Length == 0 ? null : Path.Join(config.DataDirectory, "raft");

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Core;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Admission;
@@ -30,7 +31,7 @@ internal static class ServerStart
             HostLog.PeersRecovered(context.Log, string.Join(", ", survivors.Servers.Select(static server => server.Address)));
         }
 
-        _ = FailWithAsync(context, server);
+        FailWithAsync(context, server).Detach("end of the server");
         return server;
     }
 
@@ -65,7 +66,7 @@ internal static class ServerStart
         }
         catch (Exception cause) when (cause is IOException or InvalidDataException)
         {
-            throw new AgentStartException($"Failed to start Consul server: {cause.Message}", cause);
+            throw new AgentStartException($"Failed to start Consul server: {AgentStores.WithRemedy(cause, context.Config)}", cause);
         }
     }
 
@@ -121,7 +122,8 @@ internal static class ServerStart
         }
         catch (Exception cause)
         {
-            context.Fail(cause);
+            string message = AgentStores.WithRemedy(cause, context.Config);
+            context.Fail(cause is InvalidDataException ? new InvalidDataException(message, cause) : cause);
         }
     }
 }

@@ -28,11 +28,14 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         Task<TokenVerdict> judged = TokenVerdict.OfAsync(callers, Encoding.UTF8.GetString(request.Span), !server.HasHadLeader);
         TokenVerdict verdict = await TokenVerdict.WithinAsync(judged, s_tokenPatience, time).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
+        if (verdict.IsAdmitted)
+            server.CheckSnapshot();
         ConsensusStatus status = server.Status;
         string[] unheard = [.. status.Servers.Select(static peer => peer.Id)
             .Where(id => id != status.ServerId && !server.HasHeardFrom(id, TimeSpan.FromSeconds(Thresholds.UnheardSeconds)))];
         return new ServerReport(server.LeaderId ?? "", status.Term, status.LastLogIndex, status.Servers, unheard)
         {
+            Faults = await server.FaultsAsync().ConfigureAwait(false),
             Refusal = verdict.Denial?.Message ?? "",
             Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) : null,
         }.Encode();

@@ -33,9 +33,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            A server of {{ $labels.job }} is down or lags behind the leader.
+            A server of {{ $labels.job }} is down, does not keep up with the log, or cannot write snapshots.
           remedy: >-
-            Find it with "praetor operator autopilot state". Start it, or check its disk and network.
+            "praetor doctor" names it and the cause. Start it, or check its disk and network.
 
       - alert: PraetorLeaderChanges
         expr: sum by (job) (increase(consul_raft_state_leader[15m])) > 3.5

@@ -48,6 +48,9 @@ public sealed record ClusterConfiguration(IReadOnlyList<ServerMember> Servers)
         return false;
     }
 
+    /// <summary>True if this server votes, and no other does.</summary>
+    public bool IsOnlyVoter(string id) => VoterCount == 1 && IsVoter(id);
+
     /// <summary>True if the id belongs to a server, voter or not.</summary>
     public bool Contains(string id)
     {

@@ -24,6 +24,10 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
     private readonly Queue<long> _inFlight = new();
     private int _snapshotFailures;
     private long _snapshotDueMs;
+    private ServerFaults _reported;
+    private long _lostThrough;
+    private long _watchedMatch;
+    private long _advancedMs = nowMs;
 
     public string Id { get; } = id;
 
@@ -33,6 +37,21 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
 
     /// <summary>The follower's log is durable and matches this one up to this index.</summary>
     public long Match { get; private set; }
+
+    /// <summary>The leader's heartbeat round when <see cref="Match"/> last rose.</summary>
+    public long MatchRound { get; private set; }
+
+    /// <summary>True if the follower reports that it counts for no majority.</summary>
+    public bool IsRecovering => (_reported & ServerFaults.Recovering) != 0;
+
+    /// <summary>True while it lacks entries that it had acknowledged to this leader.</summary>
+    public bool HasLostEntries => Match < _lostThrough;
+
+    /// <summary>The leader's heartbeat round when the follower's recovery last began or ended.</summary>
+    public long RecoveryRound { get; private set; }
+
+    /// <summary>The end of the leader's log at that time.</summary>
+    public long RecoveryIndex { get; private set; }
 
     /// <summary>Next entry to send.</summary>
     public long Next { get; private set; } = next;
@@ -78,10 +97,44 @@ internal sealed class PeerProgress(string id, bool isVoter, long next, long nowM
         LastContactMs = nowMs;
     }
 
-    /// <summary>Records that the follower's log matches up to an index.</summary>
-    public void Matched(long index, long lastIndex)
+    /// <summary>Records the faults in an answer. False for a late answer from before the begin or the end of a recovery.</summary>
+    public bool TryReport(ServerFaults faults, long answeredRound, long round, long lastIndex)
     {
-        Match = Math.Max(Match, index);
+        if (((faults ^ _reported) & ServerFaults.Recovering) != 0)
+        {
+            if (answeredRound <= RecoveryRound)
+                return false;
+            (RecoveryRound, RecoveryIndex) = (round, lastIndex);
+        }
+
+        _reported = faults;
+        return true;
+    }
+
+    /// <summary>Forgets all that the follower has acknowledged.</summary>
+    public void Lost(long round, long lastIndex)
+    {
+        _lostThrough = Math.Max(_lostThrough, Match);
+        (Match, RecoveryRound, RecoveryIndex) = (0, round, lastIndex);
+    }
+
+    /// <summary>Called regularly, to find a follower that answers but stores nothing.</summary>
+    public void Watch(long lastIndex, long nowMs)
+    {
+        if (Match >= lastIndex || Match > _watchedMatch)
+            _advancedMs = nowMs;
+        _watchedMatch = Match;
+    }
+
+    public ServerFaults FaultsAt(long nowMs) => _reported
+        | (HasLostEntries ? ServerFaults.Recovering : ServerFaults.None)
+        | (nowMs - _advancedMs >= Raft.NoProgressMs ? ServerFaults.NotAdvancing : ServerFaults.None);
+
+    /// <summary>Records that the follower's log matches up to an index.</summary>
+    public void Matched(long index, long lastIndex, long round)
+    {
+        if (index > Match)
+            (Match, MatchRound) = (index, round);
         while (_inFlight.Count > 0 && _inFlight.Peek() <= Match)
             _inFlight.Dequeue();
         if (State == PeerState.Snapshot)

@@ -6,7 +6,12 @@ namespace Praetor.Core.Consensus;
 public sealed partial class Raft
 {
     private readonly HashSet<string> _votes = [];
+    private int _wholeVotes;
     private bool _isTransferElection;
+
+    /// <summary>Until its removal is committed, a former voter may have the only log that can win (Raft thesis 4.2.2).</summary>
+    private bool MayCampaign =>
+        Servers.IsVoter(_id) || (ServersIndex > CommitIndex && _configurations.Count > 1 && _configurations[^2].Servers.IsVoter(_id));
 
     private bool HeardFromLeaderLately =>
         // A broken connection shows earlier that the leader is gone, but the promise made to it must still run out.
@@ -42,7 +47,11 @@ public sealed partial class Raft
     private void AskForElection(RaftEffects effects)
     {
         _electionDueMs = _nowMs + RandomElectionTimeoutMs();
-        if (!_options.PreVote || IsLoneVoter)
+        // The configuration of a recovering server may be an old one, from the time when it was alone.
+        if (IsRecovering && IsLoneVoter)
+            return;
+        // Without a pre-vote, a recovering server might win a term that it has led and forgotten. A removed one would depose leaders.
+        if ((!_options.PreVote && !IsRecovering && Servers.IsVoter(_id)) || IsLoneVoter)
         {
             Campaign(isTransfer: false, effects);
             return;
@@ -51,8 +60,8 @@ public sealed partial class Raft
         Role = RaftRole.PreCandidate;
         LeaderId = null;
         effects.RoleChanged = true;
-        _votes.Clear();
-        _votes.Add(_id);
+        ClearVotes();
+        AddVote(_id, Faults);
         AskAll(RaftMessageKind.PreVote, Term + 1, effects);
     }
 
@@ -64,8 +73,8 @@ public sealed partial class Raft
         Role = RaftRole.Candidate;
         LeaderId = null;
         effects.RoleChanged = true;
-        _votes.Clear();
-        Save(new HardState(Term + 1, _id), effects);
+        ClearVotes();
+        Save(_hardState with { Term = Term + 1, VotedFor = _id }, effects);
         AskAll(RaftMessageKind.Vote, Term, effects);
     }
 
@@ -96,8 +105,7 @@ public sealed partial class Raft
 
         if (Role != RaftRole.PreCandidate || message.Term != Term + 1 || !Servers.IsVoter(message.From))
             return;
-        _votes.Add(message.From);
-        if (_votes.Count >= Servers.Majority)
+        if (AddVote(message.From, message.Faults))
             Campaign(isTransfer: false, effects);
     }
 
@@ -116,7 +124,7 @@ public sealed partial class Raft
         if (granted)
         {
             if (_hardState.VotedFor is null)
-                Save(new HardState(Term, message.From), effects);
+                Save(_hardState with { VotedFor = message.From }, effects);
             _electionDueMs = _nowMs + RandomElectionTimeoutMs();
         }
 
@@ -128,20 +136,33 @@ public sealed partial class Raft
         if (message.Term > Term)
             Follow(message.Term, leader: null, effects);
         else if (message.Term == Term && message.IsGranted && Role == RaftRole.Candidate && Servers.IsVoter(message.From))
-            CountVote(message.From, effects);
+            CountVote(message.From, message.Faults, effects);
     }
 
-    private void CountVote(string from, RaftEffects effects)
+    private void CountVote(string from, ServerFaults faults, RaftEffects effects)
     {
-        _votes.Add(from);
         // The votes of others may arrive before this server's own vote is durable.
-        if (_votes.Count >= Servers.Majority && _votes.Contains(_id))
+        if (AddVote(from, faults) && IsHardStateDurable)
             Lead(effects);
+    }
+
+    /// <summary>Returns true if the votes suffice. That of a recovering server counts only if all voters agree.</summary>
+    private bool AddVote(string from, ServerFaults faults)
+    {
+        if (Servers.IsVoter(from) && _votes.Add(from) && (faults & ServerFaults.Recovering) == 0)
+            _wholeVotes++;
+        return _wholeVotes >= Servers.Majority || _votes.Count >= Servers.VoterCount;
+    }
+
+    private void ClearVotes()
+    {
+        _votes.Clear();
+        _wholeVotes = 0;
     }
 
     private void OnTimeoutNow(in RaftMessage message, RaftEffects effects)
     {
-        if (message.Term == Term && Role != RaftRole.Leader && Servers.IsVoter(_id))
+        if (message.Term == Term && Role != RaftRole.Leader && Servers.IsVoter(_id) && !IsRecovering)
             Campaign(isTransfer: true, effects);
     }
 

@@ -28,6 +28,8 @@ public sealed partial class Raft
         Promise();
         _isLeaderGone = false;
         _electionDueMs = _nowMs + RandomElectionTimeoutMs();
+        if (message.Verdict == DiskVerdict.Lost && !IsRecovering)
+            BeginRecovery(effects);
 
         long previous = message.Index;
         ReadOnlySpan<EntryShape> entries = message.Entries.Span;
@@ -43,6 +45,8 @@ public sealed partial class Raft
         if (through > _log.BaseIndex && !TryTake(previous, entries, known, effects))
             return;
         Commit(Math.Min(message.CommitIndex, through), effects);
+        if (IsRecovering && IsCaughtUpBy(message, through))
+            EndRecovery(effects);
         Acknowledge(message, through, effects);
     }
 

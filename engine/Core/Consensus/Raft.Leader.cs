@@ -20,7 +20,7 @@ public sealed partial class Raft
         get
         {
             foreach (PeerProgress peer in _peers)
-                yield return new PeerView(peer.Id, peer.Match, peer.LastContactMs);
+                yield return new PeerView(peer.Id, peer.Match, peer.LastContactMs, peer.FaultsAt(_nowMs));
         }
     }
 
@@ -31,6 +31,9 @@ public sealed partial class Raft
         Role = RaftRole.Leader;
         LeaderId = _id;
         effects.RoleChanged = true;
+        // It has won without its own vote, or with that of every voter. So no log has more than its own.
+        if (IsRecovering)
+            EndRecovery(effects);
         _heartbeatDueMs = _nowMs;
         _peers.Clear();
         FollowConfiguration();
@@ -65,23 +68,15 @@ public sealed partial class Raft
             return;
         }
 
+        foreach (PeerProgress peer in _peers)
+            peer.Watch(_log.LastIndex, _nowMs);
         TransferTick(effects);
         if (_nowMs >= _heartbeatDueMs)
             BeginHeartbeats();
     }
 
     /// <summary>Without contact to a majority for an election timeout, another server may already lead (Raft thesis 6.2).</summary>
-    private bool HasQuorumContact(long atMs)
-    {
-        int heard = Servers.IsVoter(_id) ? 1 : 0;
-        foreach (PeerProgress peer in _peers)
-        {
-            if (peer.IsVoter && atMs - peer.LastContactMs < _options.ElectionTimeoutMs)
-                heard++;
-        }
-
-        return heard >= Servers.Majority;
-    }
+    private bool HasQuorumContact(long atMs) => atMs - RankOfMajority(atMs, static peer => peer.LastContactMs) < _options.ElectionTimeoutMs;
 
     private void OnPropose(ReadOnlySpan<int> sizes, RaftEffects effects)
     {
@@ -165,6 +160,7 @@ public sealed partial class Raft
             CommitIndex = CommitIndex,
             Round = _round,
             Count = count,
+            Verdict = VerdictFor(peer, previous),
         }, effects);
     }
 
@@ -178,15 +174,21 @@ public sealed partial class Raft
 
         if (Role != RaftRole.Leader || message.Term < Term || Peer(message.From) is not { } peer)
             return;
+        if (!peer.TryReport(message.Faults, message.Round, _round, _log.LastIndex))
+            return;
         if (_nowMs - peer.LastContactMs > _options.ElectionTimeoutMs)
             peer.CameBack();
         peer.Heard(message.Round, message.PromiseMs, _nowMs);
         if (message.IsGranted)
         {
-            peer.Matched(message.Index, _log.LastIndex);
+            peer.Matched(message.Index, _log.LastIndex, _round);
             AdvanceCommit(effects);
         }
-        else if (message.Index > peer.Match && message.Index <= _log.LastIndex + 1 && peer.State != PeerState.Snapshot)
+        else if (message.Index <= peer.Match && peer.State != PeerState.Snapshot)
+        {
+            OnRefusalOfMatched(peer, message, effects);
+        }
+        else if (message.Index <= _log.LastIndex + 1 && peer.State != PeerState.Snapshot)
         {
             // Skip the whole conflicting term, except the part that this log has as well (Raft section 5.3, end).
             long next = message.LogTerm == 0 ? message.Index : Math.Min(message.Index, _log.LastOfTermUpTo(message.LogTerm) + 1);
@@ -210,23 +212,27 @@ public sealed partial class Raft
             GiveIdentity(effects);
     }
 
-    /// <summary>The highest value that a majority of the voters has reached.</summary>
+    /// <summary>The highest value that a majority of the voters has reached. Recovering ones count only if all have reached it.</summary>
     private long RankOfMajority(long own, Func<PeerProgress, long> of)
     {
         if (_ranking.Length < _peers.Count + 1)
             _ranking = new long[_peers.Count + 1];
         int count = 0;
+        long least = own;
         if (Servers.IsVoter(_id))
             _ranking[count++] = own;
         foreach (PeerProgress peer in _peers)
         {
-            if (peer.IsVoter)
-                _ranking[count++] = of(peer);
+            if (!peer.IsVoter)
+                continue;
+            long value = of(peer);
+            least = Math.Min(least, value);
+            _ranking[count++] = peer.IsRecovering ? long.MinValue : value;
         }
 
         Span<long> voters = _ranking.AsSpan(0, count);
         voters.Sort();
-        return voters[count - Servers.Majority];
+        return Math.Max(least, voters[count - Servers.Majority]);
     }
 
     private void OnSnapshotSent(string id, long index, bool isOk)
@@ -240,4 +246,5 @@ public sealed partial class Raft
 /// <param name="Id">Server id.</param>
 /// <param name="Match">Its log is durable and matches the leader's up to this index.</param>
 /// <param name="LastContactMs">Time of its last message.</param>
-public readonly record struct PeerView(string Id, long Match, long LastContactMs);
+/// <param name="Faults">What it reports, and what the leader sees.</param>
+public readonly record struct PeerView(string Id, long Match, long LastContactMs, ServerFaults Faults);

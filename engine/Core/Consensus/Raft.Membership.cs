@@ -106,7 +106,7 @@ public sealed partial class Raft
         if (IsTransferring)
             return "leadership transfer in progress";
         PeerProgress? target = to is null ? Furthest() : Peer(to);
-        if (target is null || !target.IsVoter)
+        if (target is null || !target.IsVoter || target.IsRecovering)
             return "cannot find peer";
         _transferTo = target.Id;
         _isTransferSent = false;
@@ -120,7 +120,7 @@ public sealed partial class Raft
         PeerProgress? best = null;
         foreach (PeerProgress peer in _peers)
         {
-            bool isThere = peer.IsVoter && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
+            bool isThere = peer.IsVoter && !peer.IsRecovering && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
             if (isThere && (best is null || peer.Match > best.Match))
                 best = peer;
         }
@@ -145,8 +145,7 @@ public sealed partial class Raft
         if (IsTransferring && _nowMs >= _transferUntilMs)
             EndTransfer();
         // If only this disk is slow, another server can lead and write.
-        bool isStalled = _openWrites.TryPeek(out OpenWrite open) && _nowMs - open.StartedMs >= _options.DiskStallMs;
-        if (isStalled && !IsTransferring && BeginTransfer(to: null, effects) is null)
+        if (IsDiskSilentFor(_options.DiskStallMs) && !IsTransferring && BeginTransfer(to: null, effects) is null)
             effects.SteppedDown = "the disk does not answer, handing leadership over";
     }
 

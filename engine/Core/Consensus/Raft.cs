@@ -30,6 +30,17 @@ public sealed record RaftStart(string Id, ClusterConfiguration SnapshotServers, 
 {
     /// <summary>A new unique cluster id. The server uses it if it leads a cluster without one.</summary>
     public string NewClusterId { get; init; } = "";
+
+    /// <summary>
+    /// Returns the state to save if the disk has lost writes. The only voter has no leader to wait for. A server that was recovering
+    /// already may only seem to be the only voter, because it has just the beginning of the log.
+    /// </summary>
+    public HardState AfterLoss()
+    {
+        ClusterConfiguration servers = Configurations.Count > 0 ? Configurations[^1].Servers : SnapshotServers;
+        HardState state = HardState.Term >= Log.LastTerm ? HardState : new HardState(Log.LastTerm, null);
+        return state with { IsRecovering = HardState.IsRecovering || !servers.IsOnlyVoter(Id) };
+    }
 }
 
 /// <summary>
@@ -84,6 +95,9 @@ public sealed partial class Raft
         _newClusterId = start.NewClusterId;
         // If the log contains a later term than the saved one, this server has seen that term and must not go back.
         _hardState = start.HardState.Term >= _log.LastTerm ? start.HardState : new HardState(_log.LastTerm, null);
+        // An empty server cannot know whether it is new or was emptied.
+        if (Servers.Servers.Count == 0)
+            _hardState = _hardState with { IsRecovering = true };
         _durableIndex = _log.LastIndex;
         CommitIndex = start.SnapshotIndex;
         _nowMs = nowMs;
@@ -140,7 +154,7 @@ public sealed partial class Raft
     /// <summary>True for a leader without followers. It sends no messages and needs no clock.</summary>
     public bool IsAlone => Role == RaftRole.Leader && _peers.Count == 0 && IsLoneVoter;
 
-    private bool IsLoneVoter => Servers.VoterCount == 1 && Servers.IsVoter(_id);
+    private bool IsLoneVoter => Servers.IsOnlyVoter(_id);
 
     /// <summary>
     /// Changes the options at any time. Promises made under the old options stay valid, and running timeouts keep their length.
@@ -207,14 +221,14 @@ public sealed partial class Raft
     private long? NextTickMs() => Role switch
     {
         RaftRole.Leader => IsAlone ? null : _heartbeatDueMs,
-        _ => Servers.IsVoter(_id) ? _electionDueMs : null,
+        _ => MayCampaign ? _electionDueMs : null,
     };
 
     private void OnTick(RaftEffects effects)
     {
         if (Role == RaftRole.Leader)
             LeaderTick(effects);
-        else if (_nowMs >= _electionDueMs && Servers.IsVoter(_id))
+        else if (_nowMs >= _electionDueMs && MayCampaign)
             ElectionTick(effects);
     }
 
@@ -288,7 +302,7 @@ public sealed partial class Raft
             effects.Messages.AddRange(_held);
             _held.Clear();
             if (Role == RaftRole.Candidate)
-                CountVote(_id, effects);
+                CountVote(_id, Faults, effects);
         }
 
         if (!more)
@@ -304,10 +318,7 @@ public sealed partial class Raft
     /// <summary>Holds messages back until their term is durable. A crash could otherwise make this server forget the term.</summary>
     private void Send(in RaftMessage message, RaftEffects effects)
     {
-        if (IsHardStateDurable)
-            effects.Messages.Add(message);
-        else
-            _held.Add(message);
+        (IsHardStateDurable ? effects.Messages : _held).Add(message.IsReply ? message with { Faults = Faults } : message);
     }
 
     private void Save(HardState state, RaftEffects effects)
@@ -343,7 +354,7 @@ public sealed partial class Raft
         if (Role == RaftRole.Leader)
             StopLeading(effects);
         if (term > Term)
-            Save(new HardState(term, null), effects);
+            Save(_hardState with { Term = term, VotedFor = null }, effects);
         if (Role != RaftRole.Follower)
             _electionDueMs = _nowMs + RandomElectionTimeoutMs();
         Role = RaftRole.Follower;

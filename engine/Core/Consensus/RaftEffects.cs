@@ -33,6 +33,11 @@ public readonly record struct LogWrite(long Number)
 /// <param name="Index">Index that must be applied before reading.</param>
 public readonly record struct ReadyRead(long Token, long Index);
 
+/// <summary>A follower lacks entries that it had acknowledged.</summary>
+/// <param name="ServerId">The follower.</param>
+/// <param name="Acknowledged">The last index that it had acknowledged.</param>
+public sealed record LostEntries(string ServerId, long Acknowledged);
+
 /// <summary>
 /// Requests of the Raft core to its shell. They accumulate over any number of <see cref="Raft.Step"/> and one <see cref="Raft.Flush"/>. The
 /// shell then executes them in any order and clears them. Effects that depend on a disk write are only added after that write was reported.
@@ -75,7 +80,7 @@ public sealed class RaftEffects
     /// <summary>Log entries up to this index may be deleted, because a snapshot covers them.</summary>
     public long? CompactThrough { get; internal set; }
 
-    /// <summary>True if the role, term, leader or configuration has changed.</summary>
+    /// <summary>True if the role, term, leader or configuration has changed, or a recovery has begun or ended.</summary>
     public bool RoleChanged { get; internal set; }
 
     /// <summary>Reason why this leader stepped down, for the log. Optional.</summary>
@@ -86,6 +91,9 @@ public sealed class RaftEffects
 
     /// <summary>Id of a server of another cluster whose message was dropped. Optional.</summary>
     public string? ForeignServer { get; internal set; }
+
+    /// <summary>A follower's loss, for the log. Optional.</summary>
+    public LostEntries? Loss { get; internal set; }
 
     /// <summary>Latest time for the next Tick, in milliseconds; null if no timer is needed.</summary>
     public long? NextTickMs { get; internal set; }
@@ -108,6 +116,7 @@ public sealed class RaftEffects
         SteppedDown = null;
         Violation = null;
         ForeignServer = null;
+        Loss = null;
         NextTickMs = null;
     }
 }

@@ -74,6 +74,12 @@ public readonly record struct RaftMessage(RaftMessageKind Kind, string From, str
     /// <summary>Answers: true if the request was granted.</summary>
     public bool IsGranted { get; init; }
 
+    /// <summary>Answers: the faults of the sender.</summary>
+    public ServerFaults Faults { get; init; }
+
+    /// <summary>Append: what the leader knows of the receiver's disk.</summary>
+    public DiskVerdict Verdict { get; init; }
+
     /// <summary>True for answers.</summary>
     public bool IsReply => Kind is RaftMessageKind.PreVoteReply or RaftMessageKind.VoteReply or RaftMessageKind.AppendReply;
 

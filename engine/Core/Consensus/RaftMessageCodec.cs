@@ -19,13 +19,23 @@ public static class RaftMessageCodec
     private const int Granted = 1;
     private const int Transfer = 2;
 
+    // Three bits of faults and two of the verdict follow in the same byte. Older releases ignore them.
+    private const int FaultsShift = 2;
+    private const int VerdictShift = 5;
+
+    /// <summary>The vote of a recovering server. A candidate of an older release would count it in full, so it sees a refusal.</summary>
+    private const int GrantedIfAll = 128;
+
     /// <summary>Writes a message with its entries.</summary>
     public static void Encode(IBufferWriter<byte> output, in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         var writer = new FieldWriter(output);
         writer.Byte(Version);
         writer.Byte((byte)message.Kind);
-        writer.Byte((byte)((message.IsGranted ? Granted : 0) | (message.IsTransfer ? Transfer : 0)));
+        bool isWeakVote = message.Kind != RaftMessageKind.AppendReply && (message.Faults & ServerFaults.Recovering) != 0;
+        int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
+        int disk = ((int)message.Faults << FaultsShift) | ((int)message.Verdict << VerdictShift);
+        writer.Byte((byte)(granted | (message.IsTransfer ? Transfer : 0) | disk));
         writer.UInt((ulong)message.Term);
         writer.UInt((ulong)message.Index);
         writer.UInt((ulong)message.LogTerm);
@@ -70,7 +80,9 @@ public static class RaftMessageCodec
             CommitIndex = kind == RaftMessageKind.AppendReply ? 0 : commitOrPromise,
             PromiseMs = kind == RaftMessageKind.AppendReply ? commitOrPromise : 0,
             Round = Number(ref reader),
-            IsGranted = (flags & Granted) != 0,
+            IsGranted = (flags & (Granted | GrantedIfAll)) != 0,
+            Faults = (ServerFaults)((flags >> FaultsShift) & 7),
+            Verdict = (DiskVerdict)((flags >> VerdictShift) & 3),
             IsTransfer = (flags & Transfer) != 0,
         };
         long count = Number(ref reader);

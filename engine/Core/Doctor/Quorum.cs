@@ -8,6 +8,16 @@ internal sealed class Quorum
     private const string Recovery = "If they are lost for good, stop the others, list those in raft/peers.json of their data directories, "
         + "and start them again; or restore a backup into a new cluster.";
 
+    private static readonly (ServerFaults Fault, string Text, string Remedy)[] s_faults =
+    [
+        (ServerFaults.Recovering, "Lost data, and not yet caught up by the leader",
+            "This ends by itself while the other servers run, so restart none of them. Find out what happened to the disk."),
+        (ServerFaults.NotAdvancing, "Running, but not storing or applying the log",
+            "Wait if it is loading a large snapshot. Otherwise check its disk, and read its log and that of the leader."),
+        (ServerFaults.SnapshotsFail, "Unable to write snapshots, so that the log grows",
+            "Its log names the cause. Free space or repair the disk; the server tries again every 30 seconds."),
+    ];
+
     private readonly List<SeenAgent> _servers;
     private readonly List<SeenAgent> _voters = [];
     private readonly List<SeenAgent> _missing = [];
@@ -80,6 +90,9 @@ internal sealed class Quorum
 
     private bool IsUnheard(SeenAgent server) => Newest!.Report!.Unheard.Contains(server.Id);
 
+    private bool Has(SeenAgent server, ServerFaults faults) =>
+        (((server.Report?.Faults.GetValueOrDefault(server.Id) ?? 0) | Newest!.Report!.Faults.GetValueOrDefault(server.Id)) & faults) != 0;
+
     private int Expected()
     {
         int most = 0;
@@ -92,6 +105,7 @@ internal sealed class Quorum
     {
         int needed = (_voters.Count / 2) + 1, present = _voters.Count - _missing.Count;
         string figures = $"There is no leader: {Words.Number(present)} of {Words.Count(_voters.Count, "voter answers", "voters answer")}";
+        List<SeenAgent> recovering = _voters.FindAll(voter => Has(voter, ServerFaults.Recovering));
         if (_voters.Count == 0)
         {
             List<SeenAgent> running = _servers.FindAll(static server => server.HasAnswered);
@@ -99,6 +113,12 @@ internal sealed class Quorum
             found.Add(true, Topics.Quorum, running,
                 $"The cluster has not formed: {Words.Count(running.Count, "server runs", "servers run")}, and {expected}.",
                 "Start all servers with the same bootstrap_expect, and let them join each other with retry_join.");
+        }
+        else if (recovering.Count > 0 && _missing.Count > 0 && present - recovering.Count < needed)
+        {
+            found.Add(true, Topics.Quorum, [.. _missing, .. recovering],
+                $"{figures}. Lost data, and cannot vote until a leader exists: {Labels(recovering)}. Missing: {Labels(_missing)}.",
+                $"Start the missing servers with their data directories: they may have the only copy of the last writes. {Recovery}");
         }
         else if (present < needed)
         {
@@ -117,7 +137,9 @@ internal sealed class Quorum
     private void CheckTolerance(FindingList found)
     {
         List<SeenAgent> cutOff = Leads(Newest!) ? _voters.FindAll(voter => voter.Report is { LeaderId: "" } && IsUnheard(voter)) : [];
-        int spare = _voters.Count - _missing.Count - cutOff.Count - ((_voters.Count / 2) + 1);
+        List<SeenAgent> faulty = _voters.FindAll(voter =>
+            Has(voter, ~ServerFaults.None) && !_missing.Contains(voter) && !cutOff.Contains(voter));
+        int spare = _voters.Count - _missing.Count - cutOff.Count - faulty.Count - ((_voters.Count / 2) + 1);
         string outlook = spare > 0 ? $"{Words.Number(spare)} more may fail." : "The next failure stops the cluster.";
         if (_missing.Count > 0)
         {
@@ -130,6 +152,15 @@ internal sealed class Quorum
         {
             found.Add(spare <= 0, Topics.Quorum, cutOff, $"Running, but cut off from the leader: {Labels(cutOff)}. {outlook}",
                 "Open the server port (8300) between all servers in both directions, and look for certificate errors in their logs.");
+        }
+
+        // A new server begins as a recovering non-voter, which is no fault.
+        faulty.AddRange(_servers.FindAll(server =>
+            server.HasAnswered && !_voters.Contains(server) && !Has(server, ServerFaults.Recovering)));
+        foreach ((ServerFaults fault, string text, string remedy) in s_faults)
+        {
+            if (faulty.FindAll(server => Has(server, fault)) is { Count: > 0 } servers)
+                found.Add(spare <= 0, Topics.Quorum, servers, $"{text}: {Labels(servers)}. {outlook}", remedy);
         }
 
         // Autopilot removes a dead server, after which none is missing. A new one that does not vote yet will fill the gap.

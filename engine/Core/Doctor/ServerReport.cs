@@ -18,6 +18,9 @@ public sealed record ServerReport(
     /// <summary>Null unless it has accepted the token.</summary>
     public AgentFacts? Facts { get; init; }
 
+    /// <summary>Its faults by its id, and on a leader those of the followers. Older releases report none.</summary>
+    public IReadOnlyDictionary<string, ServerFaults> Faults { get; init; } = new Dictionary<string, ServerFaults>();
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -34,6 +37,12 @@ public sealed record ServerReport(
         writer.Text(Refusal);
         writer.Bool(Facts is not null);
         Facts?.Write(writer);
+        writer.UInt((ulong)Faults.Count);
+        foreach ((string id, ServerFaults faults) in Faults)
+        {
+            writer.Text(id);
+            writer.Byte((byte)faults);
+        }
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -45,7 +54,16 @@ public sealed record ServerReport(
         {
             Refusal = reader.Text(),
             Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
+            Faults = ReadFaults(ref reader),
         };
+    }
+
+    private static Dictionary<string, ServerFaults> ReadFaults(ref FieldReader reader)
+    {
+        Dictionary<string, ServerFaults> faults = [];
+        for (ulong left = reader.AtEnd ? 0 : reader.UInt(); left > 0; left--)
+            faults[reader.Text()] = (ServerFaults)reader.Byte();
+        return faults;
     }
 
     private static ServerMember ReadPeer(ref FieldReader reader) => new(reader.Text(), reader.Text(), reader.Bool());

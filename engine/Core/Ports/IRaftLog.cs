@@ -26,7 +26,11 @@ public readonly record struct LogEntry(long Index, long Term, LogEntryKind Kind,
 /// <summary>The vote state that Raft must make durable before it answers (Raft figure 2, persistent state).</summary>
 /// <param name="Term">Latest term seen.</param>
 /// <param name="VotedFor">Id of the candidate voted for in <paramref name="Term"/>; null if none.</param>
-public readonly record struct HardState(long Term, string? VotedFor);
+public readonly record struct HardState(long Term, string? VotedFor)
+{
+    /// <summary>True from a loss of data until a leader has caught this server up.</summary>
+    public bool IsRecovering { get; init; }
+}
 
 /// <summary>
 /// The durable log and vote. Only one thread may call at a time, and every method blocks until its effect is durable. After an
@@ -45,6 +49,12 @@ public interface IRaftLog : IDisposable
 
     /// <summary>Location of the vote, for messages to operators.</summary>
     string VotePlace => "memory";
+
+    /// <summary>
+    /// True if opening dropped a last batch or vote whose damage no crash explains. It stays true, also across restarts, until the next
+    /// <see cref="SaveHardState"/>.
+    /// </summary>
+    bool HasLostWrites => false;
 
     /// <summary>Makes term and vote durable.</summary>
     void SaveHardState(HardState state);

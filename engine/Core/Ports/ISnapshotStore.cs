@@ -37,6 +37,12 @@ public interface ISnapshotStore
     /// damaged.
     /// </summary>
     ISnapshotSource? OpenLatest();
+
+    /// <summary>
+    /// Stops using the newest snapshot, which is damaged. False, and nothing changes, if the older one and a log that begins at this index
+    /// cannot replace it.
+    /// </summary>
+    bool TrySetAsideLatest(long firstLogIndex) => false;
 }
 
 /// <summary>Compression of a stream, as used in snapshot files. Closing the results does not close the given streams.</summary>

@@ -14,7 +14,7 @@ namespace Praetor.Runtime.Cluster;
 /// <param name="SinceContact">Time since its last message to the leader.</param>
 /// <param name="LastTerm">Term of its last message.</param>
 /// <param name="LastIndex">Last index known to be in its log.</param>
-/// <param name="IsHealthy">True if it is alive, in contact and not far behind.</param>
+/// <param name="IsHealthy">True if it is alive, in contact, not far behind, and has no faults.</param>
 /// <param name="StableSince">Time since which its health has not changed.</param>
 public sealed record JudgedServer(string Id, string Name, string Address, MemberStatus Status, string Version, IReadOnlyDictionary<string, string> Tags, bool IsLeader, bool IsVoter,
     TimeSpan SinceContact, long LastTerm, long LastIndex, bool IsHealthy, DateTimeOffset StableSince);

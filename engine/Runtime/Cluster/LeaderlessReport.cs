@@ -24,6 +24,8 @@ public sealed class LeaderlessReport(ServerRuntime server, ServerDirectory direc
             {
                 cancellation.ThrowIfCancellationRequested();
                 LeaderlessLog.NoLeader(log, server.HasPeers ? Outage(server.Status.Servers, id => server.HasHeardFrom(id, s_period), id => directory.Find(id)?.Name ?? id, ownId, time.GetElapsedTime(since)) : Waiting(directory.All, expect));
+                if (server is { IsRecovering: true, HasPeers: true })
+                    LeaderlessLog.NoLeader(log, "this server has lost data, so its vote counts only if all voters run");
             }
 
             await found.ConfigureAwait(false);

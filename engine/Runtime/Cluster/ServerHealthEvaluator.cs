@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Consensus;
 using Praetor.Core.Gossip;
 using Praetor.Core.State.Autopilot;
 using Praetor.Runtime.Consensus;
@@ -19,7 +20,7 @@ internal static class ServerHealthEvaluator
         foreach (RaftServer server in configuration.Servers)
         {
             Member? member = members.FirstOrDefault(each => each.Tags.GetValueOrDefault("id") == server.Server.Id);
-            bool isHealthy = member?.Status is MemberStatus.Alive or MemberStatus.Leaving
+            bool isHealthy = member?.Status is MemberStatus.Alive or MemberStatus.Leaving && server.Faults == ServerFaults.None
                 && (server.IsLeader || (server.SinceContact <= GoDuration.ToTimeSpan(rules.LastContactThresholdNs) && server.LastIndex >= lastIndex - maxTrailingLogs));
             JudgedServer? last = before?.Servers.FirstOrDefault(each => each.Id == server.Server.Id);
             judged.Add(new JudgedServer(server.Server.Id, member?.Name ?? "", server.Server.Address, member?.Status ?? MemberStatus.None, VersionOf(member), member?.Tags ?? s_noTags,

@@ -47,6 +47,7 @@ internal sealed class ApplyLoop : LoopThread
     private readonly Action<CommandKind> _onCommand;
     private long _appliedAt;
     private long _deletedKeys;
+    private bool _isReportDue;
     private StateRoot _root;
 
     public ApplyLoop(IRaftLog log, IRecordHeap heap, ISnapshotStore snapshots, StateMachine state, WatchHub watches, TimeProvider time,
@@ -132,6 +133,14 @@ internal sealed class ApplyLoop : LoopThread
         Wake();
     }
 
+    /// <summary>Reports the current root as an empty batch, so that a snapshot can begin without a write.</summary>
+    public void Report()
+    {
+        lock (Gate)
+            _isReportDue = true;
+        Wake();
+    }
+
     /// <summary>Keeps a root's records until disposed. The apply thread can always pin the newest root.</summary>
     public IDisposable Pin(StateRoot root) => _history.Pin(root.Index);
 
@@ -167,19 +176,22 @@ internal sealed class ApplyLoop : LoopThread
                 case ApplyStep.Restore:
                     RestoreSnapshot();
                     break;
+                case ApplyStep.None when !Stopping:
+                    _onApplied(new AppliedBatch(_root, LastTerm, Entries: 0, Bytes: 0));
+                    break;
                 default:
                     return;
             }
         }
     }
 
-    /// <summary>Waits for the next step; <see cref="ApplyStep.None"/> ends the loop.</summary>
+    /// <summary>Waits for the next step; <see cref="ApplyStep.None"/> stands for a report or the stop.</summary>
     private ApplyStep WaitForStep(out long count)
     {
         lock (Gate)
         {
             Meters?.Raft.ApplyThread.Waits();
-            while (!_queue.IsAheadOf(_root.Index) && !Stopping)
+            while (!_queue.IsAheadOf(_root.Index) && !Stopping && !_isReportDue)
             {
                 if (_history.Count <= 1)
                 {
@@ -193,8 +205,10 @@ internal sealed class ApplyLoop : LoopThread
             }
 
             Meters?.Raft.ApplyThread.Works();
-            count = 0;
-            return Stopping ? ApplyStep.None : _queue.Take(_root.Index, _batch, _owners, _passed, _lost, out count);
+            (count, _isReportDue) = (0, false);
+            if (Stopping || !_queue.IsAheadOf(_root.Index))
+                return ApplyStep.None;
+            return _queue.Take(_root.Index, _batch, _owners, _passed, _lost, out count);
         }
     }
 
@@ -206,13 +220,14 @@ internal sealed class ApplyLoop : LoopThread
         {
             _state.Restore(source.Body, _changes);
             Servers = ClusterConfiguration.Decode(source.Meta.Configuration).After(Servers);
+            LastTerm = source.Meta.Term;
             if (_state.Root.Index != source.Meta.Index)
                 throw new InvalidDataException($"snapshot {source.Meta.Index} holds the state of index {_state.Root.Index}");
         }
 
         Meters?.Restored(ServerMeters.Since(begun));
         Publish();
-        _onApplied(new AppliedBatch(_root, LastTerm: 0, Entries: 0, Bytes: 0));
+        _onApplied(new AppliedBatch(_root, LastTerm, Entries: 0, Bytes: 0));
     }
 
     private void Publish()
@@ -285,11 +300,11 @@ internal sealed class ApplyLoop : LoopThread
         ResultDispatcher.Queue(_owners.AsSpan(0, count), _results.AsSpan(0, count));
         // Clients need not wait for what follows.
         wakes.Dispose();
-        long lastTerm = _batch[count - 1].Term;
+        LastTerm = _batch[count - 1].Term;
         Array.Clear(_batch, 0, count);
         Array.Clear(_owners, 0, count);
         TrimHistory();
-        _onApplied(new AppliedBatch(_root, lastTerm, count, bytes));
+        _onApplied(new AppliedBatch(_root, LastTerm, count, bytes));
     }
 
     private void OnCommand(CommandKind kind)
@@ -303,6 +318,9 @@ internal sealed class ApplyLoop : LoopThread
     /// The newest applied configuration, for the next snapshot. Set before the start; afterwards read on the apply thread.
     /// </summary>
     public required ClusterConfiguration Servers { get; set; }
+
+    /// <summary>Term of the last applied entry. Set before the start; afterwards used on the apply thread.</summary>
+    public required long LastTerm { get; set; }
 
     /// <summary>Old roots keep deleted keys, so without this a delete would take memory and free none.</summary>
     private void ForgetOldRootsIfShort()

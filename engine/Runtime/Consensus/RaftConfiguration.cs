@@ -16,6 +16,9 @@ public sealed record RaftServer(ServerMember Server, bool IsLeader, long LastInd
     /// could shrink the set of voters until the leader acknowledges writes alone.
     /// </summary>
     public static readonly TimeSpan ContactTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>Why it is unhealthy although it answers.</summary>
+    public ServerFaults Faults { get; init; }
 }
 
 /// <summary>The Raft configuration with the leader's knowledge of each server (http-core 10).</summary>
@@ -30,7 +33,9 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
         var peers = raft.Peers.ToDictionary(static peer => peer.Id);
         return new RaftConfiguration([.. raft.Servers.Servers.Select(server => peers.TryGetValue(server.Id, out PeerView peer)
             ? new RaftServer(server, server.Id == raft.LeaderId, peer.Match, TimeSpan.FromMilliseconds(Math.Max(0, nowMs - peer.LastContactMs)))
-            : new RaftServer(server, server.Id == raft.LeaderId, server.Id == raft.Id ? raft.LastIndex : 0, TimeSpan.Zero))], raft.ServersIndex);
+            { Faults = peer.Faults }
+            : new RaftServer(server, server.Id == raft.LeaderId, server.Id == raft.Id ? raft.LastIndex : 0, TimeSpan.Zero)
+            { Faults = server.Id == raft.Id ? raft.Faults : ServerFaults.None })], raft.ServersIndex);
     }
 
     internal byte[] Encode()
@@ -49,6 +54,9 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
             writer.Int((long)server.SinceContact.TotalMilliseconds);
         }
 
+        // Older releases neither write nor read these.
+        foreach (RaftServer server in Servers)
+            writer.Byte((byte)server.Faults);
         return buffer.Span.ToArray();
     }
 
@@ -61,6 +69,8 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
         var servers = new RaftServer[Math.Max(0, reader.OptionalCount(MinimumServerBytes))];
         for (int i = 0; i < servers.Length; i++)
             servers[i] = new RaftServer(new ServerMember(reader.Text(), reader.Text(), reader.Bool()), reader.Bool(), reader.Int(), TimeSpan.FromMilliseconds(reader.Int()));
+        for (int i = 0; i < servers.Length && !reader.AtEnd; i++)
+            servers[i] = servers[i] with { Faults = (ServerFaults)reader.Byte() };
         return new RaftConfiguration(servers, index);
     }
 }

@@ -29,6 +29,9 @@ internal sealed record RaftEffectHandlers
     /// <summary>Called when another server violates the protocol.</summary>
     public required Action<string> Violated { get; init; }
 
+    /// <summary>Called when a follower lacks entries that it had acknowledged.</summary>
+    public required Action<LostEntries> Lost { get; init; }
+
     /// <summary>Called when a server of another cluster has sent a message.</summary>
     public required Action<string> ForeignServer { get; init; }
 }

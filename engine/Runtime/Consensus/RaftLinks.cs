@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
@@ -39,7 +40,7 @@ internal sealed class RaftLinks(IRpcClient calls, ISnapshotStore snapshots, Func
                 return;
         }
 
-        _ = SendLatestAsync(serverId, term);
+        SendLatestAsync(serverId, term).Detach("snapshot transfer");
     }
 
     private async Task SendLatestAsync(string serverId, long term)

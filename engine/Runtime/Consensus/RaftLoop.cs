@@ -288,6 +288,8 @@ internal sealed partial class RaftLoop : LoopThread
                     _sinks.RoleChanged(_raft);
                 if (_effects.SteppedDown is { } reason)
                     _sinks.SteppedDown(reason);
+                if (_effects.Loss is { } loss)
+                    _sinks.Lost(loss);
                 break;
             case TurnPart.Restore when _effects.RestoreThrough is { } restore:
                 _sinks.Apply.Restore(restore);

@@ -23,6 +23,11 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Pause before retrying a failed snapshot.</summary>
     internal const long RetryMs = 30_000;
 
+    /// <summary>After a check, the next one waits this many times its duration. So no caller can keep the disk busy.</summary>
+    private const int CheckPauseFactor = 20;
+
+    private long _checkThrough;
+    private long _nextCheckMs;
     private long _entries;
     private long _bytes;
     private long _lastBytes;
@@ -41,43 +46,82 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
     /// <summary>Metrics. Optional; set before the start.</summary>
     public ServerMeters? Meters { get; set; }
 
+    /// <summary>Receives the problem of a snapshot that is about to be replaced. Optional.</summary>
+    public Action<string>? Damaged { get; init; }
+
+    /// <summary>True from a failed snapshot until the next good one.</summary>
+    public bool HasFailed => _hasFailed;
+
+    private long NowMs => (long)time.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>After the next batch, takes a snapshot unless the newest one is intact and reaches this index. Any thread.</summary>
+    public void Check(long through) => Volatile.Write(ref _checkThrough, through);
+
     /// <summary>Called by the apply loop after each batch.</summary>
     public void OnApplied(in AppliedBatch applied, ClusterConfiguration servers)
     {
         _entries += applied.Entries;
         _bytes += applied.Bytes;
-        SnapshotOptions options = _options;
-        if (_running || (_entries < options.MinEntries && !_hasFailed))
+        if (_running)
             return;
-        long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
-        if (_hasFailed ? nowMs - _lastAtMs < RetryMs : nowMs - _lastAtMs < options.IntervalMs && _bytes < options.MinLogBytes + (4 * Volatile.Read(ref _lastBytes)))
-            return;
-        _entries = 0;
-        _bytes = 0;
-        _lastAtMs = nowMs;
-        Begin(applied.Root, applied.LastTerm, servers);
+        if (IsDue(_options))
+        {
+            (_entries, _bytes, _lastAtMs) = (0, 0, NowMs);
+            Begin(applied.Root, applied.LastTerm, servers, checkThrough: 0);
+        }
+        else if (Volatile.Read(ref _checkThrough) > 0 && !_hasFailed && NowMs >= _nextCheckMs)
+        {
+            Begin(applied.Root, applied.LastTerm, servers, Interlocked.Exchange(ref _checkThrough, 0));
+        }
     }
 
     /// <summary>Waits for a running snapshot.</summary>
     public void Finish() => _thread?.Join();
 
-    private void Begin(StateRoot root, long term, ClusterConfiguration servers)
+    private bool IsDue(SnapshotOptions options) => _hasFailed
+        ? NowMs - _lastAtMs >= RetryMs
+        : _entries >= options.MinEntries
+            && (NowMs - _lastAtMs >= options.IntervalMs || _bytes >= options.MinLogBytes + (4 * Volatile.Read(ref _lastBytes)));
+
+    private bool IsUsable(long through)
+    {
+        long begunMs = NowMs;
+        try
+        {
+            using ISnapshotSource? source = store.OpenLatest();
+            if (source?.Meta.Index >= through)
+                return true;
+            Damaged?.Invoke($"no snapshot reaches index {through}");
+        }
+        catch (Exception damage) when (damage is InvalidDataException or IOException)
+        {
+            Damaged?.Invoke(damage.Message);
+        }
+        finally
+        {
+            _nextCheckMs = NowMs + ((NowMs - begunMs) * CheckPauseFactor);
+        }
+
+        return false;
+    }
+
+    private void Begin(StateRoot root, long term, ClusterConfiguration servers, long checkThrough)
     {
         _running = true;
-        _hasFailed = false;
         long begun = Stopwatch.GetTimestamp();
         IDisposable pinned = pin(root);
         Meters?.PinTime.Record(ServerMeters.Since(begun));
-        _thread = new Thread(() => Take(root, term, servers, pinned)) { Name = "praetor-snapshot", IsBackground = true };
+        _thread = new Thread(() => Take(root, term, servers, pinned, checkThrough)) { Name = "praetor-snapshot", IsBackground = true };
         _thread.Start();
     }
 
-    private void Take(StateRoot root, long term, ClusterConfiguration servers, IDisposable pinned)
+    private void Take(StateRoot root, long term, ClusterConfiguration servers, IDisposable pinned, long checkThrough)
     {
-        long begun = Stopwatch.GetTimestamp();
         try
         {
-            using (pinned)
+            if (checkThrough > 0 && IsUsable(checkThrough))
+                return;
+            long begun = Stopwatch.GetTimestamp();
             using (ISnapshotSink sink = store.Create(new SnapshotMeta(root.Index, term, servers.Encode())))
             {
                 Meters?.SnapshotCreate.Record(ServerMeters.Since(begun));
@@ -92,6 +136,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
             }
 
             Meters?.SnapshotTime.Record(ServerMeters.Since(begun));
+            _hasFailed = false;
             onSnapshot(root.Index, term);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -107,6 +152,7 @@ internal sealed class SnapshotTaker(ISnapshotStore store, IRecordHeap heap, Snap
         }
         finally
         {
+            pinned.Dispose();
             _running = false;
         }
     }

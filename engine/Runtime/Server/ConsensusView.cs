@@ -9,7 +9,10 @@ namespace Praetor.Runtime.Server;
 /// <summary>Role, term and leader as last published by the Raft loop. Immutable.</summary>
 internal sealed record ConsensusPosition(RaftRole Role, long Term, string? LeaderId, ClusterConfiguration Servers, long TermStartIndex)
 {
-    public static ConsensusPosition Of(Raft raft) => new(raft.Role, raft.Term, raft.LeaderId, raft.Servers, raft.TermStartIndex);
+    public bool IsRecovering { get; private init; }
+
+    public static ConsensusPosition Of(Raft raft) =>
+        new(raft.Role, raft.Term, raft.LeaderId, raft.Servers, raft.TermStartIndex) { IsRecovering = raft.IsRecovering };
 }
 
 /// <summary>The remaining hold time of a request.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Consensus;
@@ -78,7 +79,7 @@ internal sealed class ServerGauges : IDisposable
     {
         if (!_lastContact.Enabled || !_server.IsReadyLeader)
             return;
-        _ = MeasureContactAsync();
+        MeasureContactAsync().Detach("contact gauge");
     }
 
     private async Task MeasureContactAsync()

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -10,18 +11,15 @@ namespace Praetor.Runtime.Server;
 /// <param name="SnapshotTerm">Term of the snapshot's last entry.</param>
 internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long SnapshotTerm)
 {
-    /// <summary>True if the vote file is lost, but the server may start because it is the only voter.</summary>
-    public bool IsVoteLost { get; private init; }
-
     /// <summary>Number of log bytes to read at once when applying the whole log.</summary>
     private const int ReadBytes = 4 * 1024 * 1024;
 
     /// <summary>Restores the snapshot, bootstraps an empty server if configured, and finds the newest configuration.</summary>
-    public static ServerRecovery Run(ServerOptions options, ServerStores stores)
+    public static ServerRecovery Run(ServerOptions options, ServerStores stores, ILogger logger)
     {
         var state = new StateMachine(stores.Heap);
         SnapshotMeta? snapshot = null;
-        using (ISnapshotSource? source = stores.Snapshots.OpenLatest())
+        using (ISnapshotSource? source = OpenSnapshot(stores, logger))
         {
             if (source is not null)
             {
@@ -34,6 +32,9 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
 
         IRaftLog log = stores.Log;
         long snapshotIndex = snapshot?.Index ?? 0;
+        ClusterConfiguration servers = snapshot is null ? ClusterConfiguration.Empty : ClusterConfiguration.Decode(snapshot.Configuration);
+        if (log is { LastIndex: 0, HardState.Term: 0 } && servers.IsOnlyVoter(options.ServerId) && options.RecoveredServers is null)
+            throw new InvalidDataException($"the log and {log.VotePlace} are missing, with all writes after the last snapshot");
         if (log.LastIndex < snapshotIndex)
             log.Reset(snapshotIndex);
         if (log.FirstIndex > snapshotIndex + 1)
@@ -51,31 +52,52 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
             configurations.Clear();
         }
 
-        ClusterConfiguration servers = snapshot is null ? ClusterConfiguration.Empty : ClusterConfiguration.Decode(snapshot.Configuration);
         if (options.RecoveredServers is { } survivors)
             return TakeOver(configurations.Aggregate(servers, static (before, next) => next.Servers.After(before)).TakenOverBy(survivors.Servers), options, stores, state, shape);
-        bool isVoteLost = RestoreLostVote(log, shape.LastTerm, configurations.Count > 0 ? configurations[^1].Servers : servers, options.ServerId);
         var start = new RaftStart(options.ServerId, servers, configurations, log.HardState, shape, snapshotIndex) { NewClusterId = options.NewClusterId };
-        return new ServerRecovery(start, state, snapshot?.Term ?? 0) { IsVoteLost = isVoteLost };
+        return new ServerRecovery(RecordLoss(start, log, logger), state, snapshot?.Term ?? 0);
     }
 
-    /// <summary>
-    /// Handles a lost vote file. A term is always durable before its entries (Raft figure 2). If the saved term is behind the log, the file
-    /// was lost, for example in a power failure. Such a server could vote twice in one term, and two leaders of one term lose acknowledged
-    /// writes. It is harmless only if no other server can be elected.
-    /// </summary>
-    private static bool RestoreLostVote(IRaftLog log, long lastTerm, ClusterConfiguration servers, string ownId)
+    /// <summary>Opens the newest snapshot that is not damaged, as far as the log reaches back.</summary>
+    private static ISnapshotSource? OpenSnapshot(ServerStores stores, ILogger logger)
     {
-        if (log.HardState.Term >= lastTerm)
-            return false;
-        if (!servers.IsVoter(ownId) || servers.Servers.Count(static server => server.IsVoter) > 1)
+        while (true)
         {
-            throw new InvalidDataException($"vote file {log.VotePlace} is empty, missing or older than the log: this server might vote twice in one term, which can lose acknowledged writes. "
-                + "Empty its data directory and start it again: it joins as a new server and gets all data from the others");
+            try
+            {
+                return stores.Snapshots.OpenLatest();
+            }
+            catch (InvalidDataException damage)
+            {
+                // A log without a vote is a new one, which begins at 1 but replaces nothing.
+                if (stores.Log.HardState.Term == 0 || !stores.Snapshots.TrySetAsideLatest(stores.Log.FirstIndex))
+                    throw;
+                RuntimeLog.SnapshotSetAside(logger, damage.Message);
+            }
+        }
+    }
+
+    /// <summary>A term is always durable before its entries (Raft figure 2). So a term behind the log is a lost vote.</summary>
+    private static RaftStart RecordLoss(RaftStart start, IRaftLog log, ILogger logger)
+    {
+        bool isVoteLost = log.HardState.Term < start.Log.LastTerm, hasLostWrites = log.HasLostWrites;
+        if (isVoteLost || hasLostWrites)
+            log.SaveHardState(start.AfterLoss());
+        if (log.HardState.IsRecovering)
+        {
+            RuntimeLog.Recovering(logger, isVoteLost ? $"vote file {log.VotePlace} is empty, missing or older than the log"
+                : hasLostWrites ? "the last write to the log or the vote file is damaged" : "it was stopped before it had caught up");
+        }
+        else if (isVoteLost)
+        {
+            RuntimeLog.VoteLost(logger, log.VotePlace);
+        }
+        else if (hasLostWrites)
+        {
+            RuntimeLog.WritesLost(logger, log.LastIndex);
         }
 
-        log.SaveHardState(new HardState(lastTerm, null));
-        return true;
+        return start with { HardState = log.HardState };
     }
 
     /// <summary>
@@ -107,9 +129,9 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
         }
 
         log.Reset(last);
-        // All survivors start a new log, so a lost vote is harmless.
-        if (log.HardState.Term < term)
-            log.SaveHardState(new HardState(term, null));
+        // All survivors start a new log, so a lost vote is harmless. Those that lack entries must still not outvote one that has them.
+        bool isRecovering = (log.HardState.IsRecovering || log.HasLostWrites || last == 0) && !survivors.IsOnlyVoter(options.ServerId);
+        log.SaveHardState((log.HardState.Term < term ? new HardState(term, null) : log.HardState) with { IsRecovering = isRecovering });
         var start = new RaftStart(options.ServerId, survivors, [], log.HardState, new LogMetadata(last, term), last) { NewClusterId = options.NewClusterId };
         return new ServerRecovery(start, state, term);
     }

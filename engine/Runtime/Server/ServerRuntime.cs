@@ -47,8 +47,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly ServerMembership _membership;
     private readonly ConsensusRpcHandler _rpc;
     private readonly ITimer _abandon;
-    private long _lastSnapshotIndex;
-    private long _lastSnapshotTerm;
     private long _quietUntilMs;
     private long _leaderContactMs;
     private long _announcedTerm;
@@ -66,8 +64,16 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         Watches = new WatchHub(time);
         _apply = new ApplyLoop(stores.Log, stores.Heap, stores.Snapshots, recovered.State, Watches, time, options.History,
             OnApplied, OnChanged, Fail)
-        { Servers = recovered.Start.SnapshotServers, Commits = options.Commits, Admission = options.Admission };
-        _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time, _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token);
+        {
+            Servers = recovered.Start.SnapshotServers,
+            LastTerm = recovered.SnapshotTerm,
+            Commits = options.Commits,
+            Admission = options.Admission,
+        };
+        _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time,
+            _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
+        { Damaged = problem => RuntimeLog.SnapshotReplaced(_logger, problem) };
+        _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
@@ -82,6 +88,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             Turned = OnTurn,
             SteppedDown = reason => RuntimeLog.SteppedDown(_logger, reason),
             Violated = violation => LogThrottled(() => RuntimeLog.Violated(_logger, violation)),
+            Lost = loss => RuntimeLog.FollowerLostEntries(_logger, loss.ServerId, _consensus.AddressOf(loss.ServerId), loss.Acknowledged),
             ForeignServer = server => LogThrottled(() => RuntimeLog.ForeignServer(_logger, server)),
         };
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
@@ -198,10 +205,8 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <exception cref="InvalidDataException">The snapshot or the log is damaged; the message names the file.</exception>
     public static ServerRuntime Start(ServerOptions options, ServerStores stores, TimeProvider time, ILogger logger, IRpcClient? calls = null, Meter? meter = null)
     {
-        ServerRecovery recovered = ServerRecovery.Run(options, stores);
+        ServerRecovery recovered = ServerRecovery.Run(options, stores, logger);
         RuntimeLog.Recovered(logger, recovered.Start.SnapshotIndex, recovered.Start.Log.LastIndex, recovered.Start.HardState.Term);
-        if (recovered.IsVoteLost)
-            RuntimeLog.VoteLost(logger, stores.Log.VotePlace);
         var server = new ServerRuntime(options, stores, recovered, calls, time, logger, meter);
         server._apply.Start();
         server._logWriter.Start();
@@ -349,6 +354,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _gauges?.Dispose();
         await _abandon.DisposeAsync().ConfigureAwait(false);
         await Task.Run(StopLoops).ConfigureAwait(false);
+        await _snapshotCheck.DisposeAsync().ConfigureAwait(false);
         FailLeftOver(null);
         Watches.Dispose();
         _stopped.TrySetResult();
@@ -361,11 +367,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _apply.Dispose();
         _snapshots.Finish();
     }
-
-    private RaftLinks NewLinks(IRpcClient calls) => new(calls, _stores.Snapshots, _consensus.ServerAddressOf,
-        (server, index, isOk) => _raftLoop.Post(RaftEvent.SnapshotSent(_raftLoop.NowMs, server, index, isOk)),
-        (server, cause) => RuntimeLog.SnapshotNotSent(_logger, server, cause.Message), _stopping.Token)
-    { OnSent = (server, milliseconds) => _meters?.Raft.SendSnapshot.Record(milliseconds, RaftMeters.Peer(server)) };
 
     private void OnApplied(AppliedBatch applied)
     {
@@ -393,6 +394,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         // After it has stepped down, Raft reports the last contact before this server led. Its state is as new as its last turn as leader.
         Volatile.Write(ref _leaderContactMs, Math.Max(_leaderContactMs, raft.LeaderContactMs));
         _reads.Publish(ReadFacts.Of(raft));
+        raft.ShellFaults = ShellFaultsAt(raft.CommitIndex);
     }
 
     /// <summary>After a loss of leadership, pending writes are answered when their result is known, but at the latest after the hold time.</summary>
@@ -400,26 +402,6 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     {
         if (_consensus.Now.Role != RaftRole.Leader)
             _apply.Abandon();
-    }
-
-    private void OnSnapshot(long index, long term)
-    {
-        Volatile.Write(ref _lastSnapshotTerm, term);
-        Volatile.Write(ref _lastSnapshotIndex, index);
-        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index));
-        RuntimeLog.SnapshotTaken(_logger, index);
-    }
-
-    private void OnCompactionFailed(IOException cause)
-    {
-        RuntimeLog.CompactionFailed(_logger, cause.Message);
-        BackgroundLoop.CountFailure(_meter, "log compaction");
-    }
-
-    private void OnSnapshotFailed(Exception cause)
-    {
-        RuntimeLog.SnapshotFailed(_logger, cause.Message);
-        BackgroundLoop.CountFailure(_meter, "snapshot");
     }
 
     private void OnRoleChanged(Raft raft)
@@ -437,6 +419,10 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             RuntimeLog.LeaderSilent(_logger, _consensus.AddressOf(silent), silent);
         if (before.Role != raft.Role || before.Term != raft.Term)
             RuntimeLog.RoleChanged(_logger, raft.Role, raft.Term);
+        if (!before.IsRecovering && raft.IsRecovering)
+            RuntimeLog.Recovering(_logger, "the leader reports that acknowledged entries are missing");
+        else if (before.IsRecovering && raft is { IsRecovering: false, LeaderId: not null })
+            RuntimeLog.CaughtUp(_logger, raft.LastIndex);
     }
 
     /// <summary>

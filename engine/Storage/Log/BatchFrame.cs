@@ -72,6 +72,15 @@ internal static class BatchFrame
     public static bool IsIntact(ReadOnlySpan<byte> frame) =>
         BinaryPrimitives.ReadUInt32LittleEndian(frame[8..]) == Crc32C.Of(frame[CrcStart..]);
 
+    /// <summary>True if the batch is intact, but ends before its length says. The checksum does not cover the length.</summary>
+    public static bool HasOnlyWrongLength(ReadOnlySpan<byte> frame, Header header)
+    {
+        long end = HeaderBytes;
+        for (int i = 0; i < header.Count && end + EntryHeaderBytes <= frame.Length; i++)
+            end += EntryHeaderBytes + (long)BinaryPrimitives.ReadUInt32LittleEndian(frame[(int)end..]);
+        return end < frame.Length && IsIntact(frame[..(int)end]);
+    }
+
     /// <summary>
     /// Reads the entries of an intact frame, beginning with <paramref name="fromIndex"/>. Payloads are slices of <paramref name="frame"/>.
     /// </summary>

@@ -9,10 +9,12 @@ namespace Praetor.Storage.Log;
 internal static class SegmentScan
 {
     private const int WindowBytes = 1024 * 1024;
+    private const int SectorBytes = 512;
 
     /// <summary>Result of a scan.</summary>
     /// <param name="TornAt">Offset of an incomplete batch, or -1.</param>
-    public readonly record struct Result(long TornAt);
+    /// <param name="IsDamage">True if no crash explains that batch. It may then have been acknowledged.</param>
+    public readonly record struct Result(long TornAt, bool IsDamage = false);
 
     /// <summary>Records every intact batch of the segment.</summary>
     /// <param name="segment">An opened segment.</param>
@@ -30,7 +32,7 @@ internal static class SegmentScan
             if (segment.LastIndex + 1 == supersededFrom)
                 return new Result(at);
             if (!TryIntactFrameAt(window, at, out BatchFrame.Header header))
-                return Torn(segment, at, isLast);
+                return Torn(segment, window, at, isLast);
             if (header.FirstIndex != segment.LastIndex + 1)
                 throw Damage(segment, at);
             if (header.LastIndex >= supersededFrom)
@@ -42,11 +44,29 @@ internal static class SegmentScan
     private static bool TryIntactFrameAt(FrameWindow window, long at, out BatchFrame.Header header) =>
         window.TryFrameAt(at, out header, out ReadOnlyMemory<byte> frame) && BatchFrame.IsIntact(frame.Span);
 
-    private static Result Torn(Segment segment, long at, bool isLast)
+    private static Result Torn(Segment segment, FrameWindow window, long at, bool isLast)
     {
         if (!isLast || HasIntactFrameAfter(segment, at))
             throw Damage(segment, at);
-        return new Result(at);
+        return new Result(at, IsDamage: !IsIncomplete(segment, window, at));
+    }
+
+    /// <summary>A crash leaves whole sectors of a batch unwritten, and these are zeros. It changes no bytes within a sector.</summary>
+    private static bool IsIncomplete(Segment segment, FrameWindow window, long at)
+    {
+        bool hasHeader = BatchFrame.TryReadHeader(window.At(at, BatchFrame.HeaderBytes).Span, out BatchFrame.Header header);
+        long end = at + (hasHeader ? header.FrameBytes : BatchFrame.HeaderBytes);
+        if (end > segment.SizeBytes)
+            return false;
+        for (long from = at; from < end; from += SectorBytes - (from % SectorBytes))
+        {
+            int count = (int)Math.Min(SectorBytes - (from % SectorBytes), end - from);
+            // A damaged length points into the zeros behind the batch. The checksum then fits a shorter one.
+            if (!window.At(from, count).Span.ContainsAnyExcept((byte)0))
+                return !hasHeader || !BatchFrame.HasOnlyWrongLength(window.At(at, header.FrameBytes).Span, header);
+        }
+
+        return false;
     }
 
     private static bool IsZeroFrom(Segment segment, long from)

@@ -17,10 +17,12 @@ public sealed partial class WriteAheadLog
         {
             foreach (string path in Directory.EnumerateFiles(directory, "*.log").Order(StringComparer.Ordinal))
                 segments.Add(Segment.Open(path));
-            Recover(segments, logger);
+            CheckNewest(directory, segments, vote);
+            Recover(segments, vote, logger);
             if (segments.Count == 0)
                 segments.Add(Segment.Create(directory, 1, options.SegmentBytes, [], 0));
             segments[^1].RewriteLastBatch();
+            vote.Save(SegmentRecord.Of(segments[^1]));
             return new WriteAheadLog(directory, options, vote, segments);
         }
         catch
@@ -35,13 +37,8 @@ public sealed partial class WriteAheadLog
     /// <inheritdoc/>
     public void TruncateSuffix(long fromIndex)
     {
-        if (fromIndex > LastIndex)
-            return;
-        Guarded(() =>
-        {
-            lock (_files)
-                CutTail(fromIndex);
-        });
+        if (fromIndex <= LastIndex)
+            ChangeNewest(() => CutTail(fromIndex));
     }
 
     /// <inheritdoc/>
@@ -58,17 +55,25 @@ public sealed partial class WriteAheadLog
     }
 
     /// <inheritdoc/>
-    public void Reset(long index) => Guarded(() =>
+    public void Reset(long index) => ChangeNewest(() =>
     {
+        // Delete the newest first. If a crash interrupts this, the log ends before the snapshot, and Reset runs again.
+        while (_segments.Count > 1)
+            Drop(_segments.Count - 1);
+        // The last one stays in the list until it is replaced, because other threads ask for the first and the last index.
+        Active.Delete();
+        _options.SyncDeletions(_directory);
+        Segment empty = Segment.Create(_directory, index + 1, _options.SegmentBytes, [], index);
+        lock (_gate)
+            _segments[0] = empty;
+    });
+
+    private void ChangeNewest(Action change) => Guarded(() =>
+    {
+        _vote.Save(SegmentRecord.Changing);
         lock (_files)
-        {
-            // Delete the newest first. If a crash interrupts this, the log ends before the snapshot, and Reset runs again.
-            while (_segments.Count > 0)
-                Drop(_segments.Count - 1);
-            Segment empty = Segment.Create(_directory, index + 1, _options.SegmentBytes, [], index);
-            lock (_gate)
-                _segments.Add(empty);
-        }
+            change();
+        _vote.Save(SegmentRecord.Of(Active));
     });
 
     /// <summary>
@@ -142,7 +147,24 @@ public sealed partial class WriteAheadLog
         _options.SyncDeletions(_directory);
     }
 
-    private static void Recover(List<Segment> segments, ILogger logger)
+    /// <summary>No crash removes or shortens the newest segment: it has its full size before it gets its name.</summary>
+    private static void CheckNewest(string directory, List<Segment> segments, VoteFile vote)
+    {
+        SegmentRecord expected = vote.Newest;
+        if (expected == SegmentRecord.Changing)
+            return;
+        // Until the first vote, a log holds no entries.
+        if (segments.Count == 0 ? vote.State.Term > 0 : segments[^1].FirstIndex < expected.FirstIndex)
+        {
+            string name = expected.FirstIndex > 0 ? Segment.NameOf(expected.FirstIndex) : "*.log";
+            throw new InvalidDataException($"log segment {Path.Combine(directory, name)} is missing");
+        }
+
+        if (segments is [.., Segment last] && last.FirstIndex == expected.FirstIndex && last.SizeBytes < expected.SizeBytes)
+            throw new InvalidDataException($"log segment {last.Path} is damaged: it has {last.SizeBytes} of {expected.SizeBytes} bytes");
+    }
+
+    private static void Recover(List<Segment> segments, VoteFile vote, ILogger logger)
     {
         for (int i = 0; i < segments.Count; i++)
         {
@@ -152,6 +174,8 @@ public sealed partial class WriteAheadLog
             SegmentScan.Result found = SegmentScan.Run(segment, isLast, nextFirst);
             if (found.TornAt >= 0)
             {
+                if (found.IsDamage)
+                    vote.SaveLostWrites();
                 StorageLog.TailCut(logger, segment.Path, found.TornAt, segment.LastIndex);
                 segment.CutAt(found.TornAt, segment.LastIndex + 1);
             }

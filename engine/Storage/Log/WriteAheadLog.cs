@@ -62,6 +62,9 @@ public sealed partial class WriteAheadLog : IRaftLog
     public HardState HardState => _vote.State;
 
     /// <inheritdoc/>
+    public bool HasLostWrites => _vote.HasLostWrites;
+
+    /// <inheritdoc/>
     public string VotePlace => Path.Combine(_directory, VoteFile.Name);
 
     /// <inheritdoc/>
@@ -171,6 +174,7 @@ public sealed partial class WriteAheadLog : IRaftLog
             Segment next = Segment.Create(_directory, firstIndex, _options.SegmentBytes, frame, lastIndex);
             lock (_gate)
                 _segments.Add(next);
+            _vote.Save(SegmentRecord.Of(next));
             return;
         }
 

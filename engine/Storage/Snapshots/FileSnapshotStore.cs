@@ -32,6 +32,16 @@ public sealed class FileSnapshotStore : ISnapshotStore
     /// <inheritdoc/>
     public ISnapshotSource? OpenLatest() => Newest() is { } path ? SnapshotFileReader.Open(path, _compression) : null;
 
+    /// <inheritdoc/>
+    public bool TrySetAsideLatest(long firstLogIndex)
+    {
+        string[] paths = [.. Paths()];
+        if (paths.Length == 0 || (paths.Length > 1 ? IndexOf(paths[1]) : 0) + 1 < firstLogIndex)
+            return false;
+        DurableFile.Rename(paths[0], Path.Combine(_directory, "damaged"));
+        return true;
+    }
+
     /// <summary>Renames a finished file and makes it the newest snapshot.</summary>
     internal void Adopt(string temporary, string path)
     {
@@ -53,6 +63,9 @@ public sealed class FileSnapshotStore : ISnapshotStore
             StorageLog.SnapshotNotRemoved(_logger, old, failure.Message);
         }
     }
+
+    private static long IndexOf(string path) =>
+        long.TryParse(Path.GetFileNameWithoutExtension(path).Split('-')[^1], CultureInfo.InvariantCulture, out long index) ? index : 0;
 
     private string? Newest() => Paths().FirstOrDefault();
 

@@ -118,6 +118,20 @@ public sealed class ServerHealthEvaluatorTests
         Assert.Empty(ServerHealthEvaluator.ToRemove(state, s_rules));
     }
 
+    [Theory]
+    [InlineData(ServerFaults.Recovering, 1)]
+    [InlineData(ServerFaults.NotAdvancing, 1)]
+    [InlineData(ServerFaults.SnapshotsFail, 0)]
+    public void A_server_with_a_fault_is_unhealthy_and_lowers_the_tolerance(ServerFaults fault, int faulty)
+    {
+        RaftServerSight[] servers = [Server("a", isLeader: true), Server("b"), Server("c")];
+        servers[faulty] = servers[faulty] with { Server = servers[faulty].Server with { Faults = fault } };
+
+        AutopilotState state = Judge(servers);
+
+        Assert.Equal((false, false, 0), (state.Servers[faulty].IsHealthy, state.IsHealthy, state.FailureTolerance));
+    }
+
     [Fact]
     public void No_server_is_removed_if_dead_server_cleanup_is_off()
     {

@@ -13,7 +13,7 @@ using Praetor.Storage.Snapshots;
 using Praetor.Tests.State;
 using Praetor.Tests.Support;
 
-namespace Praetor.Tests.Runtime;
+namespace Praetor.Tests.Runtime.Disks;
 
 /// <summary>A snapshot that cannot be written costs a longer log, not the server.</summary>
 public sealed class SnapshotFailureTests
@@ -48,10 +48,49 @@ public sealed class SnapshotFailureTests
         Assert.False(server.Stopped.IsCompleted);
     }
 
-    private ServerRuntime Start(IRaftLog entries, RecordedLog log, RaftOptions? raft = null)
+    [Fact]
+    public async Task A_server_is_faulty_while_its_snapshots_fail_and_tries_again_without_a_write()
+    {
+        var (log, time) = (new RecordedLog(), new ManualTime());
+        await using ServerRuntime server = Start(new MemoryLog(), log, time: time);
+        await WriteAsync(server, 10);
+        await log.UntilAsync("failed to take snapshot");
+        Assert.Equal(ServerFaults.SnapshotsFail, (await server.ConfigurationAsync(true, CancellationToken.None)).Servers[0].Faults);
+
+        _store.IsFull = false;
+        await AdvanceUntilAsync(time, log, "snapshot complete");
+
+        Assert.Equal(ServerFaults.None, (await server.FaultsAsync())["s1"]);
+    }
+
+    [Fact]
+    public async Task A_damaged_snapshot_is_found_and_replaced_without_a_write()
+    {
+        var (log, time) = (new RecordedLog(), new ManualTime());
+        _store.IsFull = false;
+        await using ServerRuntime server = Start(new MemoryLog(), log, time: time);
+        await WriteAsync(server, 10);
+        await log.UntilAsync("snapshot complete");
+        log.Clear();
+
+        _store.IsDamaged = true;
+        await AdvanceUntilAsync(time, log, "snapshot complete");
+
+        Assert.True(log.Contains("the newest snapshot cannot be used, taking a new one. Check the disk: error=a flipped bit"));
+        using ISnapshotSource source = _store.OpenLatest()!;
+        Assert.Equal((server.Root.Index, server.Status.Term), (source.Meta.Index, source.Meta.Term));
+    }
+
+    private static async Task AdvanceUntilAsync(ManualTime time, RecordedLog log, string line)
+    {
+        for (Task logged = log.UntilAsync(line); !logged.IsCompletedSuccessfully; time.Advance(TimeSpan.FromMinutes(10)))
+            await await Task.WhenAny(logged, Task.Delay(1));
+    }
+
+    private ServerRuntime Start(IRaftLog entries, RecordedLog log, RaftOptions? raft = null, TimeProvider? time = null)
     {
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "127.0.0.1:8300", Bootstrap = true, Raft = raft ?? new RaftOptions(), Snapshots = new SnapshotOptions(MinEntries: 10, IntervalMs: 0) };
-        return ServerRuntime.Start(options, new ServerStores(entries, new MemoryRecordHeap(), _store), TimeProvider.System, log);
+        return ServerRuntime.Start(options, new ServerStores(entries, new MemoryRecordHeap(), _store), time ?? TimeProvider.System, log);
     }
 
     private static async Task WriteAsync(ServerRuntime server, int count)
@@ -95,8 +134,14 @@ public sealed class SnapshotFailureTests
 
         public bool IsFull { get; set; } = true;
 
-        public ISnapshotSink Create(SnapshotMeta meta) => IsFull ? throw new IOException("No space left on device") : _disk.Create(meta);
+        public bool IsDamaged { get; set; }
 
-        public ISnapshotSource? OpenLatest() => _disk.OpenLatest();
+        public ISnapshotSink Create(SnapshotMeta meta)
+        {
+            IsDamaged = false;
+            return IsFull ? throw new IOException("No space left on device") : _disk.Create(meta);
+        }
+
+        public ISnapshotSource? OpenLatest() => IsDamaged ? throw new InvalidDataException("a flipped bit") : _disk.OpenLatest();
     }
 }

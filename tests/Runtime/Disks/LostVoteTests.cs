@@ -8,9 +8,9 @@ using Praetor.Storage.Snapshots;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
-namespace Praetor.Tests.Runtime;
+namespace Praetor.Tests.Runtime.Disks;
 
-/// <summary>A server that has forgotten its vote might vote twice in one term: it does not start, unless no other server can be elected.</summary>
+/// <summary>A server that has forgotten its vote might vote twice in one term: it recovers first, unless it is the only voter.</summary>
 public sealed class LostVoteTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -25,16 +25,15 @@ public sealed class LostVoteTests : IDisposable
     [InlineData("empty")]
     [InlineData("zeros")]
     [InlineData("older than the log")]
-    public async Task A_server_with_a_log_but_no_vote_file_does_not_start_in_a_cluster(string damage)
+    public async Task A_server_with_a_log_but_no_vote_file_is_recovering_until_a_leader_catches_it_up(string damage)
     {
         Write(new ServerMember("s1", "a:1", IsVoter: true), new ServerMember("s2", "b:1", IsVoter: true));
         Damage(damage);
 
-        string message = (await Assert.ThrowsAsync<InvalidDataException>(StartAsync)).Message;
+        Assert.True(await StartAsync());
 
-        Assert.StartsWith($"vote file {VoteFile} is empty, missing or older than the log", message);
-        Assert.Contains("Empty its data directory and start it again", message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<InvalidDataException>(StartAsync);
+        Assert.True(_log.Contains($"until a leader has caught it up: vote file {VoteFile} is empty, missing or older than the log"));
+        Assert.True(await StartAsync());
     }
 
     [Theory]
@@ -88,11 +87,12 @@ public sealed class LostVoteTests : IDisposable
 
     private WriteAheadLog Open() => WriteAheadLog.Open(_directory.Path, new WriteAheadLogOptions(64 * 1024), _log);
 
-    /// <summary>Starts the server and stops it again.</summary>
-    private async Task StartAsync()
+    /// <summary>Starts the server and stops it again. Returns true if it was recovering.</summary>
+    private async Task<bool> StartAsync()
     {
         using WriteAheadLog log = Open();
         var stores = new ServerStores(log, new MemoryRecordHeap(), new MemorySnapshotStore());
         await using ServerRuntime server = ServerRuntime.Start(new ServerOptions { ServerId = "s1", RpcAddress = "a:1" }, stores, TimeProvider.System, _log);
+        return server.IsRecovering;
     }
 }

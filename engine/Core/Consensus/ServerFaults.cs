@@ -1,0 +1,34 @@
+namespace Praetor.Core.Consensus;
+
+/// <summary>Why a server that answers is not healthy. Wire format: existing values never change.</summary>
+[Flags]
+public enum ServerFaults : byte
+{
+    /// <summary>It works.</summary>
+    None = 0,
+
+    /// <summary>Its disk is new or has lost data, and no leader has caught it up yet. It counts for no majority.</summary>
+    Recovering = 1,
+
+    /// <summary>It has entries to store or to apply, and has made no progress for <see cref="Raft.NoProgressMs"/>.</summary>
+    NotAdvancing = 2,
+
+    /// <summary>Its last snapshot failed.</summary>
+    SnapshotsFail = 4,
+}
+
+/// <summary>What a leader tells a follower about its disk. Wire format: existing values never change.</summary>
+public enum DiskVerdict : byte
+{
+    /// <summary>The leader's release gives no verdicts.</summary>
+    Unknown = 0,
+
+    /// <summary>Nothing changes.</summary>
+    None = 1,
+
+    /// <summary>The follower lacks entries that it had acknowledged.</summary>
+    Lost = 2,
+
+    /// <summary>If the follower's log matches this message, it again has all that it ever promised.</summary>
+    CaughtUp = 3,
+}

@@ -1,0 +1,86 @@
+using Praetor.Core.Consensus;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Consensus;
+using Praetor.Runtime.Telemetry;
+
+namespace Praetor.Runtime.Server;
+
+/// <summary>Keeps the newest snapshot usable, and reports what keeps this server from working.</summary>
+public sealed partial class ServerRuntime
+{
+    /// <summary>Damage should be found while the state is in memory, not at the next start.</summary>
+    private static readonly TimeSpan s_snapshotCheckPeriod = TimeSpan.FromHours(1);
+
+    private readonly ITimer _snapshotCheck;
+    private long _lastSnapshotIndex;
+    private long _lastSnapshotTerm;
+    private long _behindAtIndex = -1;
+    private long _behindSinceMs;
+
+    /// <summary>True while this server counts for no majority, because its disk is new or has lost data.</summary>
+    public bool IsRecovering => _consensus.Now.IsRecovering;
+
+    /// <summary>Verifies the newest snapshot in the background, and replaces it from memory if it is damaged or missing.</summary>
+    public void CheckSnapshot()
+    {
+        _snapshots.Check(Math.Max(Volatile.Read(ref _lastSnapshotIndex), _stores.Log.FirstIndex - 1));
+        _apply.Report();
+    }
+
+    /// <summary>The faults of this server by its id, and on a leader those of its followers.</summary>
+    public Task<Dictionary<string, ServerFaults>> FaultsAsync() => _raftLoop.InspectAsync(static raft =>
+    {
+        var faults = new Dictionary<string, ServerFaults> { [raft.Id] = raft.Faults };
+        foreach (PeerView peer in raft.Peers)
+            faults[peer.Id] = peer.Faults;
+        return faults;
+    });
+
+    /// <summary>Called by the Raft loop after each turn.</summary>
+    private ServerFaults ShellFaultsAt(long commitIndex)
+    {
+        ServerFaults faults = _snapshots.HasFailed ? ServerFaults.SnapshotsFail : ServerFaults.None;
+        long applied = Root.Index;
+        if (applied >= commitIndex)
+            return faults;
+        if (applied != _behindAtIndex)
+            (_behindAtIndex, _behindSinceMs) = (applied, _raftLoop.NowMs);
+        else if (_raftLoop.NowMs - _behindSinceMs >= Raft.NoProgressMs)
+            faults |= ServerFaults.NotAdvancing;
+        return faults;
+    }
+
+    private RaftLinks NewLinks(IRpcClient calls) => new(calls, _stores.Snapshots, _consensus.ServerAddressOf, OnSnapshotSent,
+        (server, cause) => RuntimeLog.SnapshotNotSent(_logger, server, cause.Message), _stopping.Token)
+    { OnSent = (server, milliseconds) => _meters?.Raft.SendSnapshot.Record(milliseconds, RaftMeters.Peer(server)) };
+
+    private void OnSnapshotSent(string server, long index, bool isOk)
+    {
+        // Index 0: no snapshot could be opened.
+        if (index == 0 || index < Volatile.Read(ref _lastSnapshotIndex))
+            CheckSnapshot();
+        _raftLoop.Post(RaftEvent.SnapshotSent(_raftLoop.NowMs, server, index, isOk));
+    }
+
+    private void OnSnapshot(long index, long term)
+    {
+        Volatile.Write(ref _lastSnapshotTerm, term);
+        Volatile.Write(ref _lastSnapshotIndex, index);
+        _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index));
+        RuntimeLog.SnapshotTaken(_logger, index);
+    }
+
+    private void OnSnapshotFailed(Exception cause)
+    {
+        RuntimeLog.SnapshotFailed(_logger, cause.Message);
+        BackgroundLoop.CountFailure(_meter, "snapshot");
+        // A cluster without writes must try again, too.
+        _snapshotCheck.Change(TimeSpan.FromMilliseconds(SnapshotTaker.RetryMs), s_snapshotCheckPeriod);
+    }
+
+    private void OnCompactionFailed(IOException cause)
+    {
+        RuntimeLog.CompactionFailed(_logger, cause.Message);
+        BackgroundLoop.CountFailure(_meter, "log compaction");
+    }
+}
