@@ -60,6 +60,8 @@ public class GoRegexTests
     [InlineData("^\\p{Han}{2}$", "\u4e2d\ud840\udc00", true)]
     [InlineData("^\\p{Common}\\p{Old_Italic}\\p{Adlam}$", "-\ud800\udf00\ud83a\udd00", true)]
     [InlineData("^\\p{Zanabazar_Square}$", "\ud806\ude47", true)]
+    [InlineData("^\\p{Latin}{1,255}$", "a\ud837\udf00", true)]
+    [InlineData("\\p{Latin}", "\ud801\udf00", false)]
     [InlineData("(?i)^\\p{Greek}$", "\u03a9", true)]
     [InlineData("^\\P{Lu}$", "\ud83d\ude00", true)]
     [InlineData("^[\\pL\\d]+$", "\u00e9\u4e167", true)]

@@ -17,6 +17,9 @@ internal sealed class GoRegexClass
     private readonly StringBuilder _categories = new();
     private bool _hasNegatedCategory;
 
+    /// <summary>True to write the many short ranges of a script in a form that needs a smaller automaton.</summary>
+    internal bool HasScript { get; set; }
+
     /// <summary>Adds a range of characters.</summary>
     internal void Add(int low, int high) => _ranges.Add((low, high));
 
@@ -42,8 +45,11 @@ internal sealed class GoRegexClass
         if (negated)
             astral = Complement(astral, FirstAstral, MaxRune);
         var pattern = new StringBuilder(foldCase ? "(?i:" : "(?:").Append(basic);
+        var pairs = new List<string[]>();
         foreach (var (low, high) in astral)
-            AppendPairs(pattern, low, high);
+            AddPairs(pairs, low, high);
+        foreach (var pair in HasScript ? Joined(Joined(pairs, by: 0), by: 1) : pairs)
+            pattern.Append("|[").Append(pair[0]).Append("][").Append(pair[1]).Append(']');
         return pattern.Append(')').ToString();
     }
 
@@ -73,18 +79,31 @@ internal sealed class GoRegexClass
     }
 
     /// <summary>
-    /// Appends a range of surrogate pairs in up to three parts: the first high surrogate, those in between, and the last one.
+    /// Adds a range of surrogate pairs in up to three parts: the first high surrogate, those in between, and the last one.
     /// </summary>
-    private static void AppendPairs(StringBuilder pattern, int low, int high)
+    private static void AddPairs(List<string[]> pairs, int low, int high)
     {
         while (low <= high)
         {
             var wholeRows = (low & 0x3ff) == 0 && high - low >= 0x3ff;
             var end = wholeRows ? ((high + 1) & ~0x3ff) - 1 : Math.Min(high, low | 0x3ff);
-            pattern.Append("|[").Append(Unit(HighHalf(low))).Append('-').Append(Unit(HighHalf(end)))
-                .Append("][").Append(Unit(LowHalf(low))).Append('-').Append(Unit(LowHalf(end))).Append(']');
+            pairs.Add([$"{Unit(HighHalf(low))}-{Unit(HighHalf(end))}", $"{Unit(LowHalf(low))}-{Unit(LowHalf(end))}"]);
             low = end + 1;
         }
+    }
+
+    /// <summary>Joins the pairs that have the same high surrogates (0), or the same low ones (1).</summary>
+    private static List<string[]> Joined(List<string[]> pairs, int by)
+    {
+        var joined = new List<string[]>();
+        foreach (var pair in pairs)
+        {
+            if (joined.Find(known => known[by] == pair[by]) is { } same)
+                same[1 - by] += pair[1 - by];
+            else
+                joined.Add(pair);
+        }
+        return joined;
     }
 
     private static List<(int Low, int High)> Clean(IEnumerable<(int Low, int High)> ranges)

@@ -167,6 +167,7 @@ internal sealed partial class GoRegexTranslator
     {
         const int RangesPerClass = 4;
         members.Add(script, negated);
+        members.HasScript = true;
         _classCount += script.Length / RangesPerClass;
         return _classCount <= GoRegex.MaxClasses || Refuse("expression too large", _expression);
     }
