@@ -21,7 +21,7 @@ internal static class AccessLoggers
     /// <summary>Returns one logger; null, after a report, if the settings are wrong.</summary>
     public static JsonObject? Of(AccessLogs logs, string name, Action<string> report, Formats? formats = null)
     {
-        if (Format(logs, formats ?? new Formats("", report)) is not { } format || logs is { Type: "file", Path: "" })
+        if (Format(logs, formats ?? new Formats(is140: false, report)) is not { } format || logs is { Type: "file", Path: "" })
         {
             report("there are no access logs: JSONFormat must be a JSON object, and a file must have a path");
             return null;

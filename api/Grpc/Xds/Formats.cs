@@ -7,12 +7,12 @@ namespace Praetor.Api.Grpc.Xds;
 /// Prepares a user's text for Envoy's formatter, which reads the values of headers and the formats of logs (dataplane 5.7). Only the
 /// operators listed here pass. Others could copy Envoy's environment into a request, or make Envoy refuse a whole listener.
 /// </summary>
-/// <param name="envoyVersion">Such as 1.40.2; empty if it is not known.</param>
+/// <param name="is140">True if the Envoy is known to be 1.40 or later.</param>
 /// <param name="report">Gets a line for each operator that is left out. Optional.</param>
-internal sealed partial class Formats(string envoyVersion, Action<string>? report)
+internal sealed partial class Formats(bool is140, Action<string>? report)
 {
     /// <summary>For an Envoy of any version.</summary>
-    public static readonly Formats Common = new("", null);
+    public static readonly Formats Common = new(is140: false, null);
 
     private const string Word = @"[A-Za-z0-9_.\-/]+";
     private const string Header = @":?[A-Za-z0-9_.\-]+";
@@ -56,8 +56,6 @@ internal sealed partial class Formats(string envoyVersion, Action<string>? repor
         UPSTREAM_TLS_GROUP
         """);
 
-    private readonly bool _is140 = Version.TryParse(envoyVersion.Split('-')[0], out Version? version) && version >= new Version(1, 40);
-
     /// <summary>Returns the value of a header.</summary>
     public string OfHeader(string text) => OfHeader(text, out _);
 
@@ -88,7 +86,7 @@ internal sealed partial class Formats(string envoyVersion, Action<string>? repor
                 return "%%";
             string inner = found.Value[1..^1], name = inner.EndsWith("()", StringComparison.Ordinal) ? inner[..^2] : inner;
             if (s_plain.Contains(name) || WithArguments().IsMatch(inner) || others.IsMatch(inner)
-                || (_is140 && (s_plainSince140.Contains(name) || WithArgumentsSince140().IsMatch(inner))))
+                || (is140 && (s_plainSince140.Contains(name) || WithArgumentsSince140().IsMatch(inner))))
             {
                 return found.Value;
             }

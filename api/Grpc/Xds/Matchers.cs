@@ -35,6 +35,7 @@ internal static class Matchers
     public static JsonObject Value(string name, JsonObject? test, bool inverts = false) =>
         Message(("name", name), ("stringMatch", test), ("presentMatch", Flag(test is null)), ("invertMatch", Flag(inverts)));
 
-    public static JsonObject? Methods(IReadOnlyList<string>? methods) =>
-        methods is { Count: > 0 } ? Value(":method", Pattern(string.Join('|', methods.Select(Spellings.Quote)))) : null;
+    /// <summary>Over HTTP/2 Envoy passes on a method in any case, and some servers take "delete" for "DELETE".</summary>
+    public static JsonObject? Methods(IReadOnlyList<string>? methods, bool ignoresCase) =>
+        methods is { Count: > 0 } ? Value(":method", Pattern(string.Join('|', methods.Select(Spellings.Quote)), ignoresCase)) : null;
 }

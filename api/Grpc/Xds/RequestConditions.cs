@@ -29,7 +29,7 @@ internal sealed class RequestConditions
     [
         Path(new TextRule(http.PathExact, http.PathRegex, http.PathPrefix), denies),
         .. (http.Header ?? []).Select(header => Header(header, denies)),
-        IfFilled(Message(("header", Matchers.Methods(http.Methods)))),
+        IfFilled(Message(("header", Matchers.Methods(http.Methods, denies)))),
     ];
 
     private static JsonObject? Path(TextRule rule, bool denies)

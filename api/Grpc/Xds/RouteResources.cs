@@ -93,7 +93,7 @@ internal sealed class RouteResources(Translation work)
             : Message(("prefix", Text(match.PathPrefix) ?? "/"));
         return made.With(
             ("caseSensitive", match.CaseInsensitive ? false : null),
-            ("headers", Repeated([.. headers.Select(each => Header(each, guards)), Matchers.Methods(match.Methods)])),
+            ("headers", Repeated([.. headers.Select(each => Header(each, guards)), Matchers.Methods(match.Methods, guards)])),
             ("queryParameters",
                 Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(new(each.Exact, each.Regex)))))));
     }

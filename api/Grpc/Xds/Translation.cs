@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Praetor.Api.Proxy;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
@@ -9,11 +10,12 @@ using static Praetor.Api.Grpc.Xds.Messages;
 namespace Praetor.Api.Grpc.Xds;
 
 /// <summary>What all parts of one translation share: its input, and the resources so far. Use once.</summary>
-internal sealed class Translation(ProxySetup setup, string envoyVersion)
+internal sealed partial class Translation(ProxySetup setup, string envoyVersion)
 {
     private readonly Dictionary<string, bool> _expressions = [];
     private readonly Dictionary<string, JsonObject> _routes = [];
     private readonly HashSet<string> _reported = [];
+    private readonly bool _is140 = Version.TryParse(envoyVersion.Split('-')[0], out Version? version) && version >= new Version(1, 40);
 
     public ProxySetup Setup => setup;
 
@@ -25,7 +27,7 @@ internal sealed class Translation(ProxySetup setup, string envoyVersion)
 
     public EnvoySettings Settings => field ??= new EnvoySettings(Envoy.ConfigJson, Report);
 
-    public Formats Formats => field ??= new Formats(envoyVersion, Report);
+    public Formats Formats => field ??= new Formats(_is140, Report);
 
     public JwtProviders Tokens => field ??= new JwtProviders(this);
 
@@ -46,7 +48,12 @@ internal sealed class Translation(ProxySetup setup, string envoyVersion)
     public bool Compiles(string expression)
     {
         if (!_expressions.TryGetValue(expression, out bool compiles))
-            _expressions.Add(expression, compiles = expression.Length == 0 || GoRegex.TryCompile(expression, out _, out _));
+        {
+            compiles = expression.Length == 0
+                || (GoRegex.TryCompile(expression, out _, out _) && !(_is140 && EscapeBeyondByte().IsMatch(expression)));
+            _expressions.Add(expression, compiles);
+        }
+
         if (!compiles)
             Report($"{GoQuote.Quote(expression)} is no regular expression: its route is left out, its permission denies all");
         return compiles;
@@ -76,4 +83,8 @@ internal sealed class Translation(ProxySetup setup, string envoyVersion)
         Resources.Routes.Add(routes);
         return name;
     }
+
+    /// <summary>Envoy 1.40 reads expressions as bytes, and refuses an escape above FF.</summary>
+    [GeneratedRegex(@"(?<!\\)(?:\\\\)*\\(?:x\{0*[1-9A-Fa-f][0-9A-Fa-f]{2,}\}|[4-7][0-7]{2})")]
+    private static partial Regex EscapeBeyondByte();
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Filtering;
@@ -129,11 +130,10 @@ internal sealed class RequestMatch
 
     private static TextTest InAnySpelling(string name, TextRule rule, TextTest test)
     {
-        // Values hold one character for each byte. So do the texts that they are compared with, but not expressions.
-        TextTest respelled = Deferred(() => Spellings.BuiltIn.OfDenied(name, rule) is not { } wide ? null
-            : rule.Regex.Length > 0 ? wide : HttpSyntax.BytesOf(wide), otherwise: true);
+        TextTest respelled =
+            Deferred(() => Spellings.BuiltIn.OfDenied(name, rule) is { } wide ? HttpSyntax.BytesOf(wide) : null, otherwise: true);
         bool isHost = Spellings.IsHost(name);
-        return value => test(value) || ((isHost || value.Contains(',')) && respelled(value));
+        return value => test(value) || ((isHost || value.Contains(',') || !Ascii.IsValid(value)) && respelled(value));
     }
 
     private static bool EachLinePasses(RequestHead request, string name, TextTest test)

@@ -66,7 +66,7 @@ internal sealed partial class Spellings(string anyText)
             return null;
         if (value.Text.Length > MaxLength)
             return $"{anyText},{anyText}";
-        string whole = Open(value, string.Concat(WithoutAnchors(value)));
+        string whole = Open(value, string.Concat(WithoutAnchors(value).Select(InBytes)));
         return IsHost(header) ? $@"(?i:{whole})\.?(?::[0-9]*)?" : $@"(?:{anyText},[ \t]*)?{whole}(?:[ \t]*,{anyText})?";
     }
 
@@ -108,6 +108,19 @@ internal sealed partial class Spellings(string anyText)
         }
 
         return atoms;
+    }
+
+    /// <summary>Envoy 1.40 and the built-in proxy match bytes. There a dot or a class would take only a part of a character.</summary>
+    private static string InBytes(string atom)
+    {
+        if (atom == ".")
+            return @"(?:.|[\xC2-\xF4][\x80-\xBF]+)";
+        if (Ascii.IsValid(atom) || atom is ['[', '^', ..])
+            return atom;
+        var either = new StringBuilder($"(?:{atom}");
+        foreach (Rune each in atom[0] == '[' ? atom.EnumerateRunes() : "".EnumerateRunes())
+            _ = each.IsAscii ? either : either.Append('|').Append(each.ToString());
+        return either.Append(')').ToString();
     }
 
     private static string Respell(string atom, bool isWide)

@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Praetor.Api.Grpc.Xds;
+using static Praetor.Tests.Grpc.Xds.ThreeProxies;
 
 namespace Praetor.Tests.Grpc.Xds;
 
@@ -101,6 +103,9 @@ public sealed class DenyTests
     [InlineData("deny", "'Exact':'guest'", "a, guest ,b", Denied)]
     [InlineData("deny", "'Exact':'guest'", "guests\na guest", Passes)]
     [InlineData("deny", "'Exact':'g\u00e4st'", "a\ng\u00e4st", Denied)]
+    [InlineData("deny", "'Regex':'Ren[e\u00e9]'", "Ren\u00e9", Denied)]
+    [InlineData("deny", "'Regex':'Ren.'", "Ren\u00e9", Denied)]
+    [InlineData("deny", "'Regex':'Ren.'", "Ren\u00e9e", Passes)]
     [InlineData("deny", "'Exact':'a,b'", "a\nb", Denied)]
     [InlineData("deny", "'Regex':'.*(^|,)ops($|,).*'", "stops,a", Passes)]
     [InlineData("deny", "'Exact':'admin','Invert':true", "admin\nguest", Denied)]
@@ -149,6 +154,22 @@ public sealed class DenyTests
 
         Assert.Equal(verdicts, gateway.Verdicts(new Call(path, lines, role)));
         Strict.CheckSchema(gateway.Resources);
+    }
+
+    [Fact]
+    public void Envoy_denies_a_method_in_any_case() => Assert.False(new RbacModel(Identity, "/", new() { [":method"] = "delete" })
+        .Passes(AccessTests.RulesOf(WithPermission("deny", "'Methods':['DELETE']").Resources)));
+
+    [Theory]
+    [InlineData("1.36.4", true)]
+    [InlineData("1.40.2", false)]
+    public void An_expression_that_would_make_Envoy_keep_its_old_intentions_denies_all(string version, bool othersPass)
+    {
+        Scene scene = Sidecar(@"'Sources':[{'Name':'a','Permissions':[{'Action':'deny','HTTP':{'PathRegex':'/\\x{400}'}}]}]", true);
+        EnvoyResources made = ProxyResources.Of(scene.Setup(), version);
+
+        Assert.Equal(othersPass, made.Listeners.All("regex").Texts().Any(static regex => regex.Contains("400", StringComparison.Ordinal)));
+        Assert.True(othersPass || !new RbacModel(Identity, "/other").Passes(AccessTests.RulesOf(made)));
     }
 
     private static T Pick<T>(Random random, T[] choices) => choices[random.Next(choices.Length)];

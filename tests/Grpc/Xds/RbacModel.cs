@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Tests.Grpc.Xds;
 
@@ -14,8 +15,8 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
 {
     private static readonly ConcurrentDictionary<string, Regex> s_patterns = new();
 
-    /// <summary>True for Envoy 1.40, where one matching line of a header is enough. 1.36 joins the lines.</summary>
-    public bool TestsEachLine { get; init; }
+    /// <summary>Envoy 1.40 matches bytes, and each line of a header. 1.36 matches characters, and joins the lines.</summary>
+    public bool Is140 { get; init; }
 
     /// <summary>Returns the route that takes the request.</summary>
     public JsonNode RouteIn(JsonNode host) => host["routes"]!.AsArray().First(route => route!["match"] is { } match
@@ -47,7 +48,7 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
         bool inverts = test["invertMatch"] is not null;
         if (headers?.GetValueOrDefault(((string)test["name"]!).ToLowerInvariant()) is not { } value)
             return test["presentMatch"] is not null && inverts;
-        return (TestsEachLine ? value.Split('\n') : [value.Replace('\n', ',')]).Any(line => Fits(test["stringMatch"], line)) != inverts;
+        return inverts != (Is140 ? value.Split('\n') : [value.Replace('\n', ',')]).Any(line => Fits(test["stringMatch"], line));
     }
 
     /// <summary>A header is in the metadata if an earlier filter copies it, unless it is empty or too long.</summary>
@@ -66,8 +67,10 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             : null;
     }
 
-    private static bool Fits(JsonNode? test, string text)
+    private bool Fits(JsonNode? test, string text)
     {
+        string AsRead(string utf8) => Is140 ? HttpSyntax.BytesOf(utf8) : utf8;
+
         StringComparison comparison = test?["ignoreCase"] is null ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
         return test?.AsObject().First() switch
         {
@@ -76,8 +79,8 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             { Key: "prefix", Value: var wanted } => text.StartsWith((string)wanted!, comparison),
             { Key: "suffix", Value: var wanted } => text.EndsWith((string)wanted!, comparison),
             { Key: "contains", Value: var wanted } => text.Contains((string)wanted!, comparison),
-            _ => s_patterns.GetOrAdd((string)test!["safeRegex"]!["regex"]!, static regex =>
-                new Regex($@"\A(?:{regex.Replace(@"\C", "(?s:.)", StringComparison.Ordinal)})\z")).IsMatch(text),
+            _ => s_patterns.GetOrAdd(AsRead((string)test!["safeRegex"]!["regex"]!), static regex =>
+                new Regex($@"\A(?:{regex.Replace(@"\C", "(?s:.)", StringComparison.Ordinal)})\z")).IsMatch(AsRead(text)),
         };
     }
 }

@@ -26,7 +26,7 @@ internal sealed record Call(string Path, string? Lines = null, string? Role = nu
 /// <summary>Decides calls by one plan: in the built-in proxy, and in models of Envoy 1.36 and 1.40.</summary>
 internal sealed class ThreeProxies
 {
-    private const string Identity = "spiffe://td.consul/ns/default/dc/dc1/svc/a";
+    public const string Identity = "spiffe://td.consul/ns/default/dc/dc1/svc/a";
 
     private static readonly Caller s_caller = NewCaller();
 
@@ -99,7 +99,7 @@ internal sealed class ThreeProxies
             headers["x"] = call.Lines;
         string path = _settings?.InsecureDisablePathNormalization == true ? call.Path : Normalized(call.Path, is140);
         JsonObject? tokens = call.Role is null ? null : new() { ["jwt_payload_p"] = JsonNode.Parse(ClaimsOf(call)) };
-        var envoy = new RbacModel(Identity, path, headers, tokens) { TestsEachLine = is140 };
+        var envoy = new RbacModel(Identity, path, headers, tokens) { Is140 = is140 };
         if (_access is not null)
             return envoy.Passes(AccessTests.RulesOf(Resources));
         JsonNode route = envoy.RouteIn(Resources.Routes[0]["virtualHosts"]![0]!);
