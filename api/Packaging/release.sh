@@ -115,6 +115,7 @@ make_deb() {
   install -D -m 0644 "$top/LICENSE" "$root/usr/share/doc/praetor/copyright"
   size=$(du -sk --apparent-size "$root" | cut -f 1)
   install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{postinst,prerm,postrm}
+  sed -i "/inserts user.sh here/r $here/Linux/user.sh" "$root/DEBIAN/postinst"
   echo /etc/consul.d/consul.hcl >"$root/DEBIAN/conffiles"
   sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/" \
     "$here/Linux/control" >"$root/DEBIAN/control"
@@ -127,7 +128,7 @@ make_rpm() {
   lay_out "$1" "$root"
   rpmbuild --quiet -bb --target "${rpm_name[$1]}-linux" --define "_topdir $work/rpmbuild" --define "_dbpath $work/rpmbuild/db" \
     --define "_rpmdir $folder" --define "staged $root" --define "praetor_version $version" --define "glibc $(glibc_of "$1")" \
-    "$here/Linux/praetor.spec" >/dev/null
+    --define "user_script $here/Linux/user.sh" "$here/Linux/praetor.spec" >/dev/null
 }
 
 make_image() { bash "$here/Image/build" "${binary[$1]}" "$1" "$version" "$folder/praetor_${version}_linux_$1.oci.tar"; }

@@ -28,18 +28,27 @@ install_older() {
 install_package() { in_root "${dpkg[@]}" --install /tmp/praetor.deb </dev/null; }
 remove_package() { in_root dpkg --remove praetor; }
 
-# A package named consul, with the two files that matter here.
+# A package named consul. As Consul's own, it deletes the user when it is purged.
 replaces_consul() {
-  mkdir -p other/{DEBIAN,usr/bin,etc/consul.d}
+  consul_files other
+  mkdir other/DEBIAN
   printf '%s\n' 'Package: consul' 'Version: 1' 'Architecture: all' 'Maintainer: test' 'Description: test' >other/DEBIAN/control
-  echo /etc/consul.d/consul.hcl >other/DEBIAN/conffiles
-  touch other/usr/bin/consul other/etc/consul.d/consul.hcl
+  printf '%s\n' /etc/consul.d/consul.{hcl,env} >other/DEBIAN/conffiles
+  # shellcheck disable=SC2016
+  printf '%s\n' '#!/bin/sh' '[ "$1" != purge ] || userdel consul' >other/DEBIAN/postrm
+  chmod 755 other/DEBIAN/postrm
   dpkg-deb -Znone --build other root/tmp/consul.deb
   in_root dpkg --install /tmp/consul.deb
-  cp changed.hcl root/etc/consul.d/consul.hcl
+  use_consul
   in_root "${dpkg[@]}" --force-confold --install /tmp/praetor.deb
-  [ "$(readlink root/usr/bin/consul)" = praetor ]
-  cmp changed.hcl root/etc/consul.d/consul.hcl
+  consul_is_replaced
+}
+
+consul_returns() {
+  in_root dpkg --purge praetor
+  rm root/etc/consul.d/consul.env
+  in_root dpkg --install /tmp/consul.deb
+  test -e root/etc/consul.d/consul.env
 }
 
 package_life
@@ -47,4 +56,7 @@ check "so is the configuration" cmp changed.hcl root/etc/consul.d/consul.hcl
 check "the package is purged" in_root dpkg --purge praetor
 check "that takes consul.hcl" test ! -e root/etc/consul.d/consul.hcl
 check "and leaves the data" data_are_kept
-check "it replaces a package named consul, and keeps its configuration" replaces_consul
+check "it replaces a package named consul, and keeps its user and configuration" replaces_consul
+check "the old package is purged" in_root "${dpkg[@]}" --purge consul
+check "user and configuration are still there" consul_is_replaced
+check "the old package can return, with its consul.env" consul_returns

@@ -7,7 +7,8 @@ in_root() { env -i PATH=/usr/sbin:/usr/bin "$(command -v chroot)" root "$@"; }
 # Makes a root from this machine's own programs: those that package managers and our scripts call, and the libraries of the binary.
 small_root() {
   local name file programs=()
-  for name in sh bash getent groupadd useradd install chown rm tar diff dpkg dpkg-deb dpkg-split dpkg-query ldconfig start-stop-daemon; do
+  for name in sh bash getent groupadd useradd userdel install chown stat mv rm tar diff dpkg dpkg-{deb,divert,split,query} ldconfig \
+    start-stop-daemon; do
     programs+=("$(PATH=/usr/sbin:/usr/bin:/sbin:/bin type -P "$name")")
   done
   mkdir -p root/{usr/{bin,sbin,lib,lib64},etc,opt,tmp,var/{log,lib/dpkg/{info,updates}}}
@@ -18,7 +19,8 @@ small_root() {
   done | sort -u | while read -r file; do install -D "$file" "root$file"; done
   echo 'root:x:0:0::/:/bin/sh' >root/etc/passwd
   echo 'root:x:0:' >root/etc/group
-  touch root/etc/login.defs root/var/lib/dpkg/status
+  echo 'USERGROUPS_ENAB yes' >root/etc/login.defs
+  touch root/var/lib/dpkg/status
 }
 
 # The mounts end with the script's namespace. There is no /run/systemd, so the package's scripts call no systemctl.
@@ -67,6 +69,29 @@ program_is_gone() { [ ! -e root/usr/bin/praetor ] && [ ! -L root/usr/bin/consul 
 data_sums() { find root/opt/consul -type f -print0 | sort -z | xargs -0r sha256sum; }
 
 data_are_kept() { [ -s data.sums ] && data_sums | cmp - data.sums; }
+
+# consul_files DIRECTORY: what matters here of the files of Consul's own package.
+consul_files() {
+  mkdir -p "$1"/{usr/bin,etc/consul.d}
+  touch "$1"/usr/bin/consul "$1"/etc/consul.d/consul.{hcl,env}
+}
+
+# An operator has used Consul's package. Its user has ids that useradd would not choose again.
+use_consul() {
+  in_root userdel consul
+  in_root groupadd --gid 654 consul
+  in_root useradd --system --uid 456 --gid consul consul
+  in_root chown -R consul:consul /opt/consul /etc/consul.d
+  cp changed.hcl root/etc/consul.d/consul.hcl
+  echo CONSUL_HTTP_SSL=true >root/etc/consul.d/consul.env
+}
+
+consul_is_replaced() {
+  [ "$(readlink root/usr/bin/consul)" = praetor ]
+  cmp changed.hcl root/etc/consul.d/consul.hcl
+  grep -x CONSUL_HTTP_SSL=true root/etc/consul.d/consul.env
+  [ "$(consul_ids)" = 456:654 ]
+}
 
 package_life() {
   check "an older package installs" install_older

@@ -97,7 +97,8 @@ split_guide() {
     { print substr($0, 5) >(step ".shown") }' "$guide"
 }
 
-comparable() { sed -E -e '/^$/d' -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DAY/' "$1"; }
+# restore tells the time of its snapshot on standard error.
+comparable() { sed -E -e '/^$/d' -e '/^Snapshot from /d' -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DAY/' "$1"; }
 
 does_as_shown() {
   bash -eo pipefail "$1" >step.out </dev/null || { cat step.out; return 1; }

@@ -1,4 +1,4 @@
-# release.sh defines praetor_version, glibc, and staged: the directory with the files.
+# release.sh defines praetor_version, glibc, staged (the directory with the files), and user_script (the path of user.sh).
 %global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 %global _binary_payload w6.gzdio
 %global _buildhost localhost
@@ -17,7 +17,7 @@ License: MIT
 # OpenSSL is loaded at run time, where rpm's search for dependencies does not see it.
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libssl.so.3()(64bit), /bin/kill
-Requires(pre): /usr/sbin/groupadd, /usr/sbin/useradd
+Requires(pre,posttrans): /usr/sbin/groupadd, /usr/sbin/useradd, /usr/bin/stat
 Recommends: ca-certificates
 Conflicts: consul, consul-enterprise
 
@@ -28,9 +28,7 @@ Consul's HTTP API, DNS, command line and configuration files.
 %install
 cp -a "%{staged}/." "%{buildroot}"
 
-%pre
-getent group consul >/dev/null || groupadd --system consul
-getent passwd consul >/dev/null || useradd --system --gid consul --home-dir /opt/consul --no-create-home --shell /bin/false consul
+%pre -f %{user_script}
 
 %post
 # No package owns the data, so none removes them.
@@ -41,6 +39,12 @@ if [ -d /run/systemd/system ]; then
   if systemctl --quiet is-active consul.service; then
     echo "The agent runs the old release until: systemctl restart consul"
   fi
+fi
+
+%posttrans -f %{user_script}
+# rpm removes Consul's package after it has installed this one. That deletes the user, and renames a changed consul.env.
+if [ ! -e /etc/consul.d/consul.env ] && [ -e /etc/consul.d/consul.env.rpmsave ]; then
+  mv /etc/consul.d/consul.env.rpmsave /etc/consul.d/consul.env
 fi
 
 %preun
