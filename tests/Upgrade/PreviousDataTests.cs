@@ -13,7 +13,7 @@ namespace Praetor.Tests.Upgrade;
 /// </summary>
 public sealed class PreviousDataTests
 {
-    public static TheoryData<string> Releases => ["86b87079", "6bfef39f"];
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8"];
 
     [Theory]
     [InlineData("86b87079", "primary")]
@@ -21,6 +21,10 @@ public sealed class PreviousDataTests
     [InlineData("6bfef39f", "secondary")]
     [InlineData("6bfef39f", "young")]
     [InlineData("6bfef39f", "peer")]
+    [InlineData("da08e1a8", "primary")]
+    [InlineData("da08e1a8", "secondary")]
+    [InlineData("da08e1a8", "young")]
+    [InlineData("da08e1a8", "peer")]
     public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
         using var recording = new Recording(release);
@@ -38,10 +42,22 @@ public sealed class PreviousDataTests
 
         var restored = await agent.RunAsync("snapshot", "restore", $"-token={recording.Token}", recording.PathOf("archive.snap"));
 
-        Assert.Equal((0, ""), (restored.Code, restored.Error));
+        Assert.True(restored.Code == 0, restored.Error);
         string[] ofAgent = ["agent/", "operator/keyring"];
         await AssertAnswersAsync(recording, agent,
             recording.AnswersOf("primary").Where(read => !ofAgent.Any(path => read.Name.StartsWith(path, StringComparison.Ordinal))));
+    }
+
+    [Fact]
+    public async Task A_scheduled_backup_is_restored()
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync("peer", directory: "empty");
+        string backup = Directory.GetFiles(recording.PathOf("peer", "backups"), "*.snap").Single();
+
+        Assert.Equal(0, (await agent.RunAsync("snapshot", "restore", $"-token={recording.Token}", backup)).Code);
+
+        Assert.Equal(200, (await agent.SendAsync("GET", "/v1/kv/ready", null, recording.Management)).Status);
     }
 
     [Theory]

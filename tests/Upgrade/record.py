@@ -229,6 +229,36 @@ def write_history_and_leases(server: Agent, tag: str) -> None:
     server.reads += [f"kv/{tag}/kept?history", f"kv/{tag}/deleted?history", f"health/checks/txn-{tag}?history", f"catalog/node/task-{tag}"]
 
 
+def write_consul2(server: Agent, tag: str, public_key: str) -> None:
+    """Feature levels 7 and 8: single intentions of a large entry, named ports, names of tokens, and the fields of mesh 4.14."""
+    shop, gate = f"shop-{tag}", f"gate-{tag}"
+    ports = [{"Name": "http", "Port": 8080, "Default": True}, {"Name": "admin", "Port": 9090}]
+    upstream = {"DestinationName": shop, "DestinationPort": "admin", "LocalBindPort": 9191}
+    proxy = {"Kind": "connect-proxy", "Port": 21000, "Proxy": {"DestinationServiceName": shop, "Upstreams": [upstream]}}
+    for service in ({"Service": shop, "Ports": ports}, {"Service": f"{shop}-proxy", **proxy}):
+        server.put("catalog/register", {"Node": f"ports-{tag}", "Address": "192.0.2.5", "Service": service})
+    server.put("agent/service/register", {"Name": f"local-{tag}", "Ports": ports})
+    token = server.put("acl/token", {"Name": f"named-{tag}"})["AccessorID"]
+    server.put("acl/auth-method", {"Name": f"naming-{tag}", "Type": "jwt", "TokenNameFormat": "${auth_method_name}",
+                                   "Config": {"JWTValidationPubKeys": [public_key]}})
+    ejection = {"PassiveHealthCheck": {"Consecutive5xx": 3, "ConsecutiveGatewayFailure": 4, "EnforcingConsecutiveGatewayFailure": 50}}
+    listener = {"Name": "g", "Port": 443, "Protocol": "grpc", "MaxRequestHeadersKB": 96}
+    rule = {"Matches": [{"Headers": [{"Match": "present", "Name": "x-test", "Invert": True}]}],
+            "Services": [{"Name": shop, "Weight": 3, "Limits": {"MaxConnections": 5}}, {"Name": f"api-{tag}", "Weight": 0}]}
+    entries: list[tuple[str, str, dict[str, Any]]] = [
+        ("service-defaults", shop, {"Protocol": "http", "MaxRequestHeadersKB": 96, "UpstreamConfig": {"Defaults": ejection}}),
+        ("api-gateway", gate, {"Listeners": [listener], "Defaults": {"MaxConnections": 9}, "TLS": {"TLSMinVersion": "TLSv1_2"}}),
+        ("http-route", gate, {"Parents": [{"Kind": "api-gateway", "Name": gate}], "Hostnames": ["shop.example:443"], "Rules": [rule]}),
+        ("service-intentions", shop, {"Sources": [{"Name": f"caller-{number}", "Action": "allow"} for number in range(300)]}),
+        ("mesh", "mesh", {"TransparentProxy": {"MeshDestinationsOnly": True}, "TLS": {"Incoming": {"ECDHCurves": ["X25519"]}}}),
+    ]
+    for kind, name, fields in entries:
+        server.put("config", {"Kind": kind, **({} if kind == "mesh" else {"Name": name}), **fields})
+    server.put(f"connect/intentions/exact?source=single&destination={shop}", {"Action": "deny"})
+    server.ask("DELETE", f"connect/intentions/exact?source=caller-7&destination={shop}")
+    server.reads += [f"catalog/node/ports-{tag}", f"acl/token/{token}", f"acl/auth-method/naming-{tag}"]
+
+
 def import_service(server: Agent, peer: Agent, tag: str) -> None:
     peer.put("catalog/register", {"Node": "far", "Address": "192.0.2.4", "Service": {"Service": f"far-{tag}", "Port": 1}})
     exports = [{"Name": "*", "Consumers": [{"Peer": "west"}]}]
@@ -291,12 +321,13 @@ class Recording:
             "-keyout", "door.key", "-out", "door.pem")
         public_key = run("openssl", "pkey", "-in", "door.key", "-pubout").decode()
         federated = {"primary_datacenter": "dc1", "acl": ACL, "encrypt": run(self.program, "keygen").decode().strip()}
-        primary = self.start_server("primary", {**federated, "limits": {"kv_max_value_size": 2 * LARGE_BYTES}}, {})
+        ranges = {"connect": {"virtual_ip_cidr_v4": "241.0.0.0/8", "virtual_ip_cidr_v6": "fd00:1::/64"}}
+        primary = self.start_server("primary", {**federated, **ranges, "limits": {"kv_max_value_size": 2 * LARGE_BYTES}}, {})
         copies = {"kv_replication": [{"prefix": "shared/", "source_datacenter": "dc1"}]}
         joins = {"retry_join_wan": [primary.address]}
         proxies = {"connect": {"proxy": "built-in"}}
         secondary = self.start_server("secondary", {**federated, **copies, "datacenter": "dc2"}, {**joins, **proxies})
-        young = self.start_server("young", {**federated, **copies, "datacenter": "dc3"}, joins)
+        young = self.start_server("young", {**federated, **copies, **ranges, "datacenter": "dc3"}, joins)
         peer = self.start_peer(public_key)
         restore_own_archive(peer)
         token = primary.ask("POST", "peering/token", {"PeerName": "east"})["PeeringToken"]
@@ -308,6 +339,7 @@ class Recording:
             write_acls(primary, tag, public_key)
             write_mesh(primary, tag)
             write_history_and_leases(primary, tag)
+            write_consul2(primary, tag, public_key)
             import_service(primary, peer, tag)
             primary.put(f"kv/shared/{tag}", tag)
             for server in (secondary, young):
@@ -326,6 +358,7 @@ class Recording:
         sidecar = {"Proxy": {"Config": {"bind_address": secondary.address}}}
         secondary.put("agent/service/register", {"Name": "meshed", "Port": 80, "Connect": {"SidecarService": sidecar}})
         secondary.reads.append("agent/services?filter=Service==meshed")
+        until("a scheduled backup", lambda: any((peer.data / "backups").glob("*.snap")))
         until("the setup of a proxy", lambda: any((secondary.data / "proxies").glob("*.json")))
 
     def start_peer(self, public_key: str) -> Agent:
@@ -338,6 +371,7 @@ class Recording:
         files = {"ca_file": "consul-agent-ca.pem", "cert_file": "dc1-server-consul-0.pem", "key_file": "dc1-server-consul-0-key.pem"}
         peer = self.start_server("peer", {"acl": ACL}, {
             "tls": {"internal_rpc": files},
+            "snapshot_agent": {"local_storage": {"path": "$DATA/backups"}},
             "auto_config": {"authorization": {"enabled": True, "static": {"jwt_validation_pub_keys": [public_key]}}}})
         claims = json.dumps({"sub": "client", "iat": int(time.time()), "exp": int(time.time()) + 600}).encode()
         signed = base64url(b'{"alg":"RS256"}') + "." + base64url(claims)
