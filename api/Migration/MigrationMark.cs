@@ -5,6 +5,7 @@ using Praetor.Api.Client;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.State;
+using Praetor.Core.State.Acl;
 using Praetor.Core.State.Kv;
 
 namespace Praetor.Api.Migration;
@@ -34,6 +35,8 @@ internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool Is
     }
 
     public static string DigestOf(string text) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 9);
+
+    public static string DigestOf(AclToken kept) => DigestOf($"token {KeptTokens.AccessorOf(kept.SecretId)}");
 
     /// <summary>Covers what the end of a session leaves unchanged.</summary>
     public static string DigestOf(string key, KvEntry entry) => DigestOf($"{key}\0{entry.CreateIndex} {entry.LockIndex} {entry.Flags} {entry.ValueLength} {entry.ValueSum}");

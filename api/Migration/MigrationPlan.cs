@@ -1,6 +1,7 @@
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Import;
+using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Restore;
@@ -27,7 +28,14 @@ internal sealed class MigrationPlan
         _last = MigrationMark.Find(source, target);
         if (isBack && _opposite is { } forward)
             _last = forward with { SourceIndex = Math.Max(forward.TargetIndex, _last?.SourceIndex ?? 0), TargetIndex = Math.Max(forward.SourceIndex, _last?.TargetIndex ?? 0) };
-        List<Difference> all = StateComparison.Between(target.State, source.State);
+        (AclTables ours, AclTables theirs) = ((isBack ? source : target).State.Root.Acl, (isBack ? target : source).State.Root.Acl);
+        // An initial token that an earlier run has carried belongs to the old cluster, and is deleted with its original.
+        Kept = KeptTokens.OnlyIn(ours, theirs).FindAll(each => _last?.Digests.Contains(MigrationMark.DigestOf(each)) ?? !isBack);
+        HashSet<string> omitted =
+        [
+            .. Kept.Select(static each => each.AccessorId), .. KeptTokens.PoliciesOf(Kept, ours, theirs).Select(static each => each.Id),
+        ];
+        List<Difference> all = StateComparison.Between(target.State, source.State, omitted);
         var writes = new TargetWrites(target.State, _last, all);
         foreach (Difference each in all)
         {
@@ -62,8 +70,12 @@ internal sealed class MigrationPlan
 
     public ClusterCopy Target { get; }
 
+    /// <summary>The new cluster's tokens of <c>acl.initial_tokens</c>. They stay there with their policies, and never go back.</summary>
+    public List<AclToken> Kept { get; }
+
     /// <summary>True if the caller's token is not among those that a restore gives the target.</summary>
-    public bool ReplacesToken => Source.State.HasAccessControl && Source.State.Root.Acl.FindSecret(_token ?? "") is null;
+    public bool ReplacesToken => Source.State.HasAccessControl && Source.State.Root.Acl.FindSecret(_token ?? "") is null
+        && !Kept.Exists(each => each.SecretId == _token);
 
     /// <summary>True if no earlier run connects the clusters.</summary>
     public bool IsFirst => _last is null;

@@ -30,13 +30,13 @@ internal sealed record Difference(StateObject? Before, StateObject? After, IRead
 /// <summary>Compares the content of two states, whatever their indexes are. Pure.</summary>
 internal static class StateComparison
 {
-    /// <summary>Returns keys first. Of the other objects, the removed ones come last.</summary>
-    public static List<Difference> Between(LoadedState before, LoadedState after)
+    /// <summary>Returns keys first. Of the other objects, the removed ones come last. Omits tokens and policies by id.</summary>
+    public static List<Difference> Between(LoadedState before, LoadedState after, HashSet<string>? omitted = null)
     {
         var found = new List<Difference>();
         CompareKeys(before, after, found);
-        Dictionary<string, StateObject> unmatched = ByIdentity(before);
-        foreach ((string identity, StateObject next) in ByIdentity(after))
+        Dictionary<string, StateObject> unmatched = ByIdentity(before, omitted);
+        foreach ((string identity, StateObject next) in ByIdentity(after, omitted))
         {
             unmatched.Remove(identity, out StateObject? old);
             Compare(old, next, found);
@@ -48,11 +48,13 @@ internal static class StateComparison
     }
 
     /// <summary>The state ignores the case of all names but those of keys.</summary>
-    private static Dictionary<string, StateObject> ByIdentity(LoadedState state)
+    private static Dictionary<string, StateObject> ByIdentity(LoadedState state, HashSet<string>? omitted)
     {
         var objects = new Dictionary<string, StateObject>(StringComparer.Ordinal);
         foreach (StateObject each in StateObjects.Of(state.Root))
         {
+            if (each.Kind is ObjectKind.Token or ObjectKind.Policy && omitted?.Contains(each.Id) == true)
+                continue;
             // Binding rules may be equal in all but their ids.
             string identity = $"{each.Kind}\0{each.Node}\0{each.Identity}".ToLowerInvariant();
             while (!objects.TryAdd(identity, each))

@@ -1,6 +1,7 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
+using Praetor.Core.State.Acl;
 using Praetor.Core.State.Autopilot;
 
 namespace Praetor.Core.Import;
@@ -239,8 +240,16 @@ public sealed class ConsulImport
         foreach (ExtensionUse use in UnsupportedExtensions.In(root))
             Report.Attention.Add(use.Consequence, use.Place);
         CountObjects(root);
-        if (root.Acl.Tokens.Count + root.Acl.Policies.Count > 0 || _context.Options.Acl.IsUntouched)
+        if (_context.Options.Acl.IsUntouched)
             return root;
+        if (root.Acl.Tokens.Count + root.Acl.Policies.Count > 0)
+        {
+            List<AclToken> kept = KeptTokens.OnlyIn(_context.Options.Acl, root.Acl);
+            foreach (AclToken token in kept)
+                Report.Attention.Add("tokens of acl.initial_tokens that stay with their policies", token.Description);
+            return root with { Acl = KeptTokens.Keep(kept, _context.Options.Acl, root.Acl) };
+        }
+
         Report.Attention.Add("tokens of this cluster that stay with their policies, because the snapshot has no ACLs", count: _context.Options.Acl.Tokens.Count);
         return root with { Acl = _context.Options.Acl };
     }

@@ -41,5 +41,5 @@ public sealed class InitialToken(string name, string secret, string? rules)
     }
 
     private AclToken With(string policy, DateTimeOffset now) =>
-        new() { AccessorId = Guid.NewGuid().ToString(), SecretId = secret, Description = name, PolicyIds = [policy], CreateTime = now };
+        new() { AccessorId = KeptTokens.AccessorOf(secret), SecretId = secret, Description = name, PolicyIds = [policy], CreateTime = now };
 }

@@ -3,7 +3,6 @@ using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Migration;
 using Praetor.Core;
-using Praetor.Core.Codec;
 using Praetor.Core.Import;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
@@ -79,7 +78,7 @@ internal sealed class MigrateCommand : ClientCommand
         }
         catch (IOException ended)
         {
-            return call.Io.Fail($"Error migrating: {GoQuote.Printable(ended.Message)}");
+            return call.Io.Fail($"Error migrating: {CliOutput.Plain(ended.Message)}");
         }
     }
 
@@ -90,7 +89,7 @@ internal sealed class MigrateCommand : ClientCommand
         {
             bool isSupported = plan.Target.Stamp.Length > 0;
             using var writing = Writing(call, plan);
-            if (isSupported && await StateWrite.TryAsync(writer, plan.Source, plan.Target, cancellation).ConfigureAwait(false) is { } keys)
+            if (isSupported && await StateWrite.TryAsync(writer, plan, cancellation).ConfigureAwait(false) is { } keys)
             {
                 writing.Dispose();
                 Present(call, plan);
@@ -145,12 +144,14 @@ internal sealed class MigrateCommand : ClientCommand
         {
             // The report of an import has these lines, too.
             foreach (var alike in UnsupportedExtensions.In(plan.Source.State.Root).GroupBy(static use => use.Consequence))
-                List(call.Io.Out, $"Needs attention: {alike.Key}:", [.. alike.Select(static use => GoQuote.Printable(use.Place))]);
+                List(call.Io.Out, $"Needs attention: {alike.Key}:", [.. alike.Select(static use => use.Place)]);
         }
 
         List(call.Io.Out, "Changes:", plan.Changes, LinesOf(call));
         if (_back.Get(call.Flags))
             List(call.Io.Out, "Management tokens that stay as they are:", plan.OperatorTokens);
+        else
+            List(call.Io.Out, "Tokens of acl.initial_tokens that stay:", plan.Kept.ConvertAll(static token => token.Description));
     }
 
     /// <summary>Prints the outcome, and returns the exit code.</summary>
@@ -177,7 +178,7 @@ internal sealed class MigrateCommand : ClientCommand
         if (lines.Count > 0)
             output.WriteLine(title);
         foreach (object line in lines.Take(maxLines))
-            output.WriteLine($"  {line}");
+            output.WriteLine(CliOutput.Plain($"  {line}"));
         if (lines.Count > maxLines)
             output.WriteLine($"  and {lines.Count - maxLines} more");
     }
