@@ -34,7 +34,9 @@ public sealed class CommandTests : IDisposable
         Assert.Contains("\"Key\":\"app/color\",\"Flags\":0,\"Value\":\"Ymx1ZQ==\"", lines, StringComparison.Ordinal);
 
         await agent.SendAsync("PUT", "/v1/kv/app/color", "red");
-        Assert.Equal((0, "Restored snapshot\n", ""), await agent.RunAsync("snapshot", "restore", file));
+        (int exit, string restored, string contents) = await agent.RunAsync("snapshot", "restore", file);
+        Assert.Equal((0, "Restored snapshot\n"), (exit, restored));
+        Assert.Matches(@"^Snapshot from 2\d{3}-\d\d-\d\dT[\d:]{8}Z: 3 keys, 0 tokens, 0 config entries, \d+ catalog records?\n$", contents);
         Assert.Equal("blue", (await agent.GetAsync("/v1/kv/app/color?raw")).Body);
     }
 

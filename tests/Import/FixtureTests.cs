@@ -25,7 +25,7 @@ public sealed class ImportedCluster : IAsyncLifetime
             acl { enabled = true default_policy = "deny" tokens { initial_management = "{{Management}}" default = "{{Management}}" } }
             """, time, Log);
         (_, Output, string error) = await Cluster.Agents[^1].RunAsync("snapshot", "restore", "-datacenter=dc1", PathOf("small.snap"));
-        Assert.Equal("", error);
+        Assert.Matches(@"^Snapshot from 2[\d-]+T[\d:]+Z\n$", error);
     }
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();

@@ -4,6 +4,7 @@ using Praetor.Api.Hosting.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
+using Praetor.Runtime.Archives;
 using Praetor.Runtime.Backups;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Mesh;
@@ -58,6 +59,7 @@ internal sealed class ServerDuties
             NodeId = config.NodeId,
             NodeName = config.NodeName,
             Service = config.Backups?.Service ?? SnapshotAgentCheck.DefaultService,
+            Archives = new ArchiveJobs(context.Time, _log) { ConfiguredEntries = config.Mesh.Entries.Count },
         };
         callee.Serve(ServerMethod.Backups, Backups.AnswerAsync);
     }

@@ -26,13 +26,16 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
     /// <summary>Limits the number of concurrent archives, because each uses its own thread.</summary>
     private readonly SemaphoreSlim _archiveRoom = new(2);
 
+    /// <summary>The number of entries in <c>config_entries.bootstrap</c>, which no client has written.</summary>
+    public int ConfiguredEntries { get; init; }
+
     /// <summary>Writes an archive of a root, at the pace of the output. Pass a current root of the server.</summary>
     /// <exception cref="OperationCanceledException">The call was cancelled, or the server is stopping.</exception>
     public Task WriteAsync(ServerRuntime server, StateRoot root, Stream output, CancellationToken cancellation) =>
-        OnArchiveThreadAsync(server.Consensus, ended => Write(server, root, output, time, pace: null, ended), cancellation);
+        OnArchiveThreadAsync(server.Consensus, ended => Write(server, root, output, pace: null, ended), cancellation);
 
     /// <summary>Writes an archive of a current root on the calling thread, which must not be one of the pool.</summary>
-    internal static void Write(ServerRuntime server, StateRoot root, Stream output, TimeProvider time, Pace? pace, CancellationToken ended)
+    internal void Write(ServerRuntime server, StateRoot root, Stream output, Pace? pace, CancellationToken ended)
     {
         using IDisposable pinned = server.Pin(root);
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -41,6 +44,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         {
             ClusterId = server.ClusterId,
             WasRestored = root.LastRestore.Length > 0,
+            IsUnused = UnusedState.Is(root, ConfiguredEntries),
         };
         SnapshotArchive.Write(root, server.Heap, meta, output, ended, isThrottled: pace is null, pace);
     }

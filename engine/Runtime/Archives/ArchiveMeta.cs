@@ -22,6 +22,9 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
     /// <summary>True if that cluster has ever been restored.</summary>
     public bool WasRestored { get; init; }
 
+    /// <summary>True if no client has written to that cluster.</summary>
+    public bool IsUnused { get; init; }
+
     /// <summary>term-index-milliseconds.</summary>
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Term}-{Index}-{CreatedMs}");
 
@@ -56,6 +59,8 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
                 json.WriteString("ClusterID"u8, ClusterId);
             if (WasRestored)
                 json.WriteBoolean("Restored"u8, true);
+            if (IsUnused)
+                json.WriteBoolean("Unused"u8, true);
             json.WriteEndObject();
         }
 
@@ -75,6 +80,7 @@ public sealed record ArchiveMeta(long Index, long Term, long CreatedMs, ClusterC
             {
                 ClusterId = meta.TryGetProperty("ClusterID"u8, out JsonElement cluster) ? cluster.ToString() : "",
                 WasRestored = meta.TryGetProperty("Restored"u8, out JsonElement restored) && restored.ValueKind == JsonValueKind.True,
+                IsUnused = meta.TryGetProperty("Unused"u8, out JsonElement unused) && unused.ValueKind == JsonValueKind.True,
             };
         }
         catch (Exception malformed) when (malformed is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -103,6 +109,9 @@ public readonly record struct ArchiveSummary(int Version, string Id, long Index,
 
     /// <summary>True if that cluster had ever been restored.</summary>
     public bool WasRestored { get; init; }
+
+    /// <summary>True if no client had written to that cluster. Older releases do not say so.</summary>
+    public bool IsUnused { get; init; }
 }
 
 /// <summary>An archive that cannot be restored. The text is for the client (http-core 8.4).</summary>

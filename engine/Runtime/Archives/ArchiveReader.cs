@@ -80,7 +80,7 @@ public static class ArchiveReader
 
     /// <summary>What an archive says of itself in its first file, and whether Consul wrote it. Nothing else is checked.</summary>
     /// <exception cref="ArchiveException">It does not begin as an archive.</exception>
-    internal static ArchiveSummary ReadMeta(Stream archive)
+    public static ArchiveSummary ReadMeta(Stream archive)
     {
         using PassingStream content = Open(archive);
         using var tar = new TarReader(content);

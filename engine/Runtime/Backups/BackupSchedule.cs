@@ -108,7 +108,7 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         try
         {
             Look();
-            saved = _folder.Save(id, write, cluster => elsewhere is not null || EarlierThan(cluster) > 0, pace, cancellation);
+            saved = _folder.Save(id, write, IsUnrestored, pace, cancellation);
         }
 #pragma warning disable CA1031 // Whatever has failed is reported and tried again.
         catch (Exception failure)
@@ -125,11 +125,11 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         (_saved, _failure) = (saved, null);
         string path = Path.Join(plan.Directory, saved.Name);
         BackupLog.Saved(log, id, path);
-        if (saved.IsUnrestored)
-        {
-            long here = EarlierThan(saved.ClusterId);
+        long here = EarlierThan(saved.ClusterId);
+        if (saved.IsUnrestored && elsewhere is null && here == 0)
+            BackupLog.Unused(log);
+        else if (saved.IsUnrestored)
             BackupLog.Unrestored(log, Unrestored(elsewhere?.EarlierId > here ? elsewhere.PlaceOf(elsewhere.EarlierId) : PathOf(here)));
-        }
 
         try
         {
@@ -142,6 +142,10 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
 
         Look();
         return saved;
+
+        // A cluster whose clients have deleted everything goes on with its backups.
+        bool IsUnrestored(string cluster, bool isUnused) => elsewhere is not null || EarlierThan(cluster) > 0
+            || (isUnused && Newest(file => file.ClusterId == cluster && !file.IsUnrestored) == 0);
     }
 }
 
@@ -156,6 +160,9 @@ internal static partial class BackupLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
     public static partial void Unrestored(ILogger log, string warning);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "No client has written to this cluster, so its backups end in .snap.unrestored")]
+    public static partial void Unused(ILogger log);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Old snapshots were not removed: error={Error}")]
     public static partial void NotPruned(ILogger log, string error);

@@ -47,6 +47,9 @@ public sealed class ServerBackups
     /// <summary>Node name of this server.</summary>
     public required string NodeName { get; init; }
 
+    /// <summary>Writes the archives.</summary>
+    public required ArchiveJobs Archives { get; init; }
+
     /// <summary>The service under which a <c>snapshot agent</c> registers.</summary>
     public string Service { get; init; } = SnapshotAgentCheck.DefaultService;
 
@@ -123,7 +126,7 @@ public sealed class ServerBackups
     {
         BackupReport[] reports = Reports(schedule);
         BackupReport? earlier = Earlier(reports);
-        Func<BackupReport, long> idOf = earlier is null ? static report => report.LastId : static report => report.UnrestoredId;
+        Func<BackupReport, long> idOf = earlier is null ? LastIdOf : static report => report.UnrestoredId;
         long lastId = idOf(Newest(reports, idOf));
         if (schedule.UntilDue(lastId) is { Ticks: > 0 } wait)
             return wait;
@@ -138,7 +141,7 @@ public sealed class ServerBackups
             // This thread may block.
             ReadConsistency consistency = schedule.Plan.IsStale ? ReadConsistency.Stale : ReadConsistency.Default;
             StateRoot root = _server.ReadAsync(consistency, cancellation).AsTask().GetAwaiter().GetResult();
-            ArchiveJobs.Write(_server, root, output, _time, pace, cancellation);
+            Archives.Write(_server, root, output, pace, cancellation);
         }
     }
 
@@ -146,8 +149,8 @@ public sealed class ServerBackups
     {
         BackupReport[] reports = Reports(schedule);
         BackupReport? earlier = Earlier(reports);
-        BackupReport holder = earlier ?? Newest(reports, static report => report.LastId);
-        long id = earlier?.EarlierId ?? holder.LastId;
+        BackupReport holder = earlier ?? Newest(reports, LastIdOf);
+        long id = earlier?.EarlierId ?? LastIdOf(holder);
         return new BackupStatus
         {
             IsConfigured = true,
@@ -157,6 +160,12 @@ public sealed class ServerBackups
             Unrestored = earlier is null ? null : BackupSchedule.Unrestored(holder.PlaceOf(id)),
         };
     }
+
+    /// <summary>
+    /// The archives of an unused cluster count until a restore. So a program that writes to servers that have started empty does not
+    /// cause a good-looking backup at once.
+    /// </summary>
+    private long LastIdOf(BackupReport report) => Math.Max(report.LastId, _server.Root.LastRestore.Length == 0 ? report.UnrestoredId : 0);
 
     /// <summary>The server with the newest archive of another cluster, unless this one was restored.</summary>
     private BackupReport? Earlier(BackupReport[] reports) =>

@@ -42,8 +42,9 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
     private static string Comparable(List<string> lines) =>
         string.Join('\n', lines.Select(line => Blanks().Replace(Varying().Replace(line, "~"), " ").Trim()).Where(line => line.Length > 0));
 
-    /// <summary>Ids, addresses, indexes, numbers of several digits, and digits in words (s1, 10s).</summary>
-    [GeneratedRegex(@"\b[0-9a-f]{8}(?:-[0-9a-f]{4,12})*\b|\d+(?:\.\d+){3}|\d{2,}|(?<=[Ii]ndex\W+|\bid: )\d|(?<=[a-z])\d|\d(?=[a-z])")]
+    /// <summary>Ids, addresses, indexes, numbers of several digits, digits in words (s1, 10s), and what agents register.</summary>
+    [GeneratedRegex(@"\d+ catalog records?|\b[0-9a-f]{8}(?:-[0-9a-f]{4,12})*\b|\d+(?:\.\d+){3}|"
+        + @"\d{2,}|(?<=[Ii]ndex\W+|\bid: )\d|(?<=[a-z])\d|\d(?=[a-z])")]
     private static partial Regex Varying();
 
     [GeneratedRegex(@"\s+")]

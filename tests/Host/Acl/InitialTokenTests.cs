@@ -1,6 +1,9 @@
 using System.Text.Json;
+using Praetor.Runtime.Archives;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Config;
+using Praetor.Tests.Import;
+using Praetor.Tests.Migration;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -59,6 +62,62 @@ public sealed class InitialTokenTests : IDisposable
         await server.UntilBodyAsync($"/v1/acl/token/self?token={Secret}", "Initial Management Token");
 
         Assert.Equal(403, (await server.GetAsync($"/v1/acl/token/self?token={TokenOf("metrics")}")).Status);
+    }
+
+    [Theory]
+    [InlineData("PUT agent/service/register {\"Name\":\"web\"}", true)]
+    [InlineData("PUT kv/a b", false)]
+    [InlineData("PUT acl/token {}", false)]
+    [InlineData("PUT config {\"Kind\":\"service-defaults\",\"Name\":\"web\"}", false)]
+    [InlineData("PUT catalog/register {\"Node\":\"printer\",\"Address\":\"192.0.2.1\"}", false)]
+    public async Task A_cluster_of_init_is_unused_until_a_client_writes_what_no_agent_brings_back(string request, bool isUnused)
+    {
+        await InitAsync();
+        await using HostedAgent server = await StartServerAsync();
+        string token = $"?token={TokenOf("management")}";
+        string[] words = request.Split(' ', 3);
+        Assert.Equal(200, (await server.SendAsync(words[0], $"/v1/{words[1]}{token}", words[2])).Status);
+
+        using var archive = new MemoryStream((await server.GetAsync($"/v1/snapshot{token}")).Bytes);
+
+        Assert.Equal(isUnused, ArchiveReader.ReadMeta(archive).IsUnused);
+    }
+
+    [Fact]
+    public async Task An_import_keeps_the_tokens_that_were_not_deleted()
+    {
+        await InitAsync();
+        await using HostedAgent server = await StartServerAsync();
+        string accessor = (await ReadTokenAsync(server, "metrics")).GetProperty("AccessorID").GetString()!;
+        await server.SendAsync("DELETE", $"/v1/acl/token/{accessor}?token={TokenOf("management")}");
+
+        var run = await server.RunAsync("snapshot", "restore", $"-token={TokenOf("management")}", ConsulArchives.PathOf("small.snap"));
+
+        Assert.True(run.Code == 0, run.Error);
+        Assert.Equal("clients", (await ReadTokenAsync(server, "clients")).GetProperty("Policies")[0].GetProperty("Name").GetString());
+        Assert.Equal(403, (await server.GetAsync($"/v1/acl/token/self?token={TokenOf("metrics")}")).Status);
+    }
+
+    [Fact]
+    public async Task Migrate_needs_no_force_keeps_the_tokens_beside_a_policy_of_their_name_and_carries_none_back()
+    {
+        await InitAsync();
+        await using HostedAgent server = await StartServerAsync();
+        await using AgentCluster cluster = AgentCluster.Empty();
+        const string Acl = """{"acl": {"tokens": {"initial_management": "old-root"}, "enabled": true, "default_policy": "deny"}}""";
+        HostedAgent old = await cluster.AddAsync(isServer: true, expect: 1, Acl, "old");
+        await ClusterPair.UntilReadyAsync(old);
+        await ClusterPair.SendAsync(old, """PUT acl/policy {"Name":"metrics"}""");
+        string[] forward = ["migrate", $"-from={old.Address}:8500", "-from-token=old-root", $"-token={TokenOf("management")}"];
+
+        var first = await server.RunAsync(forward);
+        var second = await server.RunAsync(forward);
+        var back = await old.RunAsync("migrate", "-back", $"-from={server.Address}:8500", "-from-token=old-root", "-token=old-root");
+
+        Assert.True(first.Code == 0, first.Output + first.Error);
+        Assert.All([second, back], static run => Assert.EndsWith("Migrated: 0 added, 0 changed, 0 removed\n", run.Output + run.Error));
+        Assert.Equal(200, (await server.GetAsync($"/v1/agent/metrics?format=prometheus&token={TokenOf("metrics")}")).Status);
+        Assert.Equal("", (await server.JsonAsync("/v1/acl/policy/name/metrics?token=old-root")).GetProperty("Rules").GetString());
     }
 
     [Theory]

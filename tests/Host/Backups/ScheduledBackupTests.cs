@@ -30,7 +30,7 @@ public sealed class ScheduledBackupTests : IDisposable
         await first.UntilAsync(async () => await TransferAsync(first) || await cluster.LeaderAsync() == second, "new leader");
         await second.UntilAsync(async () => await GaugeAsync(second, "age") >= 1800, "age of the first backup");
 
-        Assert.Single(Archives("*.snap"));
+        Assert.Single(Archives("*"));
     }
 
     [Fact]
@@ -53,6 +53,27 @@ public sealed class ScheduledBackupTests : IDisposable
         Assert.Equal(0, (await server.RunAsync("snapshot", "restore", good)).Code);
         await server.UntilAsync(() => Task.FromResult(Archives("*.snap")[^1] != good), "backup of the restored state");
         Assert.Equal(("red", true), ((await server.GetAsync("/v1/kv/color?raw")).Body, File.Exists(good)));
+    }
+
+    [Fact]
+    public async Task A_cluster_has_no_good_backup_before_a_client_writes_and_a_restore_warns_of_the_others()
+    {
+        const string Entry = """{"config_entries": {"bootstrap": [{"kind": "proxy-defaults", "name": "global"}]}}""";
+        await using AgentCluster cluster = AgentCluster.Empty();
+        HostedAgent server = await cluster.AddAsync(isServer: true, expect: 1, Stanza("s1", "1s"), more: Entry);
+        await server.UntilBodyAsync("/v1/config/proxy-defaults", "global");
+        await server.SendAsync("PUT", "/v1/agent/service/register", """{"Name": "web"}""");
+        await server.UntilBodyAsync("/v1/catalog/services", "web");
+        string unused = Path.Join(_folder.Path, "unused");
+        await server.RunAsync("snapshot", "save", unused);
+        long synced = BackupFile.IdOf(DateTimeOffset.UtcNow);
+        await server.UntilAsync(() => Task.FromResult(Archives("*.unrestored").Any(path => IdOf(path) > synced)), "backup");
+        Assert.Empty(Archives("*.snap"));
+
+        await server.SendAsync("PUT", "/v1/kv/color", "red");
+
+        await server.UntilAsync(() => Task.FromResult(Archives("*.snap").Length > 0), "good backup");
+        Assert.Contains("no client had written", (await server.RunAsync("snapshot", "restore", unused)).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,7 +123,7 @@ public sealed class ScheduledBackupTests : IDisposable
         Assert.Equal((1, 0), (code, Archives("*").Length));
         Assert.Contains("Permission denied", error, StringComparison.Ordinal);
 
-        Assert.Equal((0, 1), ((await agent.Server.RunAsync([.. words, "-token=root"])).Code, Archives("*.snap").Length));
+        Assert.Equal((0, 1), ((await agent.Server.RunAsync([.. words, "-token=root"])).Code, Archives("*").Length));
     }
 
     private static long IdOf(string path) => long.Parse(Path.GetFileName(path)[7..26], CultureInfo.InvariantCulture);

@@ -160,6 +160,17 @@ public sealed class BackupScheduleTests : IDisposable
         Assert.Equal([good.Name, $"consul-{restored.Id:D19}.snap"], Names());
     }
 
+    [Fact]
+    public async Task An_unused_cluster_has_good_backups_only_once_it_has_had_one()
+    {
+        BackupSchedule schedule = Schedule();
+
+        BackupFile?[] saved =
+            [await TakeAsync(schedule, isUnused: true), await TakeAsync(schedule), await TakeAsync(schedule, isUnused: true)];
+
+        Assert.Equal([true, false, false], saved.Select(static file => file!.IsUnrestored));
+    }
+
     [Theory]
     [InlineData("", "one")]
     [InlineData("one", "")]
@@ -189,7 +200,8 @@ public sealed class BackupScheduleTests : IDisposable
     private string[] Names() =>
         [.. Directory.GetFiles(_folder.Path).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
-    private Task<BackupFile?> TakeAsync(BackupSchedule schedule, string cluster = "one", bool wasRestored = false)
+    private Task<BackupFile?> TakeAsync(
+        BackupSchedule schedule, string cluster = "one", bool wasRestored = false, bool isUnused = false)
     {
         _time.Advance(s_hour);
         _state.Put("key", "value");
@@ -197,6 +209,7 @@ public sealed class BackupScheduleTests : IDisposable
         {
             ClusterId = cluster,
             WasRestored = wasRestored,
+            IsUnused = isUnused,
         };
         CancellationToken token = Token;
         return schedule.TakeAsync(

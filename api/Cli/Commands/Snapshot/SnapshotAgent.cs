@@ -126,8 +126,10 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
             long newest = _schedule.Newest(static _ => true), lastGood = _schedule.Newest(static file => !file.IsUnrestored);
             (string status, string output) = _schedule.ErrorAfter(newest) is { } error ? (CheckStatus.Critical, error)
                 : newest > lastGood && lastGood > 0 ? (CheckStatus.Warning, BackupSchedule.Unrestored(_schedule.PathOf(lastGood)))
-                : (CheckStatus.Passing, lastGood == 0 ? "No snapshot yet" : $"Saved snapshot {_schedule.PathOf(lastGood)}");
-            if (await _service.ReportAsync(status, output, lastGood, cancellation).ConfigureAwait(false) is { } unreported)
+                : (CheckStatus.Passing, lastGood > 0 ? $"Saved snapshot {_schedule.PathOf(lastGood)}"
+                    : newest > 0 ? "No client has written to this cluster" : "No snapshot yet");
+            long reported = lastGood > 0 ? lastGood : newest;
+            if (await _service.ReportAsync(status, output, reported, cancellation).ConfigureAwait(false) is { } unreported)
                 Retrying(log, unreported);
             if (failures >= Math.Max(settings.MaxFailures, 1))
                 return;

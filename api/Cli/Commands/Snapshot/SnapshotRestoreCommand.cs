@@ -52,11 +52,18 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
                 return ExitCode.Failure;
             ApiQuery query = new ApiQuery("/v1/snapshot").WithOptional("from-datacenter", _from.Get(call.Flags))
                 .WithFlag("accept-losses", _acceptsLosses.Get(call.Flags));
+            // A pipe can be read only once.
+            Task<string?> contents = archive.CanSeek
+                ? Task.Run(() => SnapshotContents.Describe(call.Arguments[0]), cancellation)
+                : Task.FromResult<string?>(null);
             ApiAnswer answer;
             using (Progress.Of(io, "Sending", archive, after: "The servers verify and restore it"))
                 answer = await client.UploadAsync(query, archive, cancellation).ConfigureAwait(false);
             if (answer.Error is { } error)
                 return io.Fail($"Error restoring snapshot: {error}");
+            // Scripts match standard output.
+            if (await contents.ConfigureAwait(false) is { } described)
+                io.Error.WriteLine(described);
             using var report = answer.ReadJson(out _);
             if (report is not null && answer.Body.Length > 0)
                 ImportText.Print(io.Out, report.RootElement);
