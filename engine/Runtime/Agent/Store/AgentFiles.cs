@@ -23,13 +23,26 @@ internal sealed record StoredCheckState(string CheckId, string Status, string Ou
 
 /// <summary>
 /// The JSON documents of the data directory. Names are Consul's where it has them; members that are missing read as their default,
-/// unknown ones are passed over, so that older and newer files can be read. Decoding throws <see cref="JsonException"/>,
-/// <see cref="InvalidOperationException"/>, <see cref="FormatException"/> or <see cref="KeyNotFoundException"/> on what is no such document.
+/// unknown ones are passed over, so that older and newer files can be read. Decoding also reads Consul's form.
 /// </summary>
 internal static class AgentFiles
 {
     /// <summary>Settings of proxies may have a thousand levels (the HTTP API's bound); the document adds a few.</summary>
     private static readonly JsonDocumentOptions s_deep = new() { MaxDepth = 1024 };
+
+    /// <summary>True for the exceptions that decoding throws on what is no such document.</summary>
+    public static bool IsMalformed(Exception failure) =>
+        failure is JsonException or InvalidOperationException or KeyNotFoundException or FormatException;
+
+    /// <summary>True for a document of any kind with a member that only Consul writes.</summary>
+    public static bool IsOfConsul(byte[] document)
+    {
+        using JsonDocument json = JsonDocument.Parse(document, s_deep);
+        JsonElement root = json.RootElement;
+        return (root.Child("Source") ?? root.Child("Expires") ?? root.Child("Service")?.Child("CreateIndex")
+            ?? root.Child("Check")?.Child("Node") ?? root.Child("ChkType")?.Child("Interval") ?? root.Child("ChkType")?.Child("TTL"))
+            is not null;
+    }
 
     public static byte[] Encode(StoredService stored) => Write(json =>
     {
@@ -87,7 +100,7 @@ internal static class AgentFiles
         };
         if (record.CheckId.Length == 0)
             throw new JsonException("check without ID");
-        CheckSpec? spec = root.TryGetProperty("ChkType", out JsonElement type) ? CheckSpecJson.Read(type) with { CheckId = record.CheckId } : null;
+        CheckSpec? spec = root.Child("ChkType") is { } type ? CheckSpecJson.Read(type) with { CheckId = record.CheckId } : null;
         return new StoredCheck(record, spec, root.Text("Token"));
     }
 
@@ -103,7 +116,8 @@ internal static class AgentFiles
     {
         using JsonDocument json = JsonDocument.Parse(document, s_deep);
         JsonElement root = json.RootElement;
-        return new StoredCheckState(root.Text("CheckID"), root.Text("Status"), root.Text("Output"), root.Number("ExpiresUnixMs"));
+        long expires = root.Child("ExpiresUnixMs")?.GetInt64() ?? root.Number("Expires") * 1000;
+        return new StoredCheckState(root.Text("CheckID"), root.Text("Status"), root.Text("Output"), expires);
     }
 
     /// <summary>Equal specs give equal bytes.</summary>

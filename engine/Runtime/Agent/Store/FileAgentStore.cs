@@ -13,7 +13,7 @@ namespace Praetor.Runtime.Agent.Store;
 /// </summary>
 public sealed class FileAgentStore : IAgentStore
 {
-    private const int MaxFileBytes = 16 << 20;
+    internal const int MaxFileBytes = 16 << 20;
     private const string TemporarySuffix = ".tmp";
 
     private readonly object _gate = new();
@@ -34,7 +34,7 @@ public sealed class FileAgentStore : IAgentStore
         _directory = dataDirectory;
         _logger = logger;
         foreach (AgentFileKind kind in Enum.GetValues<AgentFileKind>())
-            DurableFile.CreateDirectory(FolderOf(kind));
+            DurableFile.CreateDirectory(FolderOf(_directory, kind));
         _writer = new Thread(WriteLoop) { Name = "praetor-agent-files", IsBackground = true };
         _writer.Start();
     }
@@ -46,7 +46,8 @@ public sealed class FileAgentStore : IAgentStore
     public IReadOnlyList<StoredDocument> Load(AgentFileKind kind)
     {
         var documents = new List<StoredDocument>();
-        foreach (FileInfo file in new DirectoryInfo(FolderOf(kind)).EnumerateFiles().OrderBy(file => file.Name, StringComparer.Ordinal))
+        var folder = new DirectoryInfo(FolderOf(_directory, kind));
+        foreach (FileInfo file in folder.EnumerateFiles().OrderBy(file => file.Name, StringComparer.Ordinal))
         {
             if (file.Name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
                 TryDelete(file.FullName);
@@ -189,7 +190,8 @@ public sealed class FileAgentStore : IAgentStore
             || (failure is IOException && kind == AgentFileKind.CheckState))
         {
             AgentLog.FileUnreadable(_logger, file.FullName, GoQuote.Quote(failure.Message));
-            return null;
+            // A check must not vanish: its reader treats an empty document as damaged.
+            return kind == AgentFileKind.Check && failure is not FileNotFoundException ? [] : null;
         }
     }
 
@@ -205,15 +207,16 @@ public sealed class FileAgentStore : IAgentStore
         }
     }
 
-    private string FolderOf(AgentFileKind kind) => Path.Combine(_directory, kind switch
+    internal static string FolderOf(string dataDirectory, AgentFileKind kind) => Path.Combine(dataDirectory, kind switch
     {
         AgentFileKind.Service => "services",
         AgentFileKind.Check => "checks",
         _ => Path.Combine("checks", "state"),
     });
 
-    private string PathOf(AgentFileKind kind, string id) =>
-        Path.Combine(FolderOf(kind), Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id))));
+    internal static string NameOf(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+
+    private string PathOf(AgentFileKind kind, string id) => Path.Combine(FolderOf(_directory, kind), NameOf(id));
 
     /// <summary>What is to become of a file: its new content, or its end.</summary>
     private readonly record struct Change(byte[]? Json, bool Durable);

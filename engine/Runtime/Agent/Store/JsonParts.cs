@@ -17,7 +17,13 @@ internal static class JsonParts
     public static int Int(this JsonElement parent, string name) =>
         parent.TryGetProperty(name, out JsonElement value) ? value.GetInt32() : 0;
 
-    public static TimeSpan Span(this JsonElement parent, string name) => new(parent.Number(name));
+    /// <summary>Consul writes nanoseconds, and this program ticks under another name.</summary>
+    public static TimeSpan Span(this JsonElement parent, string name) =>
+        new(parent.Child(name + "Ticks")?.GetInt64() ?? parent.Number(name) / TimeSpan.NanosecondsPerTick);
+
+    /// <summary>Consul writes an object without members for a block that is not set.</summary>
+    public static JsonElement? Block(this JsonElement parent, string name) =>
+        parent.Child(name) is { } block && block.GetPropertyCount() > 0 ? block : null;
 
     public static JsonElement? Child(this JsonElement parent, string name) =>
         parent.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;

@@ -62,19 +62,21 @@ internal static class ProxyJson
         Mode = json.Text("Mode"),
         ConfigJson = json.Raw("Config"),
         Upstreams = json.List("Upstreams", ReadUpstream),
-        MeshGatewayMode = json.Text("MeshGatewayMode"),
-        ExposeChecks = json.Flag("ExposeChecks"),
-        ExposePaths = json.List("ExposePaths", static path => new ExposePath(
-            path.Int("ListenerPort"), path.Text("Path"), path.Int("LocalPathPort"), path.Text("Protocol"), path.Flag("ParsedFromCheck"))),
-        TransparentProxy = json.Child("TransparentProxy") is { } transparent
+        MeshGatewayMode = json.Child("MeshGateway")?.Text("Mode") ?? json.Text("MeshGatewayMode"),
+        ExposeChecks = json.Child("Expose")?.Flag("Checks") ?? json.Flag("ExposeChecks"),
+        ExposePaths = json.Child("Expose")?.List("Paths", ReadPath) ?? json.List("ExposePaths", ReadPath),
+        TransparentProxy = json.Block("TransparentProxy") is { } transparent
             ? new TransparentProxy(transparent.Int("OutboundListenerPort"), transparent.Flag("DialedDirectly"))
             : null,
-        AccessLogs = json.Child("AccessLogs") is { } logs
+        AccessLogs = json.Block("AccessLogs") is { } logs
             ? new AccessLogs(logs.Flag("Enabled"), logs.Flag("DisableListenerLogs"), logs.Text("Type"), logs.Text("Path"), logs.Text("JSONFormat"), logs.Text("TextFormat"))
             : null,
         EnvoyExtensions = json.List("EnvoyExtensions", static extension => new EnvoyExtension(
             extension.Text("Name"), extension.Flag("Required"), extension.Raw("Arguments"), extension.Text("ConsulVersion"), extension.Text("EnvoyVersion"))),
     };
+
+    private static ExposePath ReadPath(JsonElement path) =>
+        new(path.Int("ListenerPort"), path.Text("Path"), path.Int("LocalPathPort"), path.Text("Protocol"), path.Flag("ParsedFromCheck"));
 
     private static void WriteUpstream(Utf8JsonWriter json, ServiceUpstream upstream)
     {
@@ -107,6 +109,6 @@ internal static class ProxyJson
         LocalBindSocketPath = json.Text("LocalBindSocketPath"),
         LocalBindSocketMode = json.Text("LocalBindSocketMode"),
         ConfigJson = json.Raw("Config"),
-        MeshGatewayMode = json.Text("MeshGatewayMode"),
+        MeshGatewayMode = json.Child("MeshGateway")?.Text("Mode") ?? json.Text("MeshGatewayMode"),
     };
 }

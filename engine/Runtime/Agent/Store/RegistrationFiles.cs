@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Agent.Checks;
@@ -11,8 +10,14 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
     /// <summary>Services of the last run, without those that cannot be read.</summary>
     public IEnumerable<StoredService> Services() => Load(AgentFileKind.Service, AgentFiles.DecodeService);
 
-    /// <summary>Checks of the last run, without those that cannot be read.</summary>
-    public IEnumerable<StoredCheck> Checks() => Load(AgentFileKind.Check, AgentFiles.DecodeCheck);
+    /// <summary>Checks of the last run, with a <see cref="DamagedCheck"/> for each that cannot be read.</summary>
+    public IEnumerable<StoredCheck> Checks()
+    {
+        List<StoredDocument> damaged = [];
+        List<StoredCheck> checks = Load(AgentFileKind.Check, AgentFiles.DecodeCheck, damaged);
+        List<StoredService> services = damaged.Count > 0 ? [.. Services()] : [];
+        return [.. checks, .. damaged.Select(file => DamagedCheck.For(file, services)).OfType<StoredCheck>()];
+    }
 
     /// <summary>The last results of TTL checks that have not expired, by check id. The others are deleted.</summary>
     public Dictionary<string, StoredCheckState> CheckStates(DateTimeOffset now)
@@ -41,6 +46,8 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
     /// <summary>Queues a check's file. Where a proxy exposes it is not kept, because the proxy may be another one after a restart.</summary>
     public void Put(LocalCheck check)
     {
+        if (check.Record.Type == DamagedCheck.Type)
+            return;
         check = ExposedChecks.Direct(check);
         if (check.Source == DefinitionSource.Api)
             store.Put(AgentFileKind.Check, check.Record.CheckId, AgentFiles.Encode(new StoredCheck(check.Record, check.Spec, check.Token)));
@@ -69,7 +76,7 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
         }
     }
 
-    private List<T> Load<T>(AgentFileKind kind, Func<byte[], T> decode)
+    private List<T> Load<T>(AgentFileKind kind, Func<byte[], T> decode, List<StoredDocument>? damaged = null)
     {
         var decoded = new List<T>();
         foreach (StoredDocument document in store.Load(kind))
@@ -78,9 +85,10 @@ internal sealed class RegistrationFiles(IAgentStore store, ILogger logger)
             {
                 decoded.Add(decode(document.Json));
             }
-            catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
+            catch (Exception malformed) when (AgentFiles.IsMalformed(malformed))
             {
                 AgentLog.FileUnreadable(logger, document.Place, GoQuote.Quote(malformed.Message));
+                damaged?.Add(document);
             }
         }
 

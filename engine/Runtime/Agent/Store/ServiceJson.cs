@@ -62,7 +62,10 @@ internal static class ServiceJson
         Weights = json.Child("Weights") is { } weights ? new ServiceWeights(weights.Int("Passing"), weights.Int("Warning")) : ServiceWeights.Default,
         EnableTagOverride = json.Flag("EnableTagOverride"),
         Locality = json.Child("Locality") is { } locality ? new Locality(locality.Text("Region"), locality.Text("Zone")) : null,
-        Proxy = json.Child("Proxy") is { } proxy ? ProxyJson.Read(proxy) : null,
-        ConnectNative = json.Flag("ConnectNative"),
+        // Consul writes an empty proxy for every service.
+        Proxy = json.Child("Proxy") is { } proxy && (json.Text("Kind").Length > 0 || json.Child("Connect") is null)
+            ? ProxyJson.Read(proxy)
+            : null,
+        ConnectNative = json.Child("Connect")?.Flag("Native") ?? json.Flag("ConnectNative"),
     };
 }

@@ -1,0 +1,29 @@
+namespace Praetor.Api.Config.Sources;
+
+/// <summary>Where an agent keeps its files: in <c>data_dir</c>, or in a folder of it if Consul has used it (config 7).</summary>
+internal static class OwnDirectory
+{
+    /// <summary>The name of that folder.</summary>
+    public const string BesideConsul = "praetor-agent";
+
+    /// <summary>Returns the directory of the agent's files; empty if <paramref name="dataDirectory"/> is.</summary>
+    public static string In(string dataDirectory) =>
+        dataDirectory.Length > 0 && Path.Join(dataDirectory, BesideConsul) is var own && Directory.Exists(own) ? own : dataDirectory;
+
+    /// <summary>Returns the directory of a server's log. One that an older release began beside Consul's log stays there.</summary>
+    public static string OfRaft(string dataDirectory) =>
+        Path.Join(dataDirectory, "raft") is var shared && HasOwnRaftData(shared) ? shared : Path.Join(In(dataDirectory), "raft");
+
+    /// <summary>True if a Raft directory has a vote, a log or a snapshot of this program.</summary>
+    public static bool HasOwnRaftData(string raft) =>
+        Find(raft, "wal", "vote") is not null || Find(raft, "wal", "*.log") is not null
+        || Find(raft, "snapshots", "*.snapshot") is not null;
+
+    /// <summary>Returns a log or snapshot of Consul in a Raft directory. Null if there is none.</summary>
+    public static string? FindConsulsRaftData(string raft) =>
+        Find(raft, "", "raft.db") ?? Find(raft, "wal", "wal-meta.db") ?? Find(raft, "wal", "*.wal") ?? Find(raft, "snapshots", "state.bin");
+
+    private static string? Find(string raft, string folder, string pattern) => Path.Join(raft, folder) is var path && Directory.Exists(path)
+        ? Directory.EnumerateFiles(path, pattern, new EnumerationOptions { RecurseSubdirectories = true }).FirstOrDefault()
+        : null;
+}
