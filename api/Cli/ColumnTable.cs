@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Praetor.Api.Cli;
 
-/// <summary>The two table shapes of the command line (cli 5). Pure.</summary>
+/// <summary>The two table shapes of the command line (cli 5). Each cell is cleaned to one line. Pure.</summary>
 public static class ColumnTable
 {
     private const int ColumnGap = 2;
@@ -10,10 +10,11 @@ public static class ColumnTable
 
     /// <summary>Cells trimmed, columns padded to their widest cell, two spaces between, the last one unpadded. Every line ends with a newline.</summary>
     public static string Format(IReadOnlyList<string[]> rows) =>
-        Format([.. rows.Select(row => Array.ConvertAll(row, cell => cell.Trim()))], ColumnGap);
+        Format([.. rows.Select(row => Array.ConvertAll(row, cell => CliOutput.Plain(cell).Trim()))], ColumnGap);
 
     /// <summary>Columns as wide as their longest cell and six spaces more, the last one unpadded.</summary>
-    public static string FormatTabs(IReadOnlyList<string[]> rows) => Format(rows, TabGap);
+    public static string FormatTabs(IReadOnlyList<string[]> rows) =>
+        Format([.. rows.Select(row => Array.ConvertAll(row, CliOutput.Plain))], TabGap);
 
     private static string Format(IReadOnlyList<string[]> rows, int gap)
     {

@@ -45,7 +45,7 @@ internal sealed class Progress : IDisposable
         {
             bool wasShown = _width > 0;
             Clear();
-            _io.Out.WriteLine(line);
+            _io.Out.WriteLine(CliOutput.Plain(line));
             if (wasShown)
                 Draw();
         }
@@ -70,7 +70,7 @@ internal sealed class Progress : IDisposable
                 return;
             string line = $"{_describe()} ({(long)_io.Time.GetElapsedTime(_begun).TotalSeconds}s)".PadRight(_width);
             _width = line.Length;
-            _io.Error.Write("\r" + line);
+            _io.Error.WriteExact("\r" + line);
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class Progress : IDisposable
     private void Clear()
     {
         if (_width > 0)
-            _io.Error.Write($"\r{new string(' ', _width)}\r");
+            _io.Error.WriteExact($"\r{new string(' ', _width)}\r");
         _width = 0;
     }
 }

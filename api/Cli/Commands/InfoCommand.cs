@@ -31,7 +31,7 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagGroups.Client)
         {
             text.Append(section.Name).Append(":\n");
             foreach (var entry in section.Value.Members().OrderBy(entry => entry.Name, StringComparer.Ordinal))
-                text.Append('\t').Append(entry.Name).Append(" = ").Append(entry.Value.AsText()).Append('\n');
+                text.Append('\t').Append(entry.Name).Append(" = ").Append(CliOutput.Plain(entry.Value.AsText())).Append('\n');
         }
 
         call.Io.Out.Write(text.ToString());

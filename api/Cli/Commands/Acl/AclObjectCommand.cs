@@ -59,18 +59,14 @@ internal abstract class AclObjectCommand : AclCommand
     protected void Show(AclCall call, Action<AclPage> print, Action<GoJsonWriter> write)
     {
         var page = new AclPage(_meta?.Get(call.Flags) == true);
-        string text;
         if (_format.Get(call.Flags) == Json)
         {
-            text = IndentedJson.Format(CompactJson.Of(write), JsonIndent);
-        }
-        else
-        {
-            print(page);
-            text = page.ToString();
+            call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(write), JsonIndent));
+            return;
         }
 
-        if (text.Length > 0)
-            call.Io.Out.WriteLine(text);
+        print(page);
+        if (!page.IsEmpty)
+            call.Io.Out.WriteLine(page.ToString());
     }
 }

@@ -42,8 +42,8 @@ internal sealed class AclPage(bool withMeta)
         Field("Modify Index", item.Text("ModifyIndex"));
     }
 
-    /// <summary>A line of its own.</summary>
-    public void Line(string line = "") => _text.Append(line.Length == 0 ? "" : Indent).Append(line).Append('\n');
+    /// <summary>A line of its own, cleaned of line breaks.</summary>
+    public void Line(string line = "") => _text.Append(line.Length == 0 ? "" : Indent).Append(CliOutput.Plain(line)).Append('\n');
 
     /// <summary>Text of several lines, each of them indented, also an empty one.</summary>
     public void Lines(string text) => _text.Append(Indent).Append(text.Replace("\n", "\n" + Indent, StringComparison.Ordinal)).Append('\n');

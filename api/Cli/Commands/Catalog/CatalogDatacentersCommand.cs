@@ -30,7 +30,7 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagGrou
         if (json is null)
             return call.Io.Fail($"Error listing datacenters: {jsonError}");
         foreach (var name in json.RootElement.Elements())
-            call.Io.Out.WriteLine(name.AsText());
+            call.Io.Out.WriteLine(CliOutput.Plain(name.AsText()));
         return ExitCode.Success;
     }
 }

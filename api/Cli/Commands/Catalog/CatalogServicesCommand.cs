@@ -61,7 +61,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
 
         io.Out.Write(_tags.Get(call.Flags)
             ? ColumnTable.FormatTabs([.. services.Select(service => new[] { service.Key, string.Join(',', service.Value.Order(StringComparer.Ordinal)) })])
-            : string.Concat(services.Keys.Select(name => name + "\n")));
+            : string.Concat(services.Keys.Select(name => CliOutput.Plain(name) + "\n")));
         return ExitCode.Success;
     }
 

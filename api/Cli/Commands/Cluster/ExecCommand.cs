@@ -175,7 +175,7 @@ internal sealed class ExecCommand : ClientCommand
     private void Tell(CliCall call, string line)
     {
         if (_verbose.Get(call.Flags))
-            call.Io.Out.WriteLine(line);
+            call.Io.Out.WriteLine(CliOutput.Plain(line));
     }
 
     /// <summary>What nodes tell, until nothing has been heard for a while.</summary>
@@ -232,12 +232,13 @@ internal sealed class ExecCommand : ClientCommand
                     var code = Encoding.ASCII.GetString(await ReadAsync(key, cancellation).ConfigureAwait(false));
                     _finished++;
                     _hasFailed |= code != "0";
-                    call.Io.Out.WriteLine($"==> {node}: finished with exit code {code}");
+                    call.Io.Out.WriteLine(CliOutput.Plain($"==> {node}: finished with exit code {code}"));
                     return true;
                 case [var node, "out", _]:
                     var output = Encoding.UTF8.GetString(await ReadAsync(key, cancellation).ConfigureAwait(false));
+                    string prefix = $"    {CliOutput.Plain(node)}: ";
                     if (output.Length > 0)
-                        call.Io.Out.WriteLine(string.Join('\n', output.Split('\n').Select(line => $"    {node}: {line}")).TrimEnd());
+                        call.Io.Out.WriteExactLine(string.Join('\n', output.Split('\n').Select(line => prefix + line)).TrimEnd());
                     else
                         command.Tell(call, $"==> {node}: heartbeat received");
                     return true;

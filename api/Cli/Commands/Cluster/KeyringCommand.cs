@@ -99,7 +99,7 @@ internal sealed class KeyringCommand : ClientCommand
             call.Io.Out.WriteLine();
             call.Io.Out.WriteLine(pool.Field("WAN").ValueKind == JsonValueKind.True ? "WAN:" : $"{pool.Text("Datacenter")} (LAN):");
             foreach (var message in pool.Field("Messages").Members())
-                call.Io.Out.WriteLine($"  ===> {message.Name}: {message.Value.AsText()}");
+                call.Io.Out.WriteLine(CliOutput.Plain($"  ===> {message.Name}: {message.Value.AsText()}"));
             foreach (var key in pool.Field(field).Members())
                 call.Io.Out.WriteLine($"  {key.Name} [{key.Value.AsText()}/{pool.Text("NumNodes")}]");
         }

@@ -80,5 +80,5 @@ internal sealed class MaintCommand : ClientCommand
     }
 
     private static void Show(CliCall call, string title, string label, string name, string reason) =>
-        call.Io.Out.Write($"{title}\n  {label} {name}\n  Reason: {reason}\n\n");
+        call.Io.Out.Write($"{title}\n  {label} {CliOutput.Plain(name)}\n  Reason: {CliOutput.Plain(reason)}\n\n");
 }

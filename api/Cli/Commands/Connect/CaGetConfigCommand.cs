@@ -28,7 +28,7 @@ internal sealed class CaGetConfigCommand() : ClientCommand(ClientFlagGroups.Clie
         using var json = answer.ReadJson(out _);
         if (json is null)
             return call.Io.Fail($"Error querying CA configuration: {answer.Error ?? "the agent's answer is not JSON"}");
-        call.Io.Out.WriteLine(IndentedJson.Format(CompactJson.Of(writer =>
+        call.Io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer =>
         {
             writer.BeginObject();
             foreach (string name in s_fields)

@@ -120,15 +120,15 @@ internal sealed class ConnectExplainCommand : ClientCommand
             json.EndObject();
         });
         string reports = string.Join(',', proxies.Select(static proxy => proxy.GetRawText()));
-        call.Io.Out.WriteLine(IndentedJson.Format($"{explained.GetRawText()[..^1]},\"Proxies\":[{reports}]{probe}}}", "    "));
+        call.Io.Out.WriteExactLine(IndentedJson.Format($"{explained.GetRawText()[..^1]},\"Proxies\":[{reports}]{probe}}}", "    "));
     }
 
     private static string TextOf(JsonElement call, List<JsonElement> proxies, ProbeResult? probed)
     {
         var page = new AclPage(withMeta: false) { LabelWidth = 10 };
         page.Line(call.Text("Summary") is { Length: > 0 } summary ? summary : Reaches(call, Arrives(call)));
-        page.FieldIfSet("Probe", Plain(probed?.Line ?? ""));
-        page.Section("Obstacles:", [.. call.Field("Obstacles").Elements()], obstacle => page.Line(Plain(obstacle.AsText())));
+        page.FieldIfSet("Probe", probed?.Line ?? "");
+        page.Section("Obstacles:", [.. call.Field("Obstacles").Elements()], obstacle => page.Line(obstacle.AsText()));
         page.FieldIfSet("Protocol", call.Text("Protocol"));
         page.FieldIfSet("Route", call.Text("Route"));
         page.FieldIfSet("Entries", string.Join(", ", call.Field("Entries").Elements().Select(static entry => entry.AsText())));

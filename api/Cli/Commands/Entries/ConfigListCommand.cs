@@ -42,7 +42,7 @@ internal sealed class ConfigListCommand : EntryCommand
         foreach (JsonElement entry in entries.RootElement.EnumerateArray())
         {
             // The entry of the mesh has no name of its own.
-            call.Io.Out.WriteLine(entry.TryGetProperty("Name", out JsonElement name) ? name.GetString()! : kind);
+            call.Io.Out.WriteLine(entry.TryGetProperty("Name", out JsonElement name) ? CliOutput.Plain(name.GetString()!) : kind);
         }
 
         return ExitCode.Success;

@@ -40,7 +40,7 @@ internal sealed class ConfigReadCommand : EntryCommand
         var answer = await client.GetAsync(QueryOf(kind, name).WithFlag("stale", Client.IsStale(call.Flags)), cancellation).ConfigureAwait(false);
         if (answer.Error is { } error)
             return call.Io.Fail($"Error reading config entry {kind}/{name}: {error}");
-        call.Io.Out.WriteLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
+        call.Io.Out.WriteExactLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
         return ExitCode.Success;
     }
 }

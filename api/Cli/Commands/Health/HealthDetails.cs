@@ -21,14 +21,18 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
     public Severity PrintNode(List<TopicRow> rows)
     {
         TopicRow node = rows.Find(static row => row.Text("id").Length == 0) ?? rows[0];
-        List<Check> own = ChecksOf(node), all = [.. rows.SelectMany(ChecksOf)];
+        List<Check> own = ChecksOf(node);
+        HashSet<string> ownIds = [.. own.Select(static check => check.Id)];
+        Dictionary<string, Check> all = [];
+        foreach (Check check in rows.SelectMany(ChecksOf))
+            all[check.Id] = check;
         // A sidecar counts for its service, unless that is missing.
         HashSet<string> services = [.. rows.Where(row => row != node).Select(static row => row.Text("service"))];
         List<Instance> instances = rows.FindAll(row => row != node && !services.Contains(row.Text("proxy")))
             .ConvertAll(row => InstanceOf(row, [.. ChecksOf(row), .. SharedOf(row, all)]));
         // The checks of the node count for each instance, but are printed once.
         foreach (Instance instance in instances)
-            instance.Checks.RemoveAll(check => own.Exists(each => each.Id == check.Id));
+            instance.Checks.RemoveAll(check => ownIds.Contains(check.Id));
         bool hasFailed = own.Exists(static check => check is { Id: "serfHealth", Severity: Severity.Critical });
         Severity ofNode = hasFailed ? Severity.Critical : SeverityOf(own), ofInstances = WorstOf(instances);
         string counts = instances.Count == 0 ? "no instances" : $"{OkOf(instances)} instances ok";
@@ -56,11 +60,8 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
         return checks;
     }
 
-    private static List<Check> SharedOf(TopicRow row, List<Check> all)
-    {
-        List<string> ids = [.. row.Field("shared").Elements().Select(static id => id.AsText())];
-        return all.FindAll(check => ids.Contains(check.Id));
-    }
+    private static List<Check> SharedOf(TopicRow row, Dictionary<string, Check> all) =>
+        [.. row.Field("shared").Elements().Select(static id => id.AsText()).Where(all.ContainsKey).Select(id => all[id])];
 
     /// <summary>Maintenance comes first: it explains why other checks fail.</summary>
     private static Severity SeverityOf(List<Check> checks) =>
@@ -85,8 +86,12 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
     }
 
     /// <summary>Calls to a service that is all in maintenance fail by plan.</summary>
-    private List<ProxyTrouble> TroublesOf(List<Instance> instances) =>
-        troubles.FindAll(trouble => instances.Exists(each => each.Service == trouble.Service && each.Severity != Severity.Maintenance));
+    private List<ProxyTrouble> TroublesOf(List<Instance> instances)
+    {
+        HashSet<string> serving =
+            [.. instances.Where(static each => each.Severity != Severity.Maintenance).Select(static each => each.Service)];
+        return troubles.FindAll(trouble => serving.Contains(trouble.Service));
+    }
 
     private Severity WorstOf(List<Instance> instances)
     {

@@ -18,10 +18,9 @@ internal sealed class HealthText(CliIo io)
         string.Join(separator, Array.FindAll(parts, static part => part.Length > 0));
 
     /// <summary>Returns the lines of a table.</summary>
-    public static string[] Align(List<string[]> rows) =>
-        ColumnTable.Format(rows.ConvertAll(static row => Array.ConvertAll(row, Plain))).Split('\n')[..^1];
+    public static string[] Align(List<string[]> rows) => ColumnTable.Format(rows).Split('\n')[..^1];
 
-    public void Line(string text = "") => io.Out.WriteLine(Plain(text).TrimEnd());
+    public void Line(string text = "") => io.Out.WriteLine(CliOutput.Plain(text).TrimEnd());
 
     /// <summary>The time since a moment in Unix ms, which is negative if the status is older than that, and 0 if not known.</summary>
     public string Age(long since)
@@ -36,6 +35,4 @@ internal sealed class HealthText(CliIo io)
         };
         return since == 0 ? "" : since < 0 ? $"for more than {span}" : $"for {span}";
     }
-
-    private static string Plain(string text) => CliOutput.Plain(text.Replace('\t', ' ').Replace('\n', ' '));
 }

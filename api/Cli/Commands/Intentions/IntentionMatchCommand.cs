@@ -51,7 +51,7 @@ internal sealed class IntentionMatchCommand : ClientCommand
         if (json is null)
             return call.Io.Fail($"Error matching the connection: {error}");
         foreach (JsonElement intention in json.RootElement.Field(name).Elements())
-            call.Io.Out.WriteLine(IntentionCommands.TextOf(intention));
+            call.Io.Out.WriteLine(CliOutput.Plain(IntentionCommands.TextOf(intention)));
         return ExitCode.Success;
     }
 }

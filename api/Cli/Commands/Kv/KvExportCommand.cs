@@ -33,7 +33,7 @@ internal sealed class KvExportCommand() : ClientCommand(ClientFlagGroups.Server 
             return io.Fail($"Error querying Consul agent: {error}");
         using var json = answer.IsNotFound ? null : answer.ReadJson(out _);
         var pairs = json is null ? [] : KvPair.ReadList(json.RootElement);
-        io.Out.WriteLine(IndentedJson.Format(CompactJson.Of(writer =>
+        io.Out.WriteExactLine(IndentedJson.Format(CompactJson.Of(writer =>
         {
             writer.BeginArray();
             foreach (var pair in pairs)

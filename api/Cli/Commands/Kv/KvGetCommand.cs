@@ -72,7 +72,7 @@ internal sealed class KvGetCommand : ClientCommand
         if (keys && !recurse)
         {
             foreach (var name in json.RootElement.Elements())
-                call.Io.Out.WriteLine(name.AsText());
+                call.Io.Out.WriteExactLine(name.AsText());
             return ExitCode.Success;
         }
 
@@ -90,7 +90,7 @@ internal sealed class KvGetCommand : ClientCommand
         {
             if (_detailed.Get(call.Flags))
                 call.Io.Out.Write(pair.Detailed(asBase64: false, withValue: false));
-            call.Io.Out.WriteLine(_detailed.Get(call.Flags) ? "" : pair.Key);
+            call.Io.Out.WriteExactLine(_detailed.Get(call.Flags) ? "" : pair.Key);
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class AutopilotStateCommand : AutopilotCommand
                 call.Io.Out.Write(Pretty(json.RootElement, releases));
                 return ExitCode.Success;
             case "json":
-                call.Io.Out.WriteLine(Indented(json));
+                call.Io.Out.WriteExactLine(Indented(json));
                 return ExitCode.Success;
             case var other:
                 return call.Io.Fail($"Unknown format: {other}");
@@ -76,7 +76,7 @@ internal sealed class AutopilotStateCommand : AutopilotCommand
     private static string Pretty(JsonElement state, Dictionary<string, string> releases)
     {
         var text = new StringBuilder();
-        void Line(string line) => text.Append(line).Append('\n');
+        void Line(string line) => text.Append(CliOutput.Plain(line)).Append('\n');
         Line($"Healthy:                      {state.Text("Healthy")}");
         Line($"Failure Tolerance:            {state.Text("FailureTolerance")}");
         Line($"Optimistic Failure Tolerance: {state.Text("OptimisticFailureTolerance")}");

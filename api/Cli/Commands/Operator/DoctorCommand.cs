@@ -69,7 +69,7 @@ internal sealed class DoctorCommand : ClientCommand
         }
 
         // Monitoring shows the first line.
-        call.Io.Out.WriteLine(format == "json" ? IndentedJson.Format($"{{\"Findings\":[{string.Join(',', shown)}]}}", "  ")
+        call.Io.Out.WriteExactLine(format == "json" ? IndentedJson.Format($"{{\"Findings\":[{string.Join(',', shown)}]}}", "  ")
             : shown.Count == 0 ? "No findings."
             : $"Findings: {critical} critical, {shown.Count - critical} warning.\n\n{string.Join("\n\n", shown)}");
         return NagiosCode.Of(hasCritical: critical > 0, hasWarning: shown.Count > 0);
@@ -105,8 +105,7 @@ internal sealed class DoctorCommand : ClientCommand
     private static string TextOf(JsonElement finding)
     {
         string nodes = string.Join(", ", finding.Field("Nodes").Elements().Select(static node => node.AsText()));
-        return $"{finding.Text("Severity").ToUpperInvariant()} {finding.Text("Topic")}{(nodes.Length > 0 ? ": " : "")}"
-            + $"{GoQuote.Printable(nodes)}\n  {GoQuote.Printable(finding.Text("Text"))}"
-            + $"\n  Remedy: {GoQuote.Printable(finding.Text("Remedy"))}";
+        string title = $"{finding.Text("Severity").ToUpperInvariant()} {finding.Text("Topic")}{(nodes.Length > 0 ? ": " : "")}{nodes}";
+        return $"{CliOutput.Plain(title)}\n  {CliOutput.Plain(finding.Text("Text"))}\n  Remedy: {CliOutput.Plain(finding.Text("Remedy"))}";
     }
 }

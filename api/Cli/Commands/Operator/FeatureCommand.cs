@@ -73,7 +73,7 @@ internal sealed class FeatureCommand : RaftCommand
         if (_cas is not null && read.RootElement.Field("Applied").ValueKind != JsonValueKind.True)
             return call.Io.Fail($"Feature gate was not updated because policy index {cas} did not match");
         string gates = found.ValueKind == JsonValueKind.Array ? found.GetRawText() : $"[{found.GetRawText()}]";
-        call.Io.Out.Write(format == "json" ? IndentedJson.Format(gates, "  ") + "\n" : Table(gates));
+        call.Io.Out.WriteExact(format == "json" ? IndentedJson.Format(gates, "  ") + "\n" : Table(gates));
         return ExitCode.Success;
     }
 

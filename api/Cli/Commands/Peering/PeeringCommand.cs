@@ -60,7 +60,10 @@ internal abstract class PeeringCommand : ClientCommand
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)
             return call.Io.Fail($"{failure}: {error}");
-        call.Io.Out.Write(_format!.Get(call.Flags) == "json" ? CompactJson.Of(to => WriteJson(to, json.RootElement)) + "\n" : pretty(json.RootElement));
+        if (_format!.Get(call.Flags) == "json")
+            call.Io.Out.WriteExactLine(CompactJson.Of(to => WriteJson(to, json.RootElement)));
+        else
+            call.Io.Out.Write(pretty(json.RootElement));
         return ExitCode.Success;
     }
 

@@ -15,7 +15,8 @@ internal sealed class PeeringExportsCommand : PeeringReadCommand
     public override string Description => "Lists the services that a peer gets, one in each line.";
 
     /// <inheritdoc/>
-    protected override string TextOf(JsonElement peering) => string.Concat(NamesIn(peering).Select(static name => name + "\n"));
+    protected override string TextOf(JsonElement peering) =>
+        string.Concat(NamesIn(peering).Select(static name => CliOutput.Plain(name) + "\n"));
 
     /// <inheritdoc/>
     protected override void WriteJson(GoJsonWriter json, JsonElement answer) => json.StringList(NamesIn(answer));

@@ -57,7 +57,7 @@ internal sealed class PeeredServicesCommand : ClientCommand
         if (services is null)
             return call.Io.Fail($"Error reading {Direction} services: {error}");
         if (format == "json")
-            call.Io.Out.WriteLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
+            call.Io.Out.WriteExactLine(IndentedJson.Format(Encoding.UTF8.GetString(answer.Body), "    "));
         else if (services.RootElement.GetArrayLength() == 0)
             call.Io.Out.WriteLine($"No {Direction} services found");
         else

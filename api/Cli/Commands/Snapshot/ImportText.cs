@@ -28,9 +28,9 @@ internal static class ImportText
                 output.WriteLine(title);
             foreach (JsonElement note in report.Field(part).Elements())
             {
-                output.WriteLine($"  {GoQuote.Printable(note.Text("What"))}: {note.Number("Count")}");
+                output.WriteLine($"  {CliOutput.Plain(note.Text("What"))}: {note.Number("Count")}");
                 foreach (JsonElement name in note.Field("Names").Elements())
-                    output.WriteLine($"    {GoQuote.Printable(name.AsText())}");
+                    output.WriteLine($"    {CliOutput.Plain(name.AsText())}");
             }
         }
     }

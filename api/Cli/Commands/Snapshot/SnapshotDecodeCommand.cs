@@ -50,7 +50,7 @@ internal sealed class SnapshotDecodeCommand : CliCommand
 
     private static async Task PrintAsync(CliCall call, StateRoot root, MemoryRecordHeap heap, CancellationToken cancellation)
     {
-        void Line(string type, Action<GoJsonWriter> data) => call.Io.Out.WriteLine(CompactJson.Of(json =>
+        void Line(string type, Action<GoJsonWriter> data) => call.Io.Out.WriteExactLine(CompactJson.Of(json =>
         {
             json.BeginObject();
             json.Name("Data"u8);

@@ -80,7 +80,8 @@ internal sealed class SnapshotInspectCommand : CliCommand
 
                     return ExitCode.Success;
                 case "json":
-                    call.Io.Out.WriteLine(IndentedJson.Format(CompactJson.Of(json => Write(json, file.Summary, content, file.State.Import)), "   "));
+                    string compact = CompactJson.Of(json => Write(json, file.Summary, content, file.State.Import));
+                    call.Io.Out.WriteExactLine(IndentedJson.Format(compact, "   "));
                     return ExitCode.Success;
                 case var other:
                     return call.Io.Fail($"Error outputting enhanced snapshot data: Unknown format: {other}");

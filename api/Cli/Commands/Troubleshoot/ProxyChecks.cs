@@ -143,13 +143,13 @@ internal sealed class ProxyChecks(ConfigDump dump, JsonElement states, string pr
         return isGood;
     }
 
-    private void Pass(string message) => _text.Append(" \u2713 ").Append(message).Append('\n');
+    private void Pass(string message) => _text.Append(" \u2713 ").Append(CliOutput.Plain(message)).Append('\n');
 
     private void Fail(string message, params string[] advice)
     {
         _hasFailed = true;
-        _text.Append(" ! ").Append(message).Append('\n');
+        _text.Append(" ! ").Append(CliOutput.Plain(message)).Append('\n');
         foreach (string line in advice)
-            _text.Append("  -> ").Append(line).Append('\n');
+            _text.Append("  -> ").Append(CliOutput.Plain(line)).Append('\n');
     }
 }

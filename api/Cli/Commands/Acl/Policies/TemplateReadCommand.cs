@@ -46,12 +46,13 @@ internal sealed class TemplateReadCommand : TemplateCommand
         page.LabelWidth = 17;
         page.Field("Name", name);
         page.Field("Description", template.Text("Description"));
-        page.Line(meaning is null ? "Input variables: None" : $"Input variables:\n\tName: String - Required - {meaning}");
-        page.Line($"Example usage:\n\t{program} acl token create -templated-policy {name}{(example is null ? "" : $" -var name:{example}")}");
+        page.Lines(meaning is null ? "Input variables: None" : $"Input variables:\n\tName: String - Required - {meaning}");
+        string variable = example is null ? "" : $" -var name:{example}";
+        page.Lines($"Example usage:\n\t{program} acl token create -templated-policy {name}{variable}");
         if (!page.WithMeta)
             return;
         if (template.Text("Schema") is { Length: > 0 } schema)
-            page.Line($"Schema:\n{schema}\n");
-        page.Line($"Raw Template:\n{template.Text("Template")}");
+            page.Lines($"Schema:\n{schema}\n");
+        page.Lines($"Raw Template:\n{template.Text("Template")}");
     }
 }

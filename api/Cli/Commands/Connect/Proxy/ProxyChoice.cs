@@ -30,6 +30,7 @@ internal sealed record ProxyChoice(string Id, IReadOnlyList<string> Banner)
             ?? throw new FormatException($"Failed looking up the services of the agent: {error}");
         string[] ids = [.. services.RootElement.Members().Where(service => isWanted(service.Value)).Select(static service => service.Name)];
         return ids is [string only] ? only
-            : throw new FormatException(ids.Length == 0 ? none : $"{several}.\n    Start proxy with -proxy-id and one of the following IDs: {string.Join(", ", ids)}");
+            : throw new FormatException(ids.Length == 0 ? none
+                : $"{several}.\n    Start proxy with -proxy-id and one of the following IDs: {CliOutput.Plain(string.Join(", ", ids))}");
     }
 }
