@@ -44,7 +44,7 @@ internal sealed class ServiceChecksQuery(string service, NodeMetaFilter nodeMeta
     public override DerivedAnswers? Shared(StateRoot root)
     {
         ServiceView view = root.Catalog.Service(service);
-        return view.Instances.Length == 0 || Near is not null ? null : view.Derived;
+        return view.Instances.Length == 0 || Near is not null || !root.Catalog.InstancesOwnAllChecks(service) ? null : view.Derived;
     }
 
     public override ReadOutcome Render(StateRoot root, GoJsonWriter json)

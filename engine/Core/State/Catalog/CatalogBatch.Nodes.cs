@@ -122,6 +122,13 @@ internal sealed partial class CatalogBatch
         NodesWritten(index);
         NodeChanged(node.Name);
         TouchServicesOn(index, node.Name, checksOnly: false);
+        // Checks are selected by the metadata of their node, also under a name that their instance no longer has.
+        foreach ((_, CheckRecord check) in _checks.Scan(CatalogKey.Below(node.Name)))
+        {
+            if (check.ServiceId.Length > 0 && FindService(check.Node, check.ServiceId)?.Name != check.ServiceName)
+                TouchNameOf(index, check);
+        }
+
         return node;
     }
 

@@ -305,8 +305,7 @@ internal sealed partial class CatalogBatch
             return;
         }
 
-        if (check.ServiceName.Length > 0)
-            _groups.Touch(index, check.ServiceName, checksOnly: true);
+        TouchNameOf(index, check);
         if (FindService(check.Node, check.ServiceId) is not { } service)
             return;
         // A check keeps its ServiceName when its instance is registered again under another name.
@@ -314,6 +313,15 @@ internal sealed partial class CatalogBatch
             _groups.Touch(index, service.Name, checksOnly: true);
         if (service.MeshDestination is { } destination)
             _endpoints.Touch(index, destination, checksOnly: true);
+    }
+
+    /// <summary>Updates the name that a service check carries. Without instances, the name has the index of vanished services.</summary>
+    private void TouchNameOf(long index, CheckRecord check)
+    {
+        if (check.ServiceName.Length == 0 || _groups.Touch(index, check.ServiceName, checksOnly: true))
+            return;
+        _indexes = _indexes with { ServiceVanished = index };
+        _changes.NameChanged(WatchKind.Service, CatalogKey.Lower(check.ServiceName));
     }
 
     /// <summary>

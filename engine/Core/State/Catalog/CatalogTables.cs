@@ -167,6 +167,20 @@ public sealed class CatalogTables
     /// <summary>Checks of one service name by (lower-case node, lower-case check id).</summary>
     public IEnumerable<CheckRecord> ChecksOfService(string service) => Visible(Values(ChecksByService.Scan(CatalogKey.Below(service))));
 
+    /// <summary>
+    /// True if each service check with this name belongs to one of its instances, and spells both names as that does. Only then a caller
+    /// who sees the instances sees the checks, too. A check keeps its names when its instance or its node gets another.
+    /// </summary>
+    public bool InstancesOwnAllChecks(string service)
+    {
+        ServiceView view = Complete.Service(service);
+        return view.OwnsAllChecks ??=
+            view.Instances.Sum(OwnChecks) == Complete.ChecksOfService(service).Count(static check => check.ServiceId.Length > 0);
+
+        static int OwnChecks(ServiceInstance instance) => instance.Checks.Count(check => check.ServiceId.Length > 0
+            && check.ServiceName == instance.Service.Name && check.Node == instance.Service.Node && check.Node == instance.Node.Name);
+    }
+
     /// <summary>Number of nodes.</summary>
     public int NodeCount => NodesByName.Count;
 

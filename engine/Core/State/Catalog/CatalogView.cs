@@ -31,6 +31,9 @@ public sealed class ServiceView(long index, long indexWithoutChecks, ServiceInst
     /// <summary>The name that all instances have; null if there are several, which differ in upper and lower case, or none.</summary>
     internal string? CommonName => field ??= Instances.Length > 0 && Array.TrueForAll(Instances, instance => instance.Service.Name == Instances[0].Service.Name) ? Instances[0].Service.Name : null;
 
+    /// <summary>Result of <see cref="CatalogTables.InstancesOwnAllChecks"/>; null until it is asked.</summary>
+    internal bool? OwnsAllChecks { get; set; }
+
     /// <summary>Answers derived only from this view. Bounded and thread-safe.</summary>
     public DerivedAnswers Derived { get; } = new();
 }

@@ -69,14 +69,15 @@ internal sealed class InstanceGroupsBatch(InstanceGroups table, ChangeSet change
         return false;
     }
 
-    /// <summary>Records a change of a name's instances, their nodes or their checks.</summary>
-    public void Touch(long index, string name, bool checksOnly = false)
+    /// <summary>Records a change of a name's instances, their nodes or their checks. False if it has no instance.</summary>
+    public bool Touch(long index, string name, bool checksOnly = false)
     {
         byte[] key = CatalogKey.Of(name);
         if (!_groups.TryGet(key, out ServiceGroup? group))
-            return;
+            return false;
         _groups.Set(key, new ServiceGroup(group.Name, index, checksOnly ? group.IndexWithoutChecks : index));
         Changed(name, checksOnly);
+        return true;
     }
 
     /// <summary>Restores an instance from a snapshot.</summary>
