@@ -10,8 +10,11 @@ namespace Praetor.Api.Logging;
 public sealed class LogMonitor(LogLevel level, bool json, Action<LogMonitor> onEnd) : IDisposable
 {
     private const int MaxLines = 512;
+    private const int MaxBytes = 1024 * 1024;
 
     private readonly Channel<byte[]> _lines = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(MaxLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    private readonly Lock _gate = new();
+    private int _bytesSinceEmpty;
     private int _ended;
 
     /// <summary>Lowest level wanted.</summary>
@@ -24,7 +27,16 @@ public sealed class LogMonitor(LogLevel level, bool json, Action<LogMonitor> onE
     public ChannelReader<byte[]> Lines => _lines.Reader;
 
     /// <summary>Adds a line.</summary>
-    public void Add(byte[] line) => _lines.Writer.TryWrite(line);
+    public void Add(byte[] line)
+    {
+        lock (_gate)
+        {
+            if (_lines.Reader.Count == 0)
+                _bytesSinceEmpty = 0;
+            if (_bytesSinceEmpty < MaxBytes && _lines.Writer.TryWrite(line))
+                _bytesSinceEmpty += line.Length;
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()

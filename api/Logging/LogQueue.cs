@@ -9,8 +9,11 @@ namespace Praetor.Api.Logging;
 /// <param name="onFailure">Called when a sink cannot be written; null for the agent's own log, which has nowhere to tell it.</param>
 internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> describeLoss, Action<IOException>? onFailure = null) : IDisposable
 {
-    /// <summary>Lines held at most: about a second of a very talkative agent, at most a few MB.</summary>
+    /// <summary>Lines held at most: about a second of a very talkative agent.</summary>
     private const int Capacity = 8192;
+
+    /// <summary>No line is added to so many bytes. The writer may hold as much again.</summary>
+    private const int MaxBytes = 4 * 1024 * 1024;
 
     /// <summary>How long the process waits at exit for a reader that does not read.</summary>
     private static readonly TimeSpan s_drainLimit = TimeSpan.FromSeconds(2);
@@ -19,6 +22,7 @@ internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> de
     private readonly SemaphoreSlim _signal = new(0);
     private Queue<byte[]> _waiting = new();
     private Queue<byte[]> _spare = new();
+    private int _waitingBytes;
     private int _lost;
     private bool _closed;
     private Thread? _writer;
@@ -33,13 +37,14 @@ internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> de
         {
             if (_closed)
                 return;
-            if (_waiting.Count >= Capacity)
+            if (_waiting.Count >= Capacity || _waitingBytes >= MaxBytes)
             {
                 _lost++;
                 return;
             }
 
             _waiting.Enqueue(line);
+            _waitingBytes += line.Length;
             if (_waiting.Count > 1)
                 return;
         }
@@ -96,7 +101,7 @@ internal sealed class LogQueue(IReadOnlyList<Stream> sinks, Func<int, byte[]> de
         {
             (_waiting, _spare) = (_spare, _waiting);
             var lost = _lost;
-            _lost = 0;
+            (_lost, _waitingBytes) = (0, 0);
             return (_spare, lost, _closed);
         }
     }

@@ -15,6 +15,9 @@ internal readonly record struct LogRecord(
 {
     private const string OriginalFormatKey = "{OriginalFormat}";
 
+    /// <summary>Texts quote what clients have sent, such as URLs. The output of a check fits.</summary>
+    private const int MaxTextChars = 8 * 1024;
+
     /// <summary>Takes a logging call apart: sentence, fields, and the exception as field <c>error</c>. A traced request adds <c>trace_id</c>.</summary>
     public static LogRecord Of<TState>(
         DateTimeOffset time, LogLevel level, string logger, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
@@ -27,14 +30,14 @@ internal readonly record struct LogRecord(
         if (exception is not null)
         {
             if (!fields.Exists(field => field.Key == "error"))
-                fields.Add(new("error", exception.Message));
+                fields.Add(new("error", Cut(exception.Message)));
             if (level == LogLevel.Critical)
                 fields.Add(new("stack", exception.ToString()));
         }
 
         if (TraceSpan.Current is { } span)
             fields.Add(new("trace_id", span.TraceId));
-        return new LogRecord(time, level, logger, message, fields);
+        return new LogRecord(time, level, logger, Cut(message), fields);
     }
 
     /// <summary>A field's value as text.</summary>
@@ -51,8 +54,20 @@ internal readonly record struct LogRecord(
     private static string Split(LogTemplate template, IReadOnlyList<KeyValuePair<string, object?>> values, List<KeyValuePair<string, object?>> fields)
     {
         foreach (var field in template.Fields)
-            fields.Add(new(field.Key, field.Hole is null ? Fill(field.Text, values) : Find(values, field.Hole)));
+        {
+            object? value = field.Hole is null ? Fill(field.Text, values) : Find(values, field.Hole);
+            fields.Add(new(field.Key, value is string text ? Cut(text) : value));
+        }
+
         return Fill(template.Message, values);
+    }
+
+    private static string Cut(string text)
+    {
+        if (text.Length <= MaxTextChars)
+            return text;
+        int kept = char.IsLowSurrogate(text[MaxTextChars]) ? MaxTextChars - 1 : MaxTextChars;
+        return string.Create(CultureInfo.InvariantCulture, $"{text.AsSpan(0, kept)}... ({text.Length - kept} more characters)");
     }
 
     private static string Fill(string text, IReadOnlyList<KeyValuePair<string, object?>> values)

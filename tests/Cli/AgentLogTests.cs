@@ -150,6 +150,28 @@ public partial class AgentLogTests
     }
 
     [Fact]
+    public void A_long_field_is_cut()
+    {
+        string line = Logged(static log => Elected(log, new string('k', 900_000)));
+        Assert.EndsWith($"payload=\"{new string('k', 8192)}... (891808 more characters)\"\n", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Long_lines_that_are_not_read_take_a_few_megabytes()
+    {
+        using var output = new MemoryStream();
+        var log = new AgentLog([output], LogLevel.Information, false, TimeProvider.System);
+        using LogMonitor monitor = log.Monitor(LogLevel.Information, json: false);
+        for (int i = 0; i < 1000; i++)
+            Elected(log.CreateLogger("agent"), new string('k', 8000));
+
+        log.Dispose();
+
+        Assert.InRange(output.Length, 4_000_000, 4_300_000);
+        Assert.InRange(monitor.Lines.Count, 120, 140);
+    }
+
+    [Fact]
     public void A_sink_that_fails_does_not_stop_the_others()
     {
         using var output = new MemoryStream();
