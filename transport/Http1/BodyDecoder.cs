@@ -3,7 +3,7 @@ namespace Praetor.Transport.Http1;
 /// <summary>Finds the data of one body: by length, in chunks or to the end of the connection. The default is no body.</summary>
 public struct BodyDecoder
 {
-    /// <summary>More could overflow.</summary>
+    /// <summary>More could overflow. The lenient policy does not count leading zeros.</summary>
     private const int MaxSizeDigits = 15;
 
     private Http1Policy _policy;
@@ -13,6 +13,7 @@ public struct BodyDecoder
     private long _left;
     private int _lineBytes;
     private Part _part;
+    private bool _allowsPadding;
 
     /// <summary>What the next byte belongs to.</summary>
     private enum Part : byte
@@ -45,7 +46,7 @@ public struct BodyDecoder
     /// <summary>Begins the body that follows a head. For a response, ask <see cref="ResponseHead.HasBodyFor"/> first.</summary>
     public static BodyDecoder For(MessageHead head, Http1Policy policy) => head switch
     {
-        { IsChunked: true } => new() { _part = Part.Size, _policy = policy },
+        { IsChunked: true } => new() { _part = Part.Size, _policy = policy, _allowsPadding = policy.IsLenient || head is ResponseHead },
         { ContentLength: > 0 and long length } => new() { _part = Part.Counted, _left = length },
         ResponseHead { ContentLength: null } => new() { _part = Part.UntilClose, _left = long.MaxValue },
         _ => default,
@@ -87,7 +88,8 @@ public struct BodyDecoder
         if (++_lineBytes > _policy.MaxChunkLineBytes || (_part >= Part.Trailer && --_left < 0))
             throw Malformed();
         char sign = (char)next;
-        if (_part == Part.Size && char.IsAsciiHexDigit(sign) && _lineBytes <= MaxSizeDigits)
+        if (_part == Part.Size && char.IsAsciiHexDigit(sign)
+            && (_policy.IsLenient ? _left >> (4 * (MaxSizeDigits - 1)) == 0 : _lineBytes <= MaxSizeDigits))
         {
             _left = (_left << 4) + (next & 0xF) + (sign > '9' ? 9 : 0);
             return;
@@ -98,7 +100,7 @@ public struct BodyDecoder
             (Part.DataReturn, '\r') => Part.DataFeed,
             (Part.DataFeed, '\n') => Part.Size,
             (Part.Size, _) when _lineBytes == 1 => throw Malformed(),
-            (Part.Size or Part.Padding, ' ' or '\t') when _policy.IsLenient => Part.Padding,
+            (Part.Size or Part.Padding, ' ' or '\t') when _allowsPadding => Part.Padding,
             (Part.Size or Part.Padding or Part.Extension, '\r') => Part.SizeFeed,
             (Part.Size or Part.Padding, ';') or (Part.Extension, not '\n') => Part.Extension,
             (Part.SizeFeed, '\n') => _left > 0 ? Part.ChunkData : BeginTrailers(),

@@ -8,7 +8,7 @@ internal static class HeadBounds
 
     /// <summary>Returns false if the head is not complete.</summary>
     /// <exception cref="BadMessageException">It is too large, or no HTTP.</exception>
-    public static bool TryFind(ReadOnlySpan<byte> bytes, Http1Policy policy, ref int searched, out int start, out int end)
+    public static bool TryFind(ReadOnlySpan<byte> bytes, Http1Policy policy, MessageHead head, ref int searched, out int start, out int end)
     {
         end = 0;
         start = bytes is [>= (byte)'A' and <= (byte)'Z', ..] ? 0 : Start(bytes, policy.IsLenient);
@@ -18,6 +18,8 @@ internal static class HeadBounds
         end = policy.IsLenient ? LenientEnd(bytes, from) : StrictEnd(bytes[..Math.Min(bytes.Length, policy.MaxHeadBytes)], from);
         if (!policy.IsLenient && end == 0 && bytes.Length >= policy.MaxHeadBytes)
             throw TooLarge();
+        if (policy.IsLenient && (end == 0 || end - start >= policy.MaxHeadBytes) && head is RequestHead request)
+            CheckFirstLine(bytes[start..], from - start, policy.MaxHeadBytes, request);
         if (policy.IsLenient && (end > 0 ? end : bytes.Length) - start >= policy.MaxHeadBytes)
             CheckSizes(end > 0 ? bytes[start..end] : bytes[start..], from - start, end > 0, policy.MaxHeadBytes);
         searched = end > 0 ? 0 : bytes.Length;
@@ -61,6 +63,14 @@ internal static class HeadBounds
         }
 
         return 0;
+    }
+
+    /// <summary>Reads the first line if it has just ended. A client of another protocol sends one line, and waits for an answer.</summary>
+    private static void CheckFirstLine(ReadOnlySpan<byte> head, int searched, int limit, RequestHead request)
+    {
+        int end = searched + head[searched..].IndexOf((byte)'\n');
+        if (end >= searched && end < limit && head[..searched].LastIndexOf((byte)'\n') < 0)
+            StartLine.ReadLeniently(HeadParser.WithoutCarriageReturn(head[..end]), request);
     }
 
     /// <summary>The first line and the headers each have the limit, the latter without their empty line.</summary>

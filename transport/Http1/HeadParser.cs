@@ -25,17 +25,20 @@ public sealed class HeadParser(Http1Policy policy)
     /// <exception cref="BadMessageException">It is malformed or too large.</exception>
     public int Parse(ReadOnlySpan<byte> bytes, ref int searched, MessageHead head)
     {
-        if (!HeadBounds.TryFind(bytes, policy, ref searched, out int start, out int end))
+        if (!HeadBounds.TryFind(bytes, policy, head, ref searched, out int start, out int end))
             return 0;
         ReadOnlySpan<byte> rest = bytes[start..end];
         int length = rest.IndexOf((byte)'\n');
         ReadOnlySpan<byte> first = WithoutCarriageReturn(rest[..length]);
         head.Clear();
+        var request = head as RequestHead;
+        if (request is not null && policy.IsLenient)
+            StartLine.ReadLeniently(first, request);
         ReadHeaders(rest[(length + 1)..], head);
-        if (head is RequestHead request)
-            StartLine.Read(first, request, policy.IsLenient);
-        else
+        if (request is null)
             StartLine.Read(first, (ResponseHead)head, policy.IsLenient);
+        else
+            StartLine.Read(first, request, policy.IsLenient);
         return end;
     }
 
@@ -94,7 +97,7 @@ public sealed class HeadParser(Http1Policy policy)
         return isSame ? end + 2 : 0;
     }
 
-    private static ReadOnlySpan<byte> WithoutCarriageReturn(ReadOnlySpan<byte> line) => line is [.., (byte)'\r'] ? line[..^1] : line;
+    internal static ReadOnlySpan<byte> WithoutCarriageReturn(ReadOnlySpan<byte> line) => line is [.., (byte)'\r'] ? line[..^1] : line;
 
     /// <summary>Puts spaces in place of the line breaks inside a header (RFC 9112 5.2).</summary>
     private static byte[] Unfolded(ReadOnlySpan<byte> folded)

@@ -129,7 +129,15 @@ public abstract class MessageHead
 
     private void TakeLength(string text, bool isLenient)
     {
-        if (isLenient && (text.Length == 0 || text == _length))
+        // RFC 9110 8.6: a length that is repeated, in lines or in a list, is unambiguous. A strict reader takes that from a service.
+        if (this is ResponseHead && text.Contains(',', StringComparison.Ordinal))
+        {
+            foreach (string each in text.Split(',', StringSplitOptions.TrimEntries))
+                TakeLength(each, isLenient);
+            return;
+        }
+
+        if ((isLenient && text.Length == 0) || (text == _length && (isLenient || this is ResponseHead)))
             return;
         NumberStyles style = isLenient ? NumberStyles.Integer : NumberStyles.None;
         if (_length is not null || !long.TryParse(text, style, CultureInfo.InvariantCulture, out long length) || length < 0)

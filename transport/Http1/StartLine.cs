@@ -9,7 +9,7 @@ internal static class StartLine
     public static void Read(ReadOnlySpan<byte> line, RequestHead request, bool isLenient)
     {
         if (isLenient)
-            ReadLeniently(line, request);
+            CompleteLeniently(line, request);
         else
             ReadStrictly(line, request);
     }
@@ -52,7 +52,8 @@ internal static class StartLine
         (request.Target, request.IsHttp10) = (HeadParser.Text(target, request.Target), isHttp10);
     }
 
-    private static void ReadLeniently(ReadOnlySpan<byte> line, RequestHead request)
+    /// <summary>Needs no headers, and comes before them, so that a line that is no request can be refused at once.</summary>
+    public static void ReadLeniently(ReadOnlySpan<byte> line, RequestHead request)
     {
         int first = line.StartsWith("GET "u8) ? 3 : line.IndexOf((byte)' '), last = line.Length - " HTTP/1.1".Length;
         if (first <= 0 || first >= last || !line[last..].StartsWith(" HTTP/"u8)
@@ -71,12 +72,16 @@ internal static class StartLine
             ReadOddTarget(target.TrimEnd((byte)' '), request);
         else
             Ascii.ToUtf16(target, request.NewTarget(target.Length), out _);
+    }
+
+    private static void CompleteLeniently(ReadOnlySpan<byte> line, RequestHead request)
+    {
         request.IsHttp10 = line[^1] == '0';
         request.Complete(isLenient: true, request.IsHttp10);
         if (request.Host is null && !request.IsHttp10)
             throw new BadMessageException("missing required Host header");
         // The host of an absolute target overrides the header.
-        if (request.Host.AsSpan().ContainsAnyExcept(HttpSyntax.LenientHostChars) && !IsAbsolute(target))
+        if (request.Host.AsSpan().ContainsAnyExcept(HttpSyntax.LenientHostChars) && !IsAbsolute(line[(line.IndexOf((byte)' ') + 1)..]))
             throw new BadMessageException("malformed Host header");
     }
 
@@ -110,7 +115,9 @@ internal static class StartLine
         return HttpSyntax.AsAscii(HeadParser.Text(name, known));
     }
 
-    private static bool IsAbsolute(ReadOnlySpan<byte> target) => target.StartsWith("http://"u8) || target.StartsWith("https://"u8);
+    private static bool IsAbsolute(ReadOnlySpan<byte> target) =>
+        target is [not (byte)'/', ..] && target.IndexOf("://"u8) is > 0 and int end
+        && (Ascii.EqualsIgnoreCase(target[..end], "http"u8) || Ascii.EqualsIgnoreCase(target[..end], "https"u8));
 
     private static string? CommonMethod(ReadOnlySpan<byte> name) => name.Length switch
     {

@@ -44,6 +44,21 @@ public class OddRequestTests(EveryListener listeners) : IClassFixture<EveryListe
         }
     }
 
+    [Theory]
+    [InlineData("PING\r\n", 400)]
+    [InlineData("GET /x\r\n", 400)]
+    [InlineData("GET /a b HTTP/1.1\nHost: a\n", 400)]
+    [InlineData("GET /x HTTP/3.0\r\n", 505)]
+    [InlineData("GET HTTP://a/v1/status/leader HTTP/1.1\r\nHost: a\r\n\r\n", 200)]
+    [InlineData("PUT /v1/kv/z HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0000000000000001\r\nv\r\n0\r\n\r\n", 200)]
+    [InlineData("PUT /v1/kv/z HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1000000000000001\r\nv\r\n0\r\n\r\n", 400)]
+    public async Task These_bytes_are_answered_without_any_further_ones(string request, int status)
+    {
+        using RawConnection connection = await listeners.ConnectAsync("tcp");
+        await connection.SendAsync(request);
+        Assert.Equal(status, (await connection.ReadReplyAsync()).Status);
+    }
+
     [Fact]
     public async Task Letters_beyond_ASCII_name_the_same_key_encoded_or_not()
     {
