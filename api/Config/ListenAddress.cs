@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Config;
 
@@ -10,6 +11,13 @@ public sealed record ListenAddress(IPEndPoint? EndPoint, string? SocketPath)
 {
     /// <summary>The network as Go names it.</summary>
     public string Network => EndPoint is null ? "unix" : "tcp";
+
+    /// <summary>Returns the listeners of one port to bind. A wildcard takes both families, and so leaves no other address.</summary>
+    public static List<ListenAddress> ToBind(List<ListenAddress> given)
+    {
+        ListenAddress? wildcard = given.Find(static each => BoundSocket.IsWildcard(each.EndPoint?.Address));
+        return [.. given.Where(each => wildcard is null || each.EndPoint is null || each == wildcard).Distinct()];
+    }
 
     /// <summary>The end point to bind or to dial.</summary>
     public EndPoint ToEndPoint() => SocketPath is null ? EndPoint! : new UnixDomainSocketEndPoint(SocketPath);

@@ -93,10 +93,9 @@ public sealed partial class ApiRequest
     /// <summary>Lets the request count in the metrics of a route, from now to its end.</summary>
     internal void BeginMeasuring(Route route)
     {
-        if (_measured is not null || Services.Meters is not { WantsRequests: true })
-            return;
-        (_measured, _measuredSince) = (route, Stopwatch.GetTimestamp());
-        IsWait = route.IsStream || (Query.Count > 0 && (Query.HasValue("index") || Query.HasValue("hash")));
+        IsWait |= route.IsStream || (Query.Count > 0 && (Query.HasValue("index") || Query.HasValue("hash")));
+        if (_measured is null && Services.Meters is { WantsRequests: true })
+            (_measured, _measuredSince) = (route, Stopwatch.GetTimestamp());
     }
 
     private void EndMeasuring()

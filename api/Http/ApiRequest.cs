@@ -286,6 +286,18 @@ public sealed partial class ApiRequest
         (_tailLength, _path, _tailText) = (0, null, null);
         Rules = RouteRules.None;
         ReadOptions = default;
+        IsWait = false;
+    }
+
+    /// <summary>Ends a blocking query that has no answer yet, and starts it anew as a plain read.</summary>
+    internal void BeginAgainWithoutWait()
+    {
+        IExchange exchange = _exchange;
+        End();
+        Begin(exchange);
+        TryParseQuery();
+        RemoveParameter("index");
+        RemoveParameter("hash");
     }
 
     /// <summary>Releases the buffers and the rights of this request, because the object may be unused for hours.</summary>

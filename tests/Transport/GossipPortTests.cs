@@ -6,6 +6,7 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Ports;
 using Praetor.Tests.Support;
+using Praetor.Tests.Transport.Sockets;
 using Praetor.Transport.Gossip;
 
 namespace Praetor.Tests.Transport;
@@ -47,6 +48,24 @@ public class GossipPortTests
                 Assert.Equal("rumour", Encoding.UTF8.GetString(packet.Packet));
             }
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(WildcardTests.Pairs), MemberType = typeof(WildcardTests))]
+    public async Task A_port_at_a_wildcard_gossips_in_both_families(string wildcard, string peer)
+    {
+        var place = new IPEndPoint(IPAddress.Parse(wildcard), 0);
+        await using GossipPort port = await GossipPort.BindAsync(
+            "lan", place, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
+        var receiver = new Receiver();
+        port.Start(receiver);
+        var own = new IPEndPoint(IPAddress.Parse(peer), port.EndPoint.Port);
+
+        Assert.True(port.TrySend(own, Text("rumour")));
+        await port.ExchangeAsync(own, new byte[1], s_long, isSecret: false, default);
+
+        Assert.True(await receiver.Arrived.WaitAsync(s_long));
+        Assert.Equal((place.Address, own, own.Address), (port.EndPoint.Address, receiver.Packets.Single().From, receiver.LastCaller));
     }
 
     [Theory]
@@ -346,6 +365,8 @@ public class GossipPortTests
 
         public bool WasSealed { get; private set; }
 
+        public IPAddress? LastCaller { get; private set; }
+
         public bool Keep { get; set; } = true;
 
         public void OnPacket(IPEndPoint from, ReadOnlySpan<byte> packet)
@@ -360,7 +381,7 @@ public class GossipPortTests
         public async ValueTask<ReadOnlyMemory<byte>> OnExchangeAsync(IPEndPoint from, ReadOnlyMemory<byte> request, bool isSealed, CancellationToken cancellation)
         {
             Interlocked.Increment(ref _exchanges);
-            WasSealed = isSealed;
+            (WasSealed, LastCaller) = (isSealed, from.Address);
             await Gate.WaitAsync(cancellation);
             return OnExchange(request.ToArray());
         }

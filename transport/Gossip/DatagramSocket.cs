@@ -14,7 +14,7 @@ internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher se
     // Members send no longer datagrams, so longer ones do not need the stack.
     private const int StackBytes = 2048;
 
-    private readonly EndPointCache _endPoints = new();
+    private readonly EndPointCache _endPoints = new(socket.AddressFamily);
 
     /// <summary>Sends a datagram; false if it was dropped.</summary>
     public bool TrySend(IPEndPoint to, ReadOnlySpan<byte> packet)

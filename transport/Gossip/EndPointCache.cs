@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Gossip;
 
@@ -8,7 +9,8 @@ namespace Praetor.Transport.Gossip;
 /// Converts between the two address types of sockets without allocating for each datagram. Bounded, because source addresses are easily
 /// forged. Thread-safe.
 /// </summary>
-internal sealed class EndPointCache
+/// <param name="family">Family of the socket.</param>
+internal sealed class EndPointCache(AddressFamily family)
 {
     // More than the members of any pool. When it is exceeded, the cache is cleared.
     private const int MaxEntries = 16 * 1024;
@@ -26,7 +28,7 @@ internal sealed class EndPointCache
         var copy = new SocketAddress(address.Family, address.Size);
         address.Buffer.Span[..address.Size].CopyTo(copy.Buffer.Span);
         var any = new IPEndPoint(address.Family == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any, 0);
-        return _endPoints[copy] = (IPEndPoint)any.Create(copy);
+        return _endPoints[copy] = BoundSocket.Plain(any.Create(copy))!;
     }
 
     /// <summary>The address of an end point.</summary>
@@ -36,6 +38,7 @@ internal sealed class EndPointCache
             return known;
         if (_addresses.Count >= MaxEntries)
             _addresses.Clear();
-        return _addresses[new IPEndPoint(endPoint.Address, endPoint.Port)] = endPoint.Serialize();
+        IPAddress sent = family == AddressFamily.InterNetworkV6 ? endPoint.Address.MapToIPv6() : endPoint.Address;
+        return _addresses[new IPEndPoint(endPoint.Address, endPoint.Port)] = new IPEndPoint(sent, endPoint.Port).Serialize();
     }
 }

@@ -47,7 +47,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         _budget = new ByteBudget(options.MaxInboundBytes);
         _sources = new AddressLimit(options.MaxInboundExchangesPerAddress);
         _datagrams = new DatagramSocket(datagrams, pool, seal, options, Drops, log);
-        EndPoint = (IPEndPoint)listener.EndPoint;
+        EndPoint = (IPEndPoint)BoundSocket.PlaceOf(datagrams);
     }
 
     /// <summary>The bound address with the actual port.</summary>
@@ -73,18 +73,16 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     {
         for (int attempt = 1; ; attempt++)
         {
-            IConnectionListener listener = await ConnectionListener.BindAsync(endPoint, new SocketTransportOptions(), CancellationToken.None).ConfigureAwait(false);
-            var socket = new Socket(endPoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            (IConnectionListener listener, IPEndPoint place) =
+                await ConnectionListener.BindAsync(endPoint, new SocketTransportOptions(), null, default).ConfigureAwait(false);
             try
             {
-                socket.Bind(listener.EndPoint);
-                socket.Blocking = false;
-                socket.ReceiveBufferSize = options.ReceiveBufferBytes;
+                Socket socket = BoundSocket.Open(
+                    place, SocketType.Dgram, udp => (udp.Blocking, udp.ReceiveBufferSize) = (false, options.ReceiveBufferBytes));
                 return new GossipPort(pool, seal, options, time, log, listener, socket);
             }
             catch (SocketException inUse)
             {
-                socket.Dispose();
                 await listener.DisposeAsync().ConfigureAwait(false);
                 if (endPoint.Port != 0 || attempt == MaxBindAttempts)
                     throw new IOException($"Failed to bind to address udp://{endPoint}: {inUse.Message}", inUse);
@@ -148,8 +146,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private async Task<ReadOnlyMemory<byte>> AskAsync(IPEndPoint to, ReadOnlyMemory<byte> request, bool isSecret, CancellationToken cancellation)
     {
         using var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        if (!EndPoint.Address.Equals(IPAddress.Any) && !EndPoint.Address.Equals(IPAddress.IPv6Any) && EndPoint.AddressFamily == to.AddressFamily)
-            socket.Bind(new IPEndPoint(EndPoint.Address, 0));
+        if (!BoundSocket.IsWildcard(EndPoint.Address) && EndPoint.AddressFamily == to.AddressFamily)
+            BoundSocket.SetSource(socket, EndPoint.Address);
         await socket.ConnectAsync(to, cancellation).ConfigureAwait(false);
         using var stream = new NetworkStream(socket);
         await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Request, ExchangeContent.Bytes, request, isSecret, cancellation).ConfigureAwait(false);

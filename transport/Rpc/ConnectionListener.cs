@@ -16,15 +16,18 @@ internal static class ConnectionListener
 {
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Binds and listens.</summary>
+    /// <summary>Binds and listens. Returns the listener, and its address with the actual port.</summary>
     /// <exception cref="IOException">The address is in use or cannot be bound.</exception>
-    public static async ValueTask<IConnectionListener> BindAsync(IPEndPoint endPoint, SocketTransportOptions options, CancellationToken cancellation)
+    public static async ValueTask<(IConnectionListener Listener, IPEndPoint Place)> BindAsync(
+        IPEndPoint endPoint, SocketTransportOptions options, Action<Socket>? prepare, CancellationToken cancellation)
     {
+        options.CreateBoundListenSocket = place => BoundSocket.Open(place, SocketType.Stream, prepare);
         try
         {
             // Kestrel's log names connections by numbers that appear in no other log line.
             var transport = new SocketTransportFactory(Options.Create(options), NullLoggerFactory.Instance);
-            return await transport.BindAsync(endPoint, cancellation).ConfigureAwait(false);
+            IConnectionListener listener = await transport.BindAsync(endPoint, cancellation).ConfigureAwait(false);
+            return (listener, new IPEndPoint(endPoint.Address, ((IPEndPoint)listener.EndPoint).Port));
         }
         catch (Exception failure) when (failure is AddressInUseException or SocketException)
         {
@@ -40,6 +43,7 @@ internal static class ConnectionListener
         {
             while (await listener.AcceptAsync(stopping).ConfigureAwait(false) is { } connection)
             {
+                connection.RemoteEndPoint = BoundSocket.Plain(connection.RemoteEndPoint);
                 if (HandleReserve.Refuses(connection.Features.Get<IConnectionSocketFeature>()?.Socket, log))
                     Abort(connection);
                 else

@@ -32,6 +32,7 @@ public sealed class RpcServer : IAsyncDisposable
     private readonly ConcurrentDictionary<RpcServerConnection, Task> _connections = new();
     private readonly CancellationTokenSource _stopping = new();
     private IConnectionListener? _listener;
+    private IPEndPoint? _place;
     private ITimer? _sweep;
     private Task _accepting = Task.CompletedTask;
 
@@ -52,7 +53,7 @@ public sealed class RpcServer : IAsyncDisposable
     }
 
     /// <summary>The listening address with the actual port.</summary>
-    public IPEndPoint EndPoint => (IPEndPoint?)_listener?.EndPoint ?? throw new InvalidOperationException("the server was not started");
+    public IPEndPoint EndPoint => _place ?? throw new InvalidOperationException("the server was not started");
 
     /// <summary>Limits the connections of each source address.</summary>
     public AddressLimit Limit => _limit;
@@ -70,9 +71,10 @@ public sealed class RpcServer : IAsyncDisposable
     /// <exception cref="IOException">The address is in use or cannot be bound.</exception>
     public async Task StartAsync(IPEndPoint endPoint, CancellationToken cancellation = default)
     {
-        var sockets = new SocketTransportOptions { CreateBoundListenSocket = BindSocket, UnsafePreferInlineScheduling = true };
-        _listener = await ConnectionListener.BindAsync(endPoint, sockets, cancellation).ConfigureAwait(false);
-        RpcLog.Listening(_log, _listener.EndPoint);
+        var sockets = new SocketTransportOptions { UnsafePreferInlineScheduling = true };
+        (_listener, _place) =
+            await ConnectionListener.BindAsync(endPoint, sockets, SetInheritedOptions, cancellation).ConfigureAwait(false);
+        RpcLog.Listening(_log, _place);
         _sweep = _time.CreateTimer(static server => ((RpcServer)server!).Sweep(), this, s_sweepPeriod, s_sweepPeriod);
         _accepting = ConnectionListener.AcceptAllAsync(_listener, Serve, fault => RpcLog.AcceptFailed(_log, fault), _time, _log, _stopping.Token);
     }
@@ -94,13 +96,10 @@ public sealed class RpcServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static Socket BindSocket(EndPoint endPoint)
+    private static void SetInheritedOptions(Socket socket)
     {
-        Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
-        // Accepted sockets inherit both settings.
         SocketTuning.SetKeepAlive(socket);
         SocketTuning.SetUnacknowledgedTimeout(socket, s_unacknowledgedTimeout);
-        return socket;
     }
 
     private void Serve(ConnectionContext transport)

@@ -27,6 +27,9 @@ public abstract class AcceptedSocket : IDisposable
     /// </summary>
     public abstract CancellationToken Gone { get; }
 
+    /// <summary>Called when the client has closed its sending side, if <see cref="Gone"/> is in use. May be called again.</summary>
+    public Action<AcceptedSocket>? OnHalfClosed { get; set; }
+
     /// <summary>True if a close now could meet unread bytes, and so needs <see cref="LingerAsync"/>. Costs a system call.</summary>
     public virtual bool MayHaveUnread => false;
 
@@ -45,6 +48,23 @@ public abstract class AcceptedSocket : IDisposable
     /// <summary>Ends sending, or both directions, in order. Waits of an ended direction complete.</summary>
     public abstract void Shutdown(SocketShutdown directions);
 
+    /// <summary>Ends sending, and tells the client that nothing is missing. No send and no receive may be running.</summary>
+    public virtual ValueTask EndSendingAsync()
+    {
+        Shutdown(SocketShutdown.Send);
+        return default;
+    }
+
+    /// <summary>Follows <see cref="OnHalfClosed"/>, and cancels <see cref="Gone"/> although the client may still read.</summary>
+    public virtual void Interrupt()
+    {
+    }
+
+    /// <summary>Follows <see cref="Interrupt"/>, and gives <see cref="Gone"/> a new token.</summary>
+    public virtual void Resume()
+    {
+    }
+
     /// <summary>Resets the connection, and ends all waits.</summary>
     public abstract void Abort();
 
@@ -60,7 +80,7 @@ public abstract class AcceptedSocket : IDisposable
     /// </summary>
     public async Task LingerAsync(TimeProvider time)
     {
-        Shutdown(SocketShutdown.Send);
+        await EndSendingAsync().ConfigureAwait(false);
         using var limit = new CancellationTokenSource(s_lingerLimit, time);
         // No abort: the last answer may still be on its way to a slow reader.
         using CancellationTokenRegistration ending = limit.Token.Register(() => Shutdown(SocketShutdown.Both));

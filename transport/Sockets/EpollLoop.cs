@@ -49,7 +49,7 @@ public sealed class EpollLoop : EventLoop
             foreach (EpollLoop loop in s_running)
                 chosen = chosen is null || loop._connections < chosen._connections ? loop : chosen;
             if (chosen is not { _connections: 0 } && s_running.Length < Environment.ProcessorCount)
-                chosen = TryStart() ?? chosen;
+                chosen = TryStart(static thread => thread.UnsafeStart()) ?? chosen;
             return chosen?.Add(new LoopSocket(socket, chosen) { Client = client, IsListener = isListener });
         }
     }
@@ -87,20 +87,28 @@ public sealed class EpollLoop : EventLoop
     /// <summary>Each addition is an edge for epoll, so the counter is never read.</summary>
     protected override void Wake() => _ = Linux.AddToEvent(_wake, 1);
 
-    private static EpollLoop? TryStart()
+    /// <summary>Null if the process may have no further descriptor or thread. The next connection tries again.</summary>
+    internal static EpollLoop? TryStart(Action<Thread> start)
     {
         int epoll = Linux.EpollCreate(Linux.CloseOnExec), wake = Linux.EventDescriptor(0, Linux.CloseOnExec | Linux.NonBlocking);
-        if (!Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
+        try
         {
-            _ = Linux.Close(epoll);
-            _ = Linux.Close(wake);
-            return null;
+            if (Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
+            {
+                var loop = new EpollLoop(epoll, wake);
+                start(new Thread(loop.Run) { IsBackground = true, Name = "event loop" });
+                s_running = [.. s_running, loop];
+                return loop;
+            }
+        }
+        catch (Exception refused) when (refused is OutOfMemoryException or ThreadStartException)
+        {
+            // The runtime reports a limit of threads as a lack of memory.
         }
 
-        var loop = new EpollLoop(epoll, wake);
-        new Thread(loop.Run) { IsBackground = true, Name = "event loop" }.UnsafeStart();
-        s_running = [.. s_running, loop];
-        return loop;
+        _ = Linux.Close(epoll);
+        _ = Linux.Close(wake);
+        return null;
     }
 
     /// <summary>
@@ -119,7 +127,7 @@ public sealed class EpollLoop : EventLoop
             _connections += added.IsListener ? 0 : 1;
         }
 
-        const uint Events = Linux.Readable | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;
+        const uint Events = Linux.Readable | Linux.Urgent | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;
         if (Linux.TryWatch(_epoll, (int)added.Socket.SafeHandle.DangerousGetHandle(), Events, added.Id))
             return added;
         Remove(added);

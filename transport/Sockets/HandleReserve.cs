@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Numerics;
 using System.Runtime.InteropServices;
@@ -14,18 +15,41 @@ public static partial class HandleReserve
 {
     private const int LinuxOpenFiles = 7;
 
-    private static readonly long s_bound = BoundOf(LimitOfProcess());
+    private static readonly long s_limit = LimitOfProcess();
+    private static readonly long s_bound = BoundOf(s_limit);
+
+    /// <summary>While other connections are being closed, new ones may use a quarter of the reserve.</summary>
+    private static readonly long s_boundDuringRelease = s_bound + (s_limit - s_bound) / 4;
+
+    private static readonly ConcurrentDictionary<object, Func<Task?>> s_holders = new();
     private static long s_refused;
 
     /// <summary>Number of connections that were closed because few handles were left.</summary>
     public static long Refused => Volatile.Read(ref s_refused);
 
+    /// <summary>Adds a server that can close connections when few handles are left.</summary>
+    /// <param name="holder">The server.</param>
+    /// <param name="release">Begins to close them, and returns a task for their end; null if it has none to close.</param>
+    public static void AddHolder(object holder, Func<Task?> release) => s_holders[holder] = release;
+
+    /// <summary>Undoes <see cref="AddHolder"/>.</summary>
+    public static void RemoveHolder(object holder) => s_holders.TryRemove(holder, out _);
+
     /// <summary>True if an accepted connection must be closed at once. Logs the 1st, 2nd, 4th, 8th ... time.</summary>
     /// <param name="accepted">Socket of the connection; without one the connection may stay.</param>
     /// <param name="log">Log of the caller.</param>
-    public static bool Refuses(Socket? accepted, ILogger log)
+    public static bool Refuses(Socket? accepted, ILogger log) => Refuses(accepted, log, out _);
+
+    /// <summary>The same. If handles are about to be free, <paramref name="release"/> completes when they are.</summary>
+    internal static bool Refuses(Socket? accepted, ILogger log, out Task? release)
     {
-        if (accepted is null || accepted.SafeHandle.DangerousGetHandle() < s_bound)
+        release = null;
+        long handle = accepted?.SafeHandle.DangerousGetHandle() ?? 0;
+        if (handle < s_bound)
+            return false;
+        foreach ((_, Func<Task?> begin) in s_holders)
+            release = begin() ?? release;
+        if (release is not null && handle < s_boundDuringRelease)
             return false;
         long count = Interlocked.Increment(ref s_refused);
         if (BitOperations.IsPow2(count))

@@ -8,7 +8,7 @@ internal static unsafe partial class Linux
     public const int Interrupted = 4, WouldBlock = 11;
     public const int CloseOnExec = 0x80000, NonBlocking = 0x800;
     public const int DontWait = 0x40, NoSignal = 0x4000;
-    public const uint Readable = 1, Writable = 4, Failed = 8, HungUp = 0x10, PeerClosed = 0x2000, EdgeTriggered = 1u << 31;
+    public const uint Readable = 1, Urgent = 2, Writable = 4, Failed = 8, HungUp = 0x10, PeerClosed = 0x2000, EdgeTriggered = 1u << 31;
 
     private const int Add = 1;
 

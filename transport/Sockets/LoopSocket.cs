@@ -15,6 +15,9 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     /// <summary>The input has ended. No further event will say so.</summary>
     private volatile bool _hasEnded;
 
+    /// <summary>The client has sent urgent data. A read stops before that, so a short one no longer means that nothing is left.</summary>
+    private volatile bool _hasUrgent;
+
     /// <summary>Its name in the events of the loop.</summary>
     public long Id { get; set; }
 
@@ -27,7 +30,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
         _readable.Clear();
         int count = Receive(buffer.Span);
         // A short read has taken all that was there, which saves the call that would only say so.
-        if (count == buffer.Length || count == 0 || _hasEnded)
+        if (count == buffer.Length || count == 0 || _hasEnded || (_hasUrgent && count > 0))
             _readable.Set();
         return new(count);
     }
@@ -55,6 +58,8 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     public void OnEvents(uint events)
     {
         const uint Broken = Linux.Failed | Linux.HungUp;
+        if ((events & Linux.Urgent) != 0)
+            _hasUrgent = true;
         if ((events & (Broken | Linux.PeerClosed)) != 0)
         {
             _hasEnded = true;
@@ -62,7 +67,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
             if ((events & Broken) != 0)
                 MarkGone();
             else if (IsWatched)
-                ProbeOften();
+                NoteHalfClosed();
         }
 
         if ((events & (Broken | Linux.Writable)) != 0)
@@ -74,7 +79,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     protected override void BeginWatching()
     {
         if (_hasEnded)
-            ProbeOften();
+            NoteHalfClosed();
     }
 
     protected override void OnClosed()

@@ -56,6 +56,10 @@ internal abstract class PlainSocket(Socket socket) : AcceptedSocket
         }
     }
 
+    public sealed override void Interrupt() => _ = Volatile.Read(ref _gone)?.CancelAsync();
+
+    public sealed override void Resume() => Interlocked.Exchange(ref _gone, new CancellationTokenSource());
+
     public sealed override void Abort() => End(isReset: true);
 
     protected sealed override void Close() => End(isReset: false);
@@ -73,6 +77,13 @@ internal abstract class PlainSocket(Socket socket) : AcceptedSocket
     {
         if (!Interlocked.Exchange(ref _isGone, true))
             _ = Volatile.Read(ref _gone)?.CancelAsync();
+    }
+
+    /// <summary>Call it when a watched client has closed its sending side.</summary>
+    protected void NoteHalfClosed()
+    {
+        ProbeOften();
+        OnHalfClosed?.Invoke(this);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Praetor.Core;
 
 namespace Praetor.Transport.Sockets;
 
@@ -44,7 +45,7 @@ internal sealed class RuntimeSocket(Socket socket, TimeProvider time) : PlainSoc
         return first.IsEmpty && second.IsEmpty;
     }
 
-    protected override void BeginWatching() => _ = WatchAsync();
+    protected override void BeginWatching() => WatchAsync().Detach("watch of a connection");
 
     /// <summary>The runtime only tells that a socket is readable. It stays so at the end of the input, and behind unread bytes.</summary>
     private async Task WatchAsync()
@@ -54,6 +55,8 @@ internal sealed class RuntimeSocket(Socket socket, TimeProvider time) : PlainSoc
             await ReceiveAsync(Memory<byte>.Empty).ConfigureAwait(false);
             if (SocketHangUp.HasOccurred(Socket))
                 MarkGone();
+            else if (SocketHangUp.HasEndedSending(Socket))
+                NoteHalfClosed();
             else
                 ProbeOften();
             await Task.Delay(s_lookInterval, time, Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -10,17 +10,33 @@ internal static unsafe partial class SocketHangUp
     private const short Gone = 0x08 | 0x10;
 
     /// <summary>True if nothing can be sent on the socket any more. Never waits.</summary>
-    public static bool HasOccurred(Socket socket)
+    public static bool HasOccurred(Socket socket) =>
+        OperatingSystem.IsWindows() ? socket.Poll(0, SelectMode.SelectError) : Has(socket, Gone);
+
+    /// <summary>True if the client has closed its sending side. Only Linux tells that behind unread bytes. Never waits.</summary>
+    public static bool HasEndedSending(Socket socket)
     {
-        if (OperatingSystem.IsWindows())
-            return socket.Poll(0, SelectMode.SelectError);
+        try
+        {
+            return OperatingSystem.IsLinux()
+                ? Has(socket, (short)Linux.PeerClosed)
+                : socket.Available == 0 && socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            return true;
+        }
+    }
+
+    private static bool Has(Socket socket, short events)
+    {
         SafeSocketHandle handle = socket.SafeHandle;
         bool isHeld = false;
         try
         {
             handle.DangerousAddRef(ref isHeld);
-            var asked = new PollDescriptor { Socket = (int)handle.DangerousGetHandle() };
-            return Poll(&asked, 1, 0) > 0 && (asked.Found & Gone) != 0;
+            var asked = new PollDescriptor { Socket = (int)handle.DangerousGetHandle(), Asked = (short)(events & ~Gone) };
+            return Poll(&asked, 1, 0) > 0 && (asked.Found & events) != 0;
         }
         catch (ObjectDisposedException)
         {

@@ -11,12 +11,13 @@ public sealed class SocketListener : IDisposable
     private const int KeepAliveSeconds = 30;
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_releaseLimit = TimeSpan.FromSeconds(2);
 
     private readonly Socket _socket;
     private readonly CancellationTokenSource _closed = new();
     private LoopSocket? _onLoop;
 
-    private SocketListener(Socket socket) => (_socket, EndPoint) = (socket, socket.LocalEndPoint!);
+    private SocketListener(Socket socket) => (_socket, EndPoint) = (socket, BoundSocket.PlaceOf(socket));
 
     /// <summary>The address, with the actual port.</summary>
     public EndPoint EndPoint { get; }
@@ -28,14 +29,12 @@ public sealed class SocketListener : IDisposable
     public static SocketListener Open(EndPoint endPoint, Action<string> prepareFile)
     {
         string? path = (endPoint as UnixDomainSocketEndPoint)?.ToString();
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, path is null ? ProtocolType.Tcp : ProtocolType.Unspecified);
+        Socket? socket = null;
         try
         {
-            if (path is null)
-                SetInheritedOptions(socket, (IPEndPoint)endPoint);
-            else
+            if (path is not null)
                 File.Delete(path);
-            socket.Bind(endPoint);
+            socket = BoundSocket.Open(endPoint, SocketType.Stream, path is null ? SetInheritedOptions : null);
             if (path is not null)
                 prepareFile(path);
             socket.Listen();
@@ -43,48 +42,23 @@ public sealed class SocketListener : IDisposable
         }
         catch (Exception failure)
         {
-            socket.Dispose();
+            socket?.Dispose();
             if (failure is SocketException)
                 throw new IOException($"Failed to bind to address {endPoint}: {failure.Message}", failure);
             throw;
         }
     }
 
-    /// <summary>Accepts connections until it is disposed. Keeps a reserve of file handles (<see cref="HandleReserve"/>).</summary>
+    /// <summary>
+    /// Accepts connections until it is disposed, and keeps a reserve of file handles (<see cref="HandleReserve"/>). A failure is logged and
+    /// costs one connection. If even that fails, the process ends.
+    /// </summary>
     /// <param name="serve">Takes a connection, and disposes it. It may be called on a loop, and must return at once.</param>
     /// <param name="useLoops">False for the sockets of the runtime also where there are event loops.</param>
     /// <param name="time">Clock.</param>
     /// <param name="log">Log.</param>
-    public async Task AcceptAllAsync(Action<AcceptedSocket> serve, bool useLoops, TimeProvider time, ILogger log)
-    {
-        var failures = new LogPace(1);
-        // On the thread pool, a new client would wait behind all the work there.
-        if (useLoops && EpollLoop.IsSupported)
-            _onLoop = EpollLoop.TryAdd(_socket, null, isListener: true);
-        while (!_closed.IsCancellationRequested)
-        {
-            try
-            {
-                Socket socket = _onLoop is null
-                    ? await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false)
-                    : await _onLoop.AcceptAsync().ConfigureAwait(false);
-                if (HandleReserve.Refuses(socket, log))
-                    socket.Close(0);
-                else if (Adopt(socket, useLoops, time) is { } accepted)
-                    serve(accepted);
-            }
-            catch (SocketException left) when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
-            {
-                // The client has left the queue.
-            }
-            catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
-            {
-                if (!_closed.IsCancellationRequested && failures.MayWrite(0, Environment.TickCount64, out long leftOut))
-                    SocketLog.AcceptFailed(log, EndPoint.ToString() ?? "", failure.Message, LogPace.More(leftOut));
-                await Task.Delay(s_retryPause, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+    public void Start(Action<AcceptedSocket> serve, bool useLoops, TimeProvider time, ILogger log) =>
+        _ = AcceptAllAsync(serve, useLoops, time, log).Vital($"listener at {EndPoint}", _closed.Token);
 
     /// <summary>Stops listening, and removes the file of a Unix socket. May be called twice.</summary>
     public void Dispose()
@@ -105,11 +79,57 @@ public sealed class SocketListener : IDisposable
         _socket.Dispose();
     }
 
+    private async Task AcceptAllAsync(Action<AcceptedSocket> serve, bool useLoops, TimeProvider time, ILogger log)
+    {
+        var failures = new LogPace(1);
+        // On the thread pool, a new client would wait behind all the work there.
+        if (useLoops && EpollLoop.IsSupported)
+            _onLoop = EpollLoop.TryAdd(_socket, null, isListener: true);
+        while (!_closed.IsCancellationRequested)
+        {
+            IDisposable? unserved = null;
+            try
+            {
+                Socket socket = _onLoop is null
+                    ? await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false)
+                    : await _onLoop.AcceptAsync().ConfigureAwait(false);
+                unserved = socket;
+                if (HandleReserve.Refuses(socket, log, out Task? release))
+                {
+                    socket.Close(0);
+                }
+                else if (Adopt(socket, useLoops, time) is { } accepted)
+                {
+                    unserved = accepted;
+                    serve(accepted);
+                }
+
+                unserved = null;
+                // Further clients wait in the kernel's queue, where they need no handle.
+                if (release is not null)
+                    await release.WaitAsync(s_releaseLimit, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (SocketException left) when (left.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            {
+                // The client has left the queue.
+            }
+#pragma warning disable CA1031 // Logged and retried: a port that listens but does not accept looks healthy.
+            catch (Exception failure)
+#pragma warning restore CA1031
+            {
+                unserved?.Dispose();
+                if (!_closed.IsCancellationRequested && failures.MayWrite(0, Environment.TickCount64, out long leftOut))
+                    SocketLog.AcceptFailed(log, EndPoint.ToString() ?? "", failure.Message, LogPace.More(leftOut));
+                await Task.Delay(s_retryPause, time, _closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
     private static AcceptedSocket? Adopt(Socket socket, bool useLoops, TimeProvider time)
     {
         try
         {
-            var client = socket.AddressFamily == AddressFamily.Unix ? null : (IPEndPoint?)socket.RemoteEndPoint;
+            IPEndPoint? client = socket.AddressFamily == AddressFamily.Unix ? null : BoundSocket.PeerOf(socket);
             if (useLoops && EpollLoop.IsSupported && EpollLoop.TryAdd(socket, client) is { } onLoop)
                 return onLoop;
             // Not every platform passes it on from the listener.
@@ -124,10 +144,8 @@ public sealed class SocketListener : IDisposable
         }
     }
 
-    private static void SetInheritedOptions(Socket socket, IPEndPoint endPoint)
+    private static void SetInheritedOptions(Socket socket)
     {
-        if (endPoint.Address.Equals(IPAddress.IPv6Any))
-            socket.DualMode = true;
         socket.NoDelay = true;
         KeepAlive.Set(socket, KeepAliveSeconds, KeepAliveSeconds);
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Wire;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -25,8 +26,7 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
     public BatchedUdpLoop(Socket socket, Responder? responder, IDnsAnswers later, RequestLog log)
         : base(socket, responder, later, log)
     {
-        _repliesFromTarget = socket.LocalEndPoint is IPEndPoint { Address: var address }
-            && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+        _repliesFromTarget = BoundSocket.IsWildcard((socket.LocalEndPoint as IPEndPoint)?.Address);
         if (_repliesFromTarget)
         {
             SocketOptionLevel level = socket.AddressFamily == AddressFamily.InterNetwork ? SocketOptionLevel.IP : SocketOptionLevel.IPv6;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -34,21 +35,17 @@ internal static class BoundSockets
     {
         for (int attempt = 1; ; attempt++)
         {
-            Socket tcp = Create(address, SocketType.Stream, ProtocolType.Tcp);
-            Socket udp = Create(address, SocketType.Dgram, ProtocolType.Udp);
+            Socket tcp = BoundSocket.Open(address, SocketType.Stream);
             try
             {
-                tcp.Bind(address);
                 tcp.Listen(SocketPolicy.Backlog);
-                udp.ReceiveBufferSize = SocketPolicy.UdpBufferBytes;
-                udp.SendBufferSize = SocketPolicy.UdpBufferBytes;
-                udp.Bind(new IPEndPoint(address.Address, ((IPEndPoint)tcp.LocalEndPoint!).Port));
+                Socket udp = BoundSocket.Open(BoundSocket.PlaceOf(tcp), SocketType.Dgram,
+                    static udp => udp.ReceiveBufferSize = udp.SendBufferSize = SocketPolicy.UdpBufferBytes);
                 return (udp, tcp);
             }
             catch (SocketException e)
             {
                 tcp.Dispose();
-                udp.Dispose();
                 bool portWasTaken = address.Port == 0 && e.SocketErrorCode == SocketError.AddressAlreadyInUse;
                 if (!portWasTaken || attempt >= SocketPolicy.MaxPortAttempts)
                     throw;
@@ -69,13 +66,5 @@ internal static class BoundSockets
         }
         if (!OperatingSystem.IsLinux())
             socket.Dispose();
-    }
-
-    private static Socket Create(IPEndPoint address, SocketType type, ProtocolType protocol)
-    {
-        Socket socket = new(address.AddressFamily, type, protocol);
-        if (address.Address.Equals(IPAddress.IPv6Any))
-            socket.DualMode = true;
-        return socket;
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -27,7 +28,7 @@ internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> ne
     /// <summary>Starts to answer on the bound sockets of one address.</summary>
     public void Listen(Socket udp, Socket tcp)
     {
-        var endPoint = (IPEndPoint)tcp.LocalEndPoint!;
+        var endPoint = (IPEndPoint)BoundSocket.PlaceOf(tcp);
         _endPoints.Add(endPoint);
         _udpSockets.Add(udp);
         for (int i = 0; i < SocketPolicy.UdpThreads; i++)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Wire;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -30,7 +31,7 @@ internal sealed class PlainUdpLoop(Socket socket, Responder? responder, IDnsAnsw
             }
 
             long begun = Log.Begin();
-            int length = Answer(packet.AsSpan(0, received), (EndPointOf(client) as IPEndPoint)?.Address.GetAddressBytes() ?? [], reply);
+            int length = Answer(packet.AsSpan(0, received), EndPointOf(client).Address.GetAddressBytes(), reply);
             if (length < 0)
                 AnswerLater(packet.AsSpan(0, received).ToArray(), client);
             if (length <= 0)
@@ -50,7 +51,7 @@ internal sealed class PlainUdpLoop(Socket socket, Responder? responder, IDnsAnsw
 
     private void AnswerLater(byte[] packet, SocketAddress from)
     {
-        var client = (IPEndPoint)EndPointOf(from);
+        IPEndPoint client = EndPointOf(from);
         AnswerLater(packet, client, reply =>
         {
             try
@@ -65,5 +66,5 @@ internal sealed class PlainUdpLoop(Socket socket, Responder? responder, IDnsAnsw
         });
     }
 
-    private EndPoint EndPointOf(SocketAddress client) => Socket.LocalEndPoint!.Create(client);
+    private IPEndPoint EndPointOf(SocketAddress client) => BoundSocket.Plain(Socket.LocalEndPoint!.Create(client))!;
 }

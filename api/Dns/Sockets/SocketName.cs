@@ -17,6 +17,9 @@ internal static unsafe class SocketName
     private const int PacketInfoIpv4Bytes = 12; // int interface, in_addr local, in_addr target
     private const int PacketInfoIpv6Bytes = 20; // in6_addr target, int interface
 
+    /// <summary>A socket of both families shows IPv4 clients behind this prefix.</summary>
+    private static ReadOnlySpan<byte> MappedPrefix => [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
+
     /// <summary>Converts sockaddr_in or sockaddr_in6 to an end point for logs; null for other types.</summary>
     public static IPEndPoint? Parse(byte* name, uint length)
     {
@@ -31,7 +34,7 @@ internal static unsafe class SocketName
         return bytes.Length < 8 ? [] : MemoryMarshal.Read<ushort>(bytes) switch
         {
             FamilyIpv4 => bytes.Slice(4, 4),
-            FamilyIpv6 when bytes.Length >= 28 => bytes.Slice(8, 16),
+            FamilyIpv6 when bytes.Length >= 28 => bytes[8..].StartsWith(MappedPrefix) ? bytes.Slice(20, 4) : bytes.Slice(8, 16),
             _ => [],
         };
     }

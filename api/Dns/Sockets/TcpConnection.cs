@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Dns.Answers;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -25,7 +26,7 @@ internal sealed class TcpConnection(Socket socket, IDnsAnswers answers, TimeProv
         try
         {
             socket.NoDelay = true;
-            _client = (socket.RemoteEndPoint as IPEndPoint)?.Address;
+            _client = BoundSocket.PeerOf(socket)?.Address;
             using CancellationTokenSource patience = new(SocketPolicy.FirstQueryTimeout, time);
             await using CancellationTokenRegistration registration = stopping.UnsafeRegister(static p => ((CancellationTokenSource)p!).Cancel(), patience);
             for (int query = 0; query < SocketPolicy.MaxQueriesPerConnection; query++)
@@ -114,14 +115,14 @@ internal sealed class TcpConnection(Socket socket, IDnsAnswers answers, TimeProv
             ArrayPool<byte>.Shared.Return(frame);
         }
         if (log.IsOn)
-            log.Served(packet.Span, begun, socket.RemoteEndPoint, "tcp");
+            log.Served(packet.Span, begun, BoundSocket.PeerOf(socket), "tcp");
     }
 
     private string RemoteText()
     {
         try
         {
-            return socket.RemoteEndPoint?.ToString() ?? "";
+            return BoundSocket.PeerOf(socket)?.ToString() ?? "";
         }
         catch (SocketException)
         {

@@ -12,7 +12,7 @@ namespace Praetor.Api.Dns.Sockets;
 /// </summary>
 internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, TimeProvider time, RequestLog log) : IAsyncDisposable
 {
-    private readonly string _address = listener.LocalEndPoint?.ToString() ?? "";
+    private readonly string _address = $"{BoundSocket.PlaceOf(listener)}";
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _slots = new(SocketPolicy.MaxConnections);
     private readonly AddressLimit _clients = new(SocketPolicy.MaxConnectionsPerClient);
@@ -24,7 +24,7 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
     public int ConnectionCount => _connections.Count;
 
     /// <summary>Starts to accept.</summary>
-    public void Start() => _accepting = AcceptAsync();
+    public void Start() => _accepting = AcceptAsync().Vital("DNS listener", _stopping.Token);
 
     /// <summary>Closes the listener and all connections, and waits for their end.</summary>
     public async ValueTask DisposeAsync()
@@ -41,14 +41,17 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
         while (!_stopping.IsCancellationRequested)
         {
             await _slots.WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Socket socket;
+            Socket? socket = null;
+            IPAddress client;
             try
             {
                 socket = await listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
+                client = BoundSocket.PeerOf(socket)!.Address;
             }
             catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
                 // The client disconnected before it was accepted.
+                socket?.Dispose();
                 _slots.Release();
                 continue;
             }
@@ -56,6 +59,7 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
             catch (Exception cause)
 #pragma warning restore CA1031
             {
+                socket?.Dispose();
                 if (_stopping.IsCancellationRequested)
                     return;
                 DnsLog.ListenerFailed(log.Logger, _address, "tcp", cause);
@@ -64,7 +68,6 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
                 continue;
             }
 
-            IPAddress client = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
             if (HandleReserve.Refuses(socket, log.Logger) || !TryEnter(client))
             {
                 socket.Dispose();
@@ -100,6 +103,7 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
     private void Track(Task connection)
     {
         _connections.TryAdd(connection, 0);
+        connection.Detach("DNS connection");
         connection.ContinueWith(
             static (ended, state) =>
             {
@@ -107,6 +111,6 @@ internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, Time
                 loop._connections.TryRemove(ended, out _);
                 loop._slots.Release();
             },
-            this, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            this, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Detach("DNS connection");
     }
 }

@@ -4,6 +4,8 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Core;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
@@ -28,7 +30,7 @@ internal abstract class UdpLoop
         _responder = responder;
         Later = later;
         Log = log;
-        _address = socket.LocalEndPoint?.ToString() ?? "";
+        _address = $"{BoundSocket.PlaceOf(socket)}";
     }
 
     /// <summary>Completes when the loop has ended after <see cref="RequestStop"/>.</summary>
@@ -90,7 +92,7 @@ internal abstract class UdpLoop
         if (Interlocked.Increment(ref _later) > SocketPolicy.MaxLaterAnswers)
             Interlocked.Decrement(ref _later);
         else
-            _ = SendLaterAsync(answer ?? Task.Run(Ask), packet, client, send);
+            SendLaterAsync(answer ?? Task.Run(Ask), packet, client, send).Detach("DNS answer");
 
         Task<(byte[]? Frame, int Length)> Ask() =>
             Later.FrameAsync(packet, DnsTransport.Udp, client?.Address, CancellationToken.None).AsTask();

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Proxy.Links;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Grpc.Serving;
@@ -69,7 +70,10 @@ internal sealed class GrpcServer : IAsyncDisposable
     {
         // Peers need waits that can be cancelled, which event loops do not offer.
         foreach ((SocketListener listener, GrpcTls? tls) in _listeners)
-            _ = listener.AcceptAllAsync(socket => _ = AcceptAsync(socket, tls), _options.UseEventLoops && tls is null, _time, _log.Logger);
+        {
+            bool useLoops = _options.UseEventLoops && tls is null;
+            listener.Start(socket => AcceptAsync(socket, tls).Detach("gRPC connection"), useLoops, _time, _log.Logger);
+        }
     }
 
     /// <summary>Resets all connections at once, because their streams never end by themselves, and waits for the handlers.</summary>

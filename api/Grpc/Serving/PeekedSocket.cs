@@ -55,6 +55,8 @@ internal sealed class PeekedSocket : AcceptedSocket
 
     public override void Shutdown(SocketShutdown directions) => _inner.Shutdown(directions);
 
+    public override ValueTask EndSendingAsync() => _inner.EndSendingAsync();
+
     public override void Abort() => _inner.Abort();
 
     protected override void Close() => _inner.Dispose();

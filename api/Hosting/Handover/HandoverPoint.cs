@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Hosting.Handover;
 
@@ -13,10 +14,9 @@ internal static class HandoverPoint
     /// <exception cref="SocketException">The name is taken.</exception>
     public static Socket Open(byte[] owner)
     {
-        Socket point = NewSocket();
+        Socket point = BoundSocket.Open(AddressOf(owner), SocketType.Stream);
         try
         {
-            point.Bind(AddressOf(owner));
             point.Listen();
             return point;
         }

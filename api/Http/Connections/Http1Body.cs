@@ -26,6 +26,9 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
 
     public bool IsComplete => _decoder.IsComplete;
 
+    /// <summary>True while a read waits at the socket.</summary>
+    public bool IsReceiving => _filling is { IsCompleted: false };
+
     /// <summary>True if the next request cannot be found.</summary>
     public bool HasFailed => _fault is not null;
 
@@ -75,7 +78,7 @@ internal sealed class Http1Body(Http1Input input, BodyDecoder decoder) : AsyncSt
     /// <summary>Returns the number of bytes, which is 0 only at the end. Null if more must arrive.</summary>
     private int? TryTake(Span<byte> target, bool isDropped)
     {
-        if (_filling is { IsCompleted: false })
+        if (IsReceiving)
             return null;
         if (_filling?.Result == false)
             _fault ??= new BadMessageException("the body ends too early");

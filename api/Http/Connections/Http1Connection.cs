@@ -23,6 +23,11 @@ internal sealed class Http1Connection(
     private readonly Http1Input _input = new(socket);
     private int _searched;
     private volatile bool _isIdle;
+    private volatile bool _isInterrupted;
+    private volatile ApiRequest? _running;
+
+    /// <summary>Called after status 429, because waits of clients that have gone may hold the places. Optional.</summary>
+    public Func<Task?>? MakeRoom { get; init; }
 
     public void Drain()
     {
@@ -30,6 +35,15 @@ internal sealed class Http1Connection(
         Interlocked.MemoryBarrier();
         if (_isIdle)
             socket.Shutdown(SocketShutdown.Both);
+    }
+
+    public bool TryEndWait()
+    {
+        if (_running is not { IsWait: true, Method: "GET" })
+            return false;
+        (_isInterrupted, _input.IsDraining) = (true, true);
+        socket.Interrupt();
+        return true;
     }
 
     public async Task RunAsync()
@@ -44,8 +58,17 @@ internal sealed class Http1Connection(
                     timer?.BeginAnswer(exchange.Arriving is { } body ? body.HasEnded : null);
                     if (exchange.Arriving is not null && EventLoop.Current is not null)
                         await Task.Yield();
-                    Task handler = application.ServeAsync(exchange.Request);
+                    Task handler = application.ServeAsync(_running = exchange.Request);
                     await handler.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    _running = null;
+                    if (_isInterrupted)
+                    {
+                        handler = AnswerNowAsync(exchange, handler);
+                        await handler.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    }
+
+                    if (exchange.Request.Answer.Status == 429)
+                        _ = MakeRoom?.Invoke();
                     bool isWhole = EndHandler(exchange, handler);
                     await exchange.EndAsync(isBroken: !isWhole).ConfigureAwait(false);
                     if (!await ReleaseAsync(exchange).ConfigureAwait(false))
@@ -93,6 +116,22 @@ internal sealed class Http1Connection(
         return exchange;
     }
 
+    /// <summary>Follows an interrupted handler. A read is repeated without its wait, and so is answered as if its time were over.</summary>
+    private async Task AnswerNowAsync(Http1Exchange exchange, Task handler)
+    {
+        if (handler.IsCompletedSuccessfully && exchange is { HasStarted: false, Method: "GET" })
+        {
+            socket.Resume();
+            exchange.Request.BeginAgainWithoutWait();
+            handler = application.ServeAsync(exchange.Request);
+        }
+
+        await handler.ConfigureAwait(false);
+        // A cancelled handler leaves no answer, or a part of one.
+        if (socket.Gone.IsCancellationRequested && !exchange.IsAnswered)
+            socket.Abort();
+    }
+
     /// <summary>Returns false if the answer is cut off.</summary>
     /// <exception cref="BadMessageException">The body is malformed, and the answer has not begun.</exception>
     private static bool EndHandler(Http1Exchange exchange, Task handler)
@@ -136,10 +175,12 @@ internal sealed class Http1Connection(
         bool isDropped = true;
         if (rest is { IsComplete: false })
         {
-            if (closes)
+            using ITimer limit = socket.AbortAfter(s_dropLimit, application.Services.Time);
+            if (closes && rest.IsReceiving)
                 socket.Shutdown(SocketShutdown.Send);
-            using (socket.AbortAfter(s_dropLimit, application.Services.Time))
-                isDropped = await rest.DropAsync().ConfigureAwait(false);
+            else if (closes)
+                await socket.EndSendingAsync().ConfigureAwait(false);
+            isDropped = await rest.DropAsync().ConfigureAwait(false);
         }
 
         if (!isDropped || (closes && (!_input.IsEmpty || socket.MayHaveUnread)))

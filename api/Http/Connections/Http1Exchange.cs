@@ -47,6 +47,9 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
 
     public bool HasStarted { get; private set; }
 
+    /// <summary>True if the answer has the length that it has announced.</summary>
+    public bool IsAnswered => HasStarted && Output.IsWhole;
+
     private Http1Output Output => _output ??= new(_head);
 
     private int WholeBodyBytes => (int)(ContentLength ?? 0);
@@ -115,7 +118,9 @@ internal sealed class Http1Exchange(ApiServices services, Http1Policy policy, Ob
         pool.Return(this);
     }
 
-    private static bool IsAbsolute(ReadOnlySpan<char> target) => target.StartsWith("http://") || target.StartsWith("https://");
+    private static bool IsAbsolute(ReadOnlySpan<char> target) =>
+        target.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
+        || target.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
 
     private PipeReader OpenBody()
     {

@@ -69,6 +69,9 @@ internal sealed class Http2Connection(AcceptedSocket socket, Func<IFeatureCollec
 
     public void Drain() => _requestClose?.Invoke();
 
+    /// <summary>Kestrel cannot answer a stream early. Writes go on, and waits end with the connection, which the caller aborts.</summary>
+    public bool TryEndWait() => true;
+
     public void OnDrain(Action requestClose) => _requestClose = requestClose;
 
     public void Abort() => socket.Abort();

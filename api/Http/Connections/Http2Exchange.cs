@@ -11,9 +11,13 @@ namespace Praetor.Api.Http.Connections;
 /// <summary>One stream of HTTP/2, on Kestrel's features.</summary>
 internal sealed class Http2Exchange : IExchange
 {
+    /// <summary>The longest frame that clients send by default.</summary>
+    private const int BufferBytes = 16 * 1024;
+
     private readonly IFeatureCollection _stream;
     private readonly IHttpRequestFeature _request;
     private readonly IHttpRequestLifetimeFeature _life;
+    private PipeReader? _buffered;
 
     public Http2Exchange(IFeatureCollection stream, IPEndPoint? client)
     {
@@ -37,7 +41,13 @@ internal sealed class Http2Exchange : IExchange
 
     public long? ContentLength => _request.Headers.ContentLength;
 
-    public PipeReader Body => _stream.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+    /// <summary>
+    /// Handlers look ahead in a body without a length. Kestrel's reader opens the window for all that was examined, and ends the whole
+    /// connection if a later read examines less. So such a body gets a buffer of its own.
+    /// </summary>
+    public PipeReader Body => ContentLength is null
+        ? _buffered ??= PipeReader.Create(_request.Body, new StreamPipeReaderOptions(bufferSize: BufferBytes, leaveOpen: true))
+        : _stream.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
 
     public IPEndPoint? Client { get; }
 
@@ -46,7 +56,7 @@ internal sealed class Http2Exchange : IExchange
     public bool HasStarted { get; private set; }
 
     /// <summary>Takes this request through the pipeline.</summary>
-    public async Task AnswerAsync(ApiApplication application, RequestTimers? timers = null)
+    public async Task AnswerAsync(ApiApplication application, RequestTimers? timers = null, Func<Task?>? makeRoom = null)
     {
         using RequestTimer? timer = timers is null ? null : new RequestTimer(timers, Client, Abort, Abort);
         timer?.BeginAnswer(HasBodyEnded);
@@ -56,6 +66,8 @@ internal sealed class Http2Exchange : IExchange
         {
             await application.ServeAsync(request).ConfigureAwait(false);
             request.StartUnlessStarted();
+            if (request.Answer.Status == 429)
+                _ = makeRoom?.Invoke();
         }
         finally
         {

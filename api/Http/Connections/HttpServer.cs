@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
@@ -10,6 +11,9 @@ namespace Praetor.Api.Http.Connections;
 /// <summary>The listeners of the HTTP API. Complete the route table before the start, and start it once. Otherwise thread-safe.</summary>
 public sealed class HttpServer : IAsyncDisposable
 {
+    /// <summary>How long a connection beyond the limit waits for the place of one that is closing.</summary>
+    private static readonly TimeSpan s_roomLimit = TimeSpan.FromSeconds(2);
+
     private readonly ApiServices _services;
     private readonly ApiApplication _application;
     private readonly ExchangePools _exchanges;
@@ -18,6 +22,8 @@ public sealed class HttpServer : IAsyncDisposable
     private readonly RequestTimers? _timers;
     private readonly OpenConnections _open = new();
     private readonly List<SocketListener> _listeners = [];
+    private readonly Action<AcceptedSocket> _noteHalfClosed;
+    private readonly Func<Task?> _makeRoom;
     private int _isDisposed;
 
     /// <summary>Creates the server. It does not listen yet.</summary>
@@ -31,6 +37,8 @@ public sealed class HttpServer : IAsyncDisposable
         _kestrel = new KestrelHost(limits => Http2Connection.Limit(limits, services.Options.MaxHeaderBytes, timeouts));
         Connections = new AddressLimit(services.Options.MaxConnectionsPerClient);
         _limit = new ConnectionLimit(Connections, services.Time, services.Log);
+        _noteHalfClosed = _open.NoteHalfClosed;
+        _makeRoom = () => _open.EndHalfClosed(null, services.Time);
     }
 
     /// <summary>Addresses of the listeners, in the order of the configuration, with the actual ports.</summary>
@@ -38,6 +46,9 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Limits the connections per client address.</summary>
     public AddressLimit Connections { get; }
+
+    /// <inheritdoc cref="OpenConnections.HalfClosedCount"/>
+    internal int HalfClosedCount => _open.HalfClosedCount;
 
     /// <summary>Binds all end points (<see cref="IPEndPoint"/> or <see cref="UnixDomainSocketEndPoint"/>) and serves them.</summary>
     /// <param name="plain">End points without TLS.</param>
@@ -61,10 +72,11 @@ public sealed class HttpServer : IAsyncDisposable
             throw;
         }
 
+        HandleReserve.AddHolder(this, _makeRoom);
         for (int i = 0; i < _listeners.Count; i++)
         {
             TlsListener? own = i < plain.Count ? null : securing;
-            _ = _listeners[i].AcceptAllAsync(socket => Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
+            _listeners[i].Start(socket => Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
             HttpLog.Listening(_services.Log, _listeners[i].EndPoint.ToString() ?? "");
         }
     }
@@ -73,6 +85,7 @@ public sealed class HttpServer : IAsyncDisposable
     public Task StopAsync(CancellationToken cancellation = default)
     {
         CloseListeners();
+        HandleReserve.RemoveHolder(this);
         return _open.EndAsync(cancellation);
     }
 
@@ -87,17 +100,25 @@ public sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Takes a connection, and closes it at its end.</summary>
     internal void Accept(AcceptedSocket socket, TlsListener? tls = null) =>
-        _ = _limit.TryEnter(socket) ? ServeAsync(socket, tls) : _limit.RefuseAsync(socket);
+        (_limit.TryEnter(socket) ? ServeAsync(socket, tls) : ServeAtLimitAsync(socket, tls)).Detach("HTTP connection");
 
     private static RequestTimer TimerOf(AcceptedSocket socket, RequestTimers timers) =>
         new(timers, socket.Client, () => socket.Shutdown(SocketShutdown.Both), socket.Abort);
 
     private void CloseListeners() => _listeners.ForEach(static listener => listener.Dispose());
 
+    private async Task ServeAtLimitAsync(AcceptedSocket socket, TlsListener? tls)
+    {
+        if (_open.EndHalfClosed(socket.Client?.Address, _services.Time) is { } room)
+            await room.WaitAsync(s_roomLimit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_limit.TryEnter(socket) ? ServeAsync(socket, tls) : _limit.RefuseAsync(socket)).ConfigureAwait(false);
+    }
+
     private async Task ServeAsync(AcceptedSocket plain, TlsListener? tls)
     {
         AcceptedSocket? socket = plain;
         RequestTimer? timer = null;
+        plain.OnHalfClosed = _noteHalfClosed;
         try
         {
             if (tls is not null)
@@ -105,12 +126,15 @@ public sealed class HttpServer : IAsyncDisposable
             if (socket is null)
                 return;
             IClientConnection connection = socket is TlsSocket { IsHttp2: true }
-                ? new Http2Connection(socket, (stream, client) => new Http2Exchange(stream, client).AnswerAsync(_application, _timers),
-                    _kestrel)
+                ? new Http2Connection(
+                    socket, (stream, client) => new Http2Exchange(stream, client).AnswerAsync(_application, _timers, _makeRoom), _kestrel)
                 {
                     HalfCloseClock = _services.Time,
                 }
-                : new Http1Connection(socket, _application, _exchanges, timer = _timers is null ? null : TimerOf(socket, _timers));
+                : new Http1Connection(socket, _application, _exchanges, timer = _timers is null ? null : TimerOf(socket, _timers))
+                {
+                    MakeRoom = _makeRoom,
+                };
             if (_open.TrySet(plain, connection))
                 await connection.RunAsync().ConfigureAwait(false);
         }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Links;
 
@@ -12,13 +13,10 @@ internal static class SocketFacts
     private const int TcpInfoOption = 11;
     private const byte Established = 1;
 
-    /// <summary>Returns an IP end point, IPv4 ones of a dual socket in their own form. Null for a Unix socket.</summary>
-    public static IPEndPoint? Plain(EndPoint? endPoint) => endPoint is IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped ? new(mapped.Address.MapToIPv4(), mapped.Port) : endPoint as IPEndPoint;
-
     /// <summary>Returns the address that the client has dialed (dataplane 12.12). Null if the connection was not redirected.</summary>
     public static IPEndPoint? OriginalDestination(Socket socket)
     {
-        if (!OperatingSystem.IsLinux() || Plain(socket.LocalEndPoint) is not { } local)
+        if (!OperatingSystem.IsLinux() || BoundSocket.Plain(socket.LocalEndPoint) is not { } local)
             return null;
         bool isV4 = local.AddressFamily == AddressFamily.InterNetwork;
         // sockaddr_in: family 2, port 2, address 4. sockaddr_in6: family 2, port 2, flow 4, address 16, scope 4.

@@ -6,6 +6,7 @@ using Praetor.Api.Proxy.Http2;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Listeners;
 
@@ -23,9 +24,9 @@ internal sealed class Connection : IDisposable
         _listener = listener;
         // First, because the runtime takes a socket for disconnected once the question for its original destination has failed.
         Link = new Link(socket);
-        Source = SocketFacts.Plain(socket.RemoteEndPoint);
+        Source = BoundSocket.PeerOf(socket);
         OriginalDestination = listener.Rules.Plan.IsTransparent ? SocketFacts.OriginalDestination(socket) : null;
-        Destination = OriginalDestination ?? SocketFacts.Plain(socket.LocalEndPoint);
+        Destination = OriginalDestination ?? BoundSocket.Plain(socket.LocalEndPoint);
         if (Source is not null)
             socket.NoDelay = true;
         Watchdog = new Watchdog(Services.Time, ProxyLimits.Handshake);

@@ -100,13 +100,19 @@ public sealed class EveryListener : IAsyncLifetime
         return socket;
     }
 
+    /// <summary>The address of the listener of a kind.</summary>
+    public EndPoint EndPointOf(string kind) => _http.SelectMany(static http => http.EndPoints).ElementAt(Array.IndexOf(Kinds, kind));
+
+    /// <summary>The server that has the listener of a kind.</summary>
+    public HttpServer HttpOf(string kind) => _http[kind.StartsWith("runtime", StringComparison.Ordinal) ? 1 : 0];
+
     /// <summary>Connects to the listener of a kind.</summary>
     /// <param name="kind">One of <see cref="Kinds"/>.</param>
     /// <param name="protocol">ALPN under TLS.</param>
     /// <param name="receiveBytes">Size of the client's buffer in the kernel. Optional.</param>
     public async Task<RawConnection> ConnectAsync(string kind, string protocol = "http/1.1", int? receiveBytes = null)
     {
-        EndPoint endPoint = _http.SelectMany(static http => http.EndPoints).ElementAt(Array.IndexOf(Kinds, kind));
+        EndPoint endPoint = EndPointOf(kind);
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, endPoint is IPEndPoint ? ProtocolType.Tcp : default);
         if (receiveBytes is { } bytes)
             socket.ReceiveBufferSize = bytes;

@@ -3,6 +3,8 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Connections;
 using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.Reads;
+using Praetor.Tests.Http.Conventions;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -107,6 +109,75 @@ public abstract class HalfClosedTests(EveryListener listeners, bool useLoops) : 
     }
 
     [Fact]
+    public async Task At_the_limit_of_its_address_a_half_closed_client_is_answered_early_and_a_living_one_waits_on()
+    {
+        await using TestServer server = await TestServer.StartAsync(_options with { Time = new ManualTime() });
+        long index = await PutAsync(server);
+        using RawConnection ended = await WaitAsync(server, index), living = await WaitAsync(server, index, waiters: 2);
+        await ended.EndSendingAsync();
+        await UntilAsync(() => server.Http.HalfClosedCount == 1);
+        server.Http.Connections.MaxPerAddress = 3;
+
+        Assert.Equal("1", (await server.RawAsync("GET /v1/kv/a?raw HTTP/1.1\r\nHost: x\r\n\r\n")).Body);
+
+        Reply early = await ended.ReadReplyAsync();
+        Assert.Equal((200, "1", index), (early.Status, early.Body, early.Index));
+        await server.PutAsync("/v1/kv/a", "new");
+        Assert.Equal("new", (await living.ReadReplyAsync()).Body);
+    }
+
+    [Fact]
+    public async Task A_refusal_for_too_many_waits_ends_those_of_half_closed_clients()
+    {
+        await using TestServer server = await TestServer.StartAsync(_options with { Time = new ManualTime(), Map = ProbeServer.Map });
+        using RawConnection ended = await WaitAsync(server, await PutAsync(server));
+        await ended.EndSendingAsync();
+        await UntilAsync(() => server.Http.HalfClosedCount == 1);
+
+        Assert.Equal(429, (await server.GetAsync("/v1/waiters")).Status);
+
+        Assert.Equal("1", (await ended.ReadReplyAsync()).Body);
+    }
+
+    [Theory]
+    [InlineData("tcp", "http/1.1")]
+    [InlineData("tls", "http/1.1")]
+    [InlineData("tls", "h2")]
+    public async Task The_stream_of_a_client_that_has_gone_makes_room_at_the_limit(string listener, string protocol)
+    {
+        var time = new ManualTime();
+        var begun = new TaskCompletionSource();
+        await using EveryListener own = await EveryListener.StartAsync(async request =>
+        {
+            using var stream = new EventStream(request, "text/plain");
+            await stream.StartAsync();
+            begun.SetResult();
+            await stream.WaitAsync(new TaskCompletionSource().Task);
+        }, time);
+        string prefix = useLoops ? "" : "runtime ";
+        HttpServer http = own.HttpOf(prefix);
+        http.Connections.MaxPerAddress = 1;
+        using RawConnection ended = await own.ConnectAsync(prefix + listener, protocol);
+        await ended.SendAsync(protocol == "h2"
+            ? $"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n{Frame(4, 0, 0, "")}{Frame(1, 5, 1, "\u0082\u0087\u0004\u000a/v1/probe/\u0001\u0001a")}"
+            : "GET /v1/probe/ HTTP/1.1\r\nHost: x\r\n\r\n");
+        await begun.Task;
+        await ended.EndSendingAsync();
+        await UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(5));
+            return http.HalfClosedCount == 1;
+        });
+
+        using RawConnection next = await own.ConnectAsync(prefix + "tcp");
+        await next.SendAsync("GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n");
+        await UntilAsync(() => http.HalfClosedCount == 0);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(200, (await next.ReadReplyAsync()).Status);
+    }
+
+    [Fact]
     public async Task The_wait_of_a_half_closed_client_ends_when_the_client_resets_the_connection()
     {
         var time = new ManualTime();
@@ -178,11 +249,11 @@ public abstract class HalfClosedTests(EveryListener listeners, bool useLoops) : 
         return server.Runtime.Root.Index;
     }
 
-    private static async Task<RawConnection> WaitAsync(TestServer server, long index)
+    private static async Task<RawConnection> WaitAsync(TestServer server, long index, int waiters = 1)
     {
         RawConnection connection = await server.ConnectAsync();
         await connection.SendAsync($"GET /v1/kv/a?raw&index={index} HTTP/1.1\r\nHost: x\r\n\r\n");
-        await server.WaitForWaitersAsync(1);
+        await server.WaitForWaitersAsync(waiters);
         return connection;
     }
 

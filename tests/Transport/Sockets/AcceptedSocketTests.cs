@@ -20,7 +20,7 @@ public abstract class AcceptedSocketTests(bool useLoops) : IAsyncLifetime
     {
         using SocketListener listener = SocketListener.Open(new IPEndPoint(IPAddress.Loopback, 0), static _ => { });
         var accepted = new TaskCompletionSource<AcceptedSocket>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = listener.AcceptAllAsync(accepted.SetResult, useLoops, _time, NullLogger.Instance);
+        listener.Start(accepted.SetResult, useLoops, _time, NullLogger.Instance);
         _client.ReceiveBufferSize = 64 * 1024;
         await _client.ConnectAsync(listener.EndPoint);
         _socket = await accepted.Task.WaitAsync(s_patience);
@@ -63,6 +63,18 @@ public abstract class AcceptedSocketTests(bool useLoops) : IAsyncLifetime
             await _client.SendAsync(new byte[3]);
         _client.Shutdown(SocketShutdown.Send);
         Assert.Equal(9000, await counting.WaitAsync(s_patience));
+    }
+
+    [Fact]
+    public async Task The_bytes_behind_an_urgent_one_arrive()
+    {
+        _client.Send("ab"u8);
+        _client.Send("!"u8, SocketFlags.OutOfBand);
+        _client.Send("cd"u8);
+        await using var stream = new SocketStream(_socket);
+        byte[] received = new byte[100];
+        Assert.Equal(4, await stream.ReadAtLeastAsync(received, 4).AsTask().WaitAsync(s_patience));
+        Assert.Equal("abcd"u8, received.AsSpan(0, 4));
     }
 
     [Theory]
