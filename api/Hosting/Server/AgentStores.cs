@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
@@ -40,7 +41,8 @@ internal sealed class AgentStores : IAsyncDisposable
             + "move that directory away, start, and restore a backup (operating.md, \"A damaged disk\")";
 
     /// <summary>Returns the directory of the server's files; null if it keeps everything in memory.</summary>
-    public static string? DirectoryOf(AgentConfig config) => config.DevMode || config.DataDirectory.Length == 0 ? null : Path.Join(config.DataDirectory, "raft");
+    public static string? DirectoryOf(AgentConfig config) =>
+        config.DevMode || config.DataDirectory.Length == 0 ? null : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
 
     private static AgentStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck)
     {
