@@ -45,7 +45,7 @@ internal static class StateEndpoints
         PeeringEndpoints.Map(routes);
         ConfigEntryEndpoints.Map(routes);
         new PreparedQueryEndpoints(Guid.NewGuid).Map(routes);
-        var archives = new ArchiveJobs(context.Time, context.LogOf("agent.server.raft"));
+        var archives = new ArchiveJobs(context.Time, context.LogOf("agent.server.raft")) { ConfiguredEntries = config.Mesh.Entries.Count };
         new SnapshotEndpoints(archives, () => SpoolFile.Create(config.DataDirectory)).Map(routes);
         WatchEndpoints.Map(routes);
         UiEndpoints.Map(routes, config.DefaultIntention, config.Dns.Domains);
@@ -65,7 +65,12 @@ internal static class StateEndpoints
         }
 
         if (config.Acl.Enabled)
-            new AclEndpoints(config.Acl.DownPolicy, config.DataDirectory, Guid.NewGuid, new LoginMethods(context.Time), config.HasLocalTokens).Map(routes);
+        {
+            // Operators write the reset file to data_dir itself.
+            string data = config.Keys.Text("data_dir");
+            new AclEndpoints(config.Acl.DownPolicy, data, Guid.NewGuid, new LoginMethods(context.Time), config.HasLocalTokens).Map(routes);
+        }
+
         return routes;
     }
 

@@ -83,7 +83,7 @@ internal sealed class EnvoyCommand : ClientCommand
             string bootstrap = EnvoyBootstrap.Write(request, line => Warn(call, line));
             if (!runs)
             {
-                call.Io.Out.Write(bootstrap);
+                call.Io.Out.WriteExact(bootstrap);
                 return ExitCode.Success;
             }
 
