@@ -25,6 +25,18 @@ public sealed class Http1Tests : ProxyTest
     }
 
     [Theory]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 2\r\n\r\nok")]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 2, 2\r\n\r\nok")]
+    [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1 \t\r\no\r\n1 ;a=b\r\nk\r\n0  \r\n\r\n")]
+    public async Task Odd_but_unambiguous_framing_of_a_service_is_accepted(string response)
+    {
+        await StartAsync("http");
+        Task<string> answer = AskAsync();
+        await (await App.AcceptRequestAsync()).SendAsync(response);
+        Assert.Equal("200 ok", await answer);
+    }
+
+    [Theory]
     [InlineData("102 Processing")]
     [InlineData("103 Early Hints")]
     public async Task Any_number_of_interim_responses_may_precede_the_final_one(string status)
