@@ -13,6 +13,7 @@ internal sealed class Interrupts : IDisposable
     {
         _stop = CancellationTokenSource.CreateLinkedTokenSource(also);
         _registrations = [ProcessSignals.Take(PosixSignal.SIGINT, Stop), ProcessSignals.Take(PosixSignal.SIGTERM, Stop)];
+        ProcessSignals.IgnoreStray();
     }
 
     /// <summary>Cancelled at the first signal.</summary>

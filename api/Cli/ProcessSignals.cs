@@ -2,6 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace Praetor.Api.Cli;
 
+#pragma warning disable RS0030 // The one place that takes signals for commands.
+
 /// <summary>Takes signals of this process, for all commands and the agent. SIGPIPE needs no handler: writing to a closed pipe is an error of its own.</summary>
 internal static partial class ProcessSignals
 {
@@ -10,6 +12,28 @@ internal static partial class ProcessSignals
 
     /// <summary>Room for any C library's struct sigaction, which begins with the handler.</summary>
     private const int SigActionWords = 64;
+
+    /// <summary>Handlers for SIGUSR1, SIGUSR2 and SIGALRM, as Linux numbers them. They stay until the process ends.</summary>
+    private static readonly Lazy<PosixSignalRegistration[]> s_stray = new(static () =>
+        OperatingSystem.IsLinux() ? [Ignore((PosixSignal)10), Ignore((PosixSignal)12), Ignore((PosixSignal)14)] : []);
+
+    /// <summary>Lets the signals pass that have no effect on a Go program, and would end this one. Log rotation often sends them.</summary>
+    public static void IgnoreStray() => _ = s_stray.Value;
+
+    /// <summary>
+    /// Keeps SIGHUP, which service managers send to reload, from ending the process. Null on Windows, where it is the end of the console.
+    /// </summary>
+    /// <param name="reload">Called for each signal. Optional.</param>
+    public static PosixSignalRegistration? SurviveHangUp(Action? reload = null) =>
+        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, context =>
+        {
+            context.Cancel = true;
+            reload?.Invoke();
+        });
+
+    /// <summary>The same for a command that people also type: it must end with their terminal.</summary>
+    public static PosixSignalRegistration? SurviveHangUpAsService() =>
+        Console.IsInputRedirected && Console.IsOutputRedirected && Console.IsErrorRedirected ? SurviveHangUp() : null;
 
     /// <summary>
     /// Passes a signal to a handler until the result is disposed, however the command was started. Shells start background jobs with SIGINT ignored, and the runtime leaves ignored signals alone.
@@ -41,6 +65,9 @@ internal static partial class ProcessSignals
         _ when signal > 0 => (int)signal,
         _ => throw new ArgumentOutOfRangeException(nameof(signal), signal, "no command takes this signal"),
     };
+
+    private static PosixSignalRegistration Ignore(PosixSignal signal) =>
+        TakeUnlessIgnored(signal, static context => context.Cancel = true);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint SetDisposition(int signal, nint handler);

@@ -75,6 +75,10 @@ public sealed partial class AgentProcess : IDisposable
     public static AgentProcess LaunchRelease(string program, string address, IEnumerable<string> flags) =>
         Launch([program, "agent", .. flags], address, []);
 
+    /// <summary>Starts another command than <c>agent</c> as a service manager does, without a terminal.</summary>
+    public static AgentProcess LaunchService(string address, params string[] words) =>
+        Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Program, .. words], address, [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
+
     private static AgentProcess Launch(string[] words, string address, (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo(words[0]) { RedirectStandardOutput = true, RedirectStandardError = true };

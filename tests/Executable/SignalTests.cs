@@ -6,7 +6,7 @@ using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Executable;
 
-/// <summary>Commands that scripts start in the background.</summary>
+/// <summary>Commands that scripts start in the background, or that run as services.</summary>
 public sealed partial class SignalTests
 {
     private const int SigInt = 2;
@@ -30,6 +30,52 @@ public sealed partial class SignalTests
         await command.WaitForExitAsync(limit.Token);
         Assert.Equal(HttpStatusCode.NotFound, (await agent.Http.GetAsync("/v1/kv/job/.lock")).StatusCode);
     }
+
+    [Fact]
+    public async Task The_snapshot_agent_takes_new_settings_at_SIGHUP_and_keeps_the_old_ones_if_those_do_not_work()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
+        string file = Path.Combine(data.Path, "backups.hcl");
+        string[] folders = [data.Path, Directory.CreateDirectory(Path.Combine(data.Path, "second")).FullName];
+        void Name(string folder) => File.WriteAllText(file, $$"""snapshot_agent { local_storage { path = "{{folder}}" } }""");
+        Name(folders[0]);
+        using AgentProcess backups = AgentProcess.LaunchService(agent.Address, "snapshot", "agent", $"-config-file={file}");
+        await SaysAsync(backups, "Obtained leadership", 1);
+
+        File.WriteAllText(file, "{");
+        backups.HangUp();
+        await SaysAsync(backups, "Reload config failed", 1);
+        Name(Path.Combine(data.Path, "missing"));
+        backups.HangUp();
+        await SaysAsync(backups, "Reload config failed", 2);
+        await SaysAsync(backups, "Obtained leadership", 2);
+        await agent.PutAsync("/v1/kv/a", "1");
+        Name(folders[1]);
+        backups.HangUp();
+
+        await backups.WaitAsync(() => Task.FromResult(Directory.GetFiles(folders[1], "*.snap").Length > 0), "backup in the new directory");
+        Assert.Equal(0, await backups.TerminateAsync());
+    }
+
+    [Fact]
+    public async Task A_watch_that_runs_as_a_service_outlives_SIGHUP_and_SIGUSR1()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
+        using AgentProcess watch = AgentProcess.LaunchService(agent.Address, "watch", "-type=key", "-key=a", "echo handled");
+        await SaysAsync(watch, "handled", 1);
+
+        watch.HangUp();
+        watch.AskForMetrics();
+        await agent.PutAsync("/v1/kv/a", "1");
+
+        await SaysAsync(watch, "handled", 2);
+        Assert.Equal(0, await watch.TerminateAsync());
+    }
+
+    private static Task SaysAsync(AgentProcess process, string text, int times) =>
+        process.WaitAsync(() => Task.FromResult(process.Output.Split(text).Length > times), $"{text}, {times} times");
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int Kill(int process, int signal);

@@ -30,6 +30,7 @@ internal sealed class AgentSignals : IDisposable
             .. OperatingSystem.IsLinux() ? [ProcessSignals.Take((PosixSignal)SigUsr1, Arrive)] : Array.Empty<PosixSignalRegistration>(),
             .. OperatingSystem.IsWindows() ? [ProcessSignals.Take(PosixSignal.SIGQUIT, Arrive)] : Array.Empty<PosixSignalRegistration>(),
         ];
+        ProcessSignals.IgnoreStray();
     }
 
     /// <summary>The signals in order of arrival.</summary>

@@ -25,7 +25,9 @@ internal sealed class LinuxChild : ChildProcess
         _outputHandle = output;
         Output = output is null ? Stream.Null : new AnonymousPipeClientStream(PipeDirection.In, output);
 #pragma warning disable CA1416 // Nothing is started where there is no such signal: see ChildProcess.Start.
+#pragma warning disable RS0030 // The kernel sends this signal, not a user.
         _childSignal = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => LookWhetherItExited());
+#pragma warning restore RS0030
 #pragma warning restore CA1416
         // It may have ended before the registration.
         LookWhetherItExited();

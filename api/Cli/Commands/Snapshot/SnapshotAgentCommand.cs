@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Agent;
 using Praetor.Api.Cli.Flags;
@@ -63,37 +64,104 @@ internal sealed class SnapshotAgentCommand : ClientCommand
     public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         CliIo io = call.Io;
-        List<string> warnings = [];
-        ConfigValue stanza = ConfigValue.NewObject();
-        if ((call.TooMany(0) ?? ReadFiles(call, warnings, ref stanza)) is { } unread)
-            return io.Fail(unread);
-        var settings = new BackupSettings(ConfigMerge.Deep(stanza, StanzaOfFlags(call)));
-        if (settings.Faults.Count > 0)
-            return io.Fail($"Error in the configuration: {string.Join("\n", settings.Faults)}");
-        if (!LogLevels.TryParse(settings.Text("log.level", "INFO"), out LogLevel level))
-            return io.Fail(LogLevels.Refusal(settings.Text("log.level")));
-        if (Client.Resolve(call with { Io = WithFiles(io, settings) }, withToken: true, out ClientSettings agent) is { } unresolved)
-            return io.Fail(ConnectErrorPrefix + unresolved);
-        agent = agent with { Datacenter = agent.Datacenter ?? settings.Text("datacenter") };
-        if (ConsulClient.Create(agent, out ConsulClient client) is { } unusable)
-            return io.Fail(ConnectErrorPrefix + unusable);
-        using (client)
+        Setup setup = null!;
+        if ((call.TooMany(0) ?? Load(call, out setup)) is { } error)
+            return io.Fail(error);
+        using (setup)
         {
+            BackupSettings settings = setup.Settings;
             (SyslogSocket? syslog, string? refusal) = !settings.Flag("log.enable_syslog") ? default : await SyslogSocket.OpenAsync(
                 settings.Text("log.syslog_facility", "LOCAL0"), SyslogSocket.StandardPaths, io.Time, io.Error.WriteLine, cancellation)
                 .ConfigureAwait(false);
             if (refusal is not null)
                 return io.Fail(refusal);
-            using var logs = new AgentLog([io.StandardOutput], level, json: false, io.Time, syslog);
+            using var logs = new AgentLog([io.StandardOutput], setup.Level, json: false, io.Time, syslog);
             logs.Start();
-            ILogger log = logs.CreateLogger("snapshot");
-            foreach (string warning in warnings.Concat(settings.Needless()))
-                ProcessLog.ConfigWarning(log, warning);
             using var interrupts = new Interrupts(cancellation);
-            var backups = new SnapshotAgent(client, settings, io, log);
-            string? error = await backups.RunAsync(agent.Datacenter, interrupts.Token).ConfigureAwait(false);
-            return error is null ? ExitCode.Success : io.Fail($"Error saving snapshot: {error}");
+            string? failure = settings.Interval == TimeSpan.Zero
+                ? await setup.RunAsync(io, logs, interrupts.Token).ConfigureAwait(false)
+                : await ServeAsync(call, setup, logs, interrupts.Token).ConfigureAwait(false);
+            return failure is null ? ExitCode.Success : io.Fail($"Error saving snapshot: {failure}");
         }
+    }
+
+    /// <summary>Runs on a schedule, and starts anew after each SIGHUP. New settings that do not work give way to the ones before.</summary>
+    private async Task<string?> ServeAsync(CliCall call, Setup current, AgentLog logs, CancellationToken cancellation)
+    {
+        ILogger log = logs.CreateLogger("snapshot");
+        var reloads = Channel.CreateBounded<bool>(1);
+        using var hangUps = ProcessSignals.SurviveHangUp(() => reloads.Writer.TryWrite(true));
+        Setup? before = null;
+        while (true)
+        {
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            Task<string?> running = current.RunAsync(call.Io, logs, ended.Token);
+            Task<Setup> reloading = ReloadAsync(call, reloads.Reader, log, ended.Token);
+            await Task.WhenAny(running, reloading).ConfigureAwait(false);
+            await ended.CancelAsync().ConfigureAwait(false);
+            string? error = await running.ConfigureAwait(false);
+            await ((Task)reloading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Setup? next = reloading.IsCanceled ? null : await reloading.ConfigureAwait(false);
+            if (error is null)
+            {
+                before?.Dispose();
+                before = current;
+            }
+            else
+            {
+                current.Dispose();
+                if (before is not null)
+                    ProcessLog.ReloadFailed(log, error);
+                if (next is null)
+                    (next, before) = (before, null);
+            }
+
+            if (next is null || cancellation.IsCancellationRequested)
+            {
+                before?.Dispose();
+                next?.Dispose();
+                return next is null ? error : null;
+            }
+
+            current = next;
+        }
+    }
+
+    /// <summary>Waits for a signal after which the files and certificates can be read.</summary>
+    private async Task<Setup> ReloadAsync(CliCall call, ChannelReader<bool> reloads, ILogger log, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await reloads.ReadAsync(cancellation).ConfigureAwait(false);
+            ProcessLog.Caught(log, "hangup");
+            string? error = Load(call, out Setup setup);
+            if (error is null && setup.Settings.Interval > TimeSpan.Zero)
+                return setup;
+            setup?.Dispose();
+            ProcessLog.ReloadFailed(log, error ?? "the interval 0 would end the backups");
+        }
+    }
+
+    /// <summary>Reads flags, files and certificates. Returns null or the error.</summary>
+    private string? Load(CliCall call, out Setup setup)
+    {
+        setup = null!;
+        List<string> warnings = [];
+        ConfigValue stanza = ConfigValue.NewObject();
+        if (ReadFiles(call, warnings, ref stanza) is { } unread)
+            return unread;
+        var settings = new BackupSettings(ConfigMerge.Deep(stanza, StanzaOfFlags(call)));
+        if (settings.Faults.Count > 0)
+            return $"Error in the configuration: {string.Join("\n", settings.Faults)}";
+        if (!LogLevels.TryParse(settings.Text("log.level", "INFO"), out LogLevel level))
+            return LogLevels.Refusal(settings.Text("log.level"));
+        if (Client.Resolve(call with { Io = WithFiles(call.Io, settings) }, withToken: true, out ClientSettings agent) is { } unresolved)
+            return ConnectErrorPrefix + unresolved;
+        agent = agent with { Datacenter = agent.Datacenter ?? settings.Text("datacenter") };
+        if (ConsulClient.Create(agent, out ConsulClient client) is { } unusable)
+            return ConnectErrorPrefix + unusable;
+        setup = new Setup(settings, level, client, agent.Datacenter, warnings);
+        return null;
     }
 
     /// <summary>Puts the keys for the connection between the flags and the environment.</summary>
@@ -155,5 +223,21 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         }
 
         return isFound ? null : $"None of the configuration files has the stanza {BackupSettings.Stanza}";
+    }
+
+    /// <summary>What one reading of flags, files and certificates gave.</summary>
+    private sealed record Setup(BackupSettings Settings, LogLevel Level, ConsulClient Client, string? Datacenter, List<string> Warnings)
+        : IDisposable
+    {
+        public Task<string?> RunAsync(CliIo io, AgentLog logs, CancellationToken cancellation)
+        {
+            logs.Level = Level;
+            ILogger log = logs.CreateLogger("snapshot");
+            foreach (string warning in Warnings.Concat(Settings.Needless()))
+                ProcessLog.ConfigWarning(log, warning);
+            return new SnapshotAgent(Client, Settings, io, log).RunAsync(Datacenter, cancellation);
+        }
+
+        public void Dispose() => Client.Dispose();
     }
 }
