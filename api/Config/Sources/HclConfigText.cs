@@ -23,12 +23,12 @@ internal static class HclConfigText
     }
 
     /// <summary>
-    /// An object within an object is a list of one: a block may be repeated, and then it is a list of more. Of other values under one key the last one counts.
+    /// An object within an object is a list of one: a block may be repeated, and then it is a list of more.
     /// </summary>
     private static ConfigValue Of(HclObject node)
     {
         var names = new List<string>();
-        // The blocks of each name, or its one other value.
+        // The values of each name.
         var found = new Dictionary<string, List<ConfigValue>>(StringComparer.Ordinal);
         foreach (HclItem item in node.Items)
         {
@@ -47,13 +47,17 @@ internal static class HclConfigText
                 found.Add(name, values = []);
             }
 
-            if (!value.IsBlocks || values is [{ IsBlocks: false }])
-                values.Clear();
             values.Add(value);
         }
 
-        return ConfigValue.OfMembers(names.Select(name => KeyValuePair.Create(name, found[name] is [var only] ? only : ConfigValue.OfBlocks(found[name].SelectMany(static blocks => blocks.Items)))));
+        return ConfigValue.OfMembers(names.Select(name => KeyValuePair.Create(name, Combine(found[name]))));
     }
+
+    /// <summary>Lists and blocks under one key add up. Of scalars alone, the last one counts.</summary>
+    private static ConfigValue Combine(List<ConfigValue> values) =>
+        values.Count == 1 || values.TrueForAll(static value => value.Kind != ConfigKind.List) ? values[^1]
+        : values.TrueForAll(static value => value.IsBlocks) ? ConfigValue.OfBlocks(values.SelectMany(static blocks => blocks.Items))
+        : ConfigValue.OfList(values.SelectMany(static value => value.Kind == ConfigKind.List ? value.Items : [value]));
 
     private static ConfigValue Of(HclNode node) => node switch
     {

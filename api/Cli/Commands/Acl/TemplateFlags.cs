@@ -90,7 +90,7 @@ internal sealed class TemplateFlags
                     variable = value.Value;
                     break;
                 case { Keys: [{ Value: "Datacenters" }], Value: HclList list }:
-                    datacenters = [.. list.Items.OfType<HclString>().Select(static each => each.Value)];
+                    datacenters = [.. datacenters, .. list.Items.OfType<HclString>().Select(static each => each.Value)];
                     break;
                 default:
                     throw new HclException(field.Keys[0].Position, $"unknown field {field.Keys[0].Value}: a templated policy has Name and Datacenters");
