@@ -19,7 +19,7 @@ public sealed class AgentStartException(string message, Exception? cause = null)
 /// <param name="OpenMonitor">Streams log lines from a level on, as JSON or text. Without it, agent/monitor is unavailable.</param>
 public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, TimeProvider Time, Func<ConfigLoad> Load, Action<string> SetLogLevel, Func<LogLevel, bool, LogMonitor>? OpenMonitor = null)
 {
-    /// <summary>Called each time the agent has joined the LAN pool, and at the start if there is no other agent to join.</summary>
+    /// <summary>Called when the agent has joined the LAN pool or has tried for 45 s, and at once if there is no agent to join.</summary>
     public Action Joined { get; init; } = static () => { };
 
     /// <summary>Files and directories that <see cref="Load"/> reads.</summary>

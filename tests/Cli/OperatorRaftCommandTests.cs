@@ -33,6 +33,15 @@ public class OperatorRaftCommandTests
     }
 
     [Fact]
+    public async Task List_peers_shows_no_follower_ahead_of_its_leader()
+    {
+        string servers = Servers.Replace(":68", ":91", StringComparison.Ordinal);
+        var (_, console, _) = await RunAsync("GET /v1/operator/raft/configuration", servers, "operator", "raft", "list-peers", "-stale");
+
+        Assert.Contains("91            0 commits\n", console.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task List_peers_compares_with_no_leader_when_there_is_none()
     {
         var (_, console, _) = await RunAsync("GET /v1/operator/raft/configuration", Servers.Replace("\"Leader\":true", "\"Leader\":false", StringComparison.Ordinal), "operator", "raft", "list-peers", "-stale");

@@ -1,12 +1,15 @@
 namespace Praetor.Api.Config.Sources;
 
 /// <summary>
-/// What files looked like at a moment: a file that was written, replaced, added to a directory or taken away makes another value. Looks at dates and lengths only, at the targets of
-/// symbolic links too, so that it works on any file system and for files that are swapped by link.
+/// What files looked like at a moment: a file that was written, replaced, added to a directory or taken away makes another value.
+/// It follows symbolic links, and hashes the content, because builds with fixed times make files of equal date and length.
 /// </summary>
 internal sealed class FileStamps : IEquatable<FileStamps>
 {
-    private readonly List<(string Path, long WrittenTicks, long Length)> _files = [];
+    /// <summary>Larger files are compared by date and length alone.</summary>
+    private const int MaxHashedBytes = 1 << 20;
+
+    private readonly List<Stamp> _files = [];
 
     private FileStamps()
     {
@@ -36,22 +39,41 @@ internal sealed class FileStamps : IEquatable<FileStamps>
         {
             if (!Directory.Exists(path))
             {
-                Stamp(path);
+                Add(path);
                 return;
             }
 
             foreach (string file in Directory.GetFiles(path).Order(StringComparer.Ordinal))
-                Stamp(file);
+                Add(file);
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
         {
-            _files.Add((path, 0, -1));
+            _files.Add(new Stamp(path, 0, -1, 0));
         }
     }
 
-    private void Stamp(string path)
+    private void Add(string path)
     {
         FileSystemInfo seen = new FileInfo(path).ResolveLinkTarget(returnFinalTarget: true) ?? new FileInfo(path);
-        _files.Add((path, seen.Exists ? seen.LastWriteTimeUtc.Ticks : 0, seen is FileInfo { Exists: true } file ? file.Length : -1));
+        long length = seen is FileInfo { Exists: true } file ? file.Length : -1;
+        // A pipe has the length 0, and reading it would block.
+        int hash = length is > 0 and <= MaxHashedBytes ? HashOf(path) : 0;
+        _files.Add(new Stamp(path, seen.Exists ? seen.LastWriteTimeUtc.Ticks : 0, length, hash));
     }
+
+    private static int HashOf(string path)
+    {
+        try
+        {
+            var hash = new HashCode();
+            hash.AddBytes(File.ReadAllBytes(path));
+            return hash.ToHashCode();
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
+
+    private sealed record Stamp(string Path, long WrittenTicks, long Length, int Hash);
 }

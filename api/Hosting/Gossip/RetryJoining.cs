@@ -47,8 +47,13 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools)
 
     private async Task JoinLanAsync(RetryJoinOptions options, CancellationToken cancellation)
     {
-        if (!await JoinAsync(pools.Lan, options, cancellation).ConfigureAwait(false))
-            return;
+        // systemd would end an agent that is not ready after 90 s, though it only waits for its first peer.
+        using (context.Time.CreateTimer(_ => context.Setup.Joined(), null, TimeSpan.FromSeconds(45), Timeout.InfiniteTimeSpan))
+        {
+            if (!await JoinAsync(pools.Lan, options, cancellation).ConfigureAwait(false))
+                return;
+        }
+
         context.Setup.Joined();
         if (!context.Config.Server)
             await FindServersAgainAsync(options, cancellation).ConfigureAwait(false);

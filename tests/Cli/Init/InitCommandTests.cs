@@ -91,6 +91,18 @@ public sealed class InitCommandTests : IDisposable
         Assert.Contains("is neither a host name nor an IP address", await RefusalAsync(name), StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("[fd00::1]", "Leave out the brackets.")]
+    [InlineData("b.corp.test.", "Leave out the last dot.")]
+    [InlineData("10.0.0.010", "read as octal: remove the zero.")]
+    public async Task The_refusal_of_a_name_says_what_to_change(string name, string remedy) =>
+        Assert.EndsWith(remedy, await RefusalAsync(name), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task More_servers_than_a_cluster_can_use_are_refused() => Assert.StartsWith(
+        "-servers names 27 machines, and at most 25",
+        await RefusalAsync(string.Join(',', Enumerable.Range(1, 27).Select(static i => $"10.0.0.{i}"))), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("a,b,nowhere", "nowhere does not resolve: unknown. Correct the name")]
     [InlineData("a,b,A", "a is in -servers twice")]
     [InlineData("a,b,10.0.0.1", "a and 10.0.0.1 are both 10.0.0.1")]

@@ -29,12 +29,19 @@ internal static class ServerList
 {
     private const int MaxLabel = 63;
     private const int MaxName = 253;
+    private const int MaxServers = 25;
 
     /// <summary>Returns the servers in the given order.</summary>
     /// <exception cref="FormatException">The list cannot form a cluster. The message has the cause and the way out.</exception>
     public static async Task<List<NewServer>> ReadAsync(string list, HostResolver resolve, CancellationToken cancellation)
     {
         string[] hosts = [.. list.Split(',', StringSplitOptions.TrimEntries).Select(Canonical)];
+        if (hosts.Length > MaxServers)
+        {
+            throw new FormatException($"-servers names {hosts.Length} machines, and at most {MaxServers} are allowed: each server slows "
+                + "down writes. Name 3, or 5; the other machines run client agents.");
+        }
+
         if (Repeated(hosts) is { } twice)
             throw new FormatException($"{twice} is in -servers twice. Name each server once.");
         if (hosts.Length % 2 == 0)
@@ -66,9 +73,16 @@ internal static class ServerList
         return text.Length <= MaxName && Array.TrueForAll(labels, IsLabel)
             && !labels[^1].All(char.IsAsciiDigit) && !GoAddress.IsNumeric(text)
             ? text.ToLowerInvariant()
-            : throw new FormatException($"{GoQuote.Quote(text)} is neither a host name nor an IP address. Use letters, digits, - and dots, "
-                + "without a port, and a comma between two servers.");
+            : throw new FormatException($"{GoQuote.Quote(text)} is neither a host name nor an IP address. {Remedy(text)}.");
     }
+
+    private static string Remedy(string text) => text switch
+    {
+        _ when GoAddress.Ambiguity(text) is { } reason => reason,
+        ['[', .., ']'] => "Leave out the brackets",
+        [.., not '.', '.'] => "Leave out the last dot",
+        _ => "Use letters, digits, - and dots, without a port, and a comma between two servers",
+    };
 
     private static bool IsLabel(string label) => label.Length is > 0 and <= MaxLabel && label[0] != '-' && label[^1] != '-'
         && label.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-');

@@ -50,5 +50,7 @@ internal sealed class RaftListPeersCommand : RaftCommand
 
     private static bool IsLeader(JsonElement server) => server.Field("Leader").ValueKind == JsonValueKind.True;
 
-    private static string Commits(long count) => count == 1 ? "1 commit" : string.Create(CultureInfo.InvariantCulture, $"{count} commits");
+    /// <summary>The indexes are not of one moment, so a follower may seem to be ahead.</summary>
+    private static string Commits(long count) =>
+        count == 1 ? "1 commit" : string.Create(CultureInfo.InvariantCulture, $"{Math.Max(count, 0)} commits");
 }
