@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Gossip;
@@ -38,7 +39,8 @@ public sealed class GatewayPackets(GossipPort port, IPEndPoint self, IPacketRece
         }
 
         byte[] datagram = new byte[packet.Length + PacketCipher.MaxOverheadBytes];
-        _ = SendAsync(server, Envelope(datagram.AsMemory(0, port.Cipher.Seal(SealKind.Packet, packet, datagram))));
+        SendAsync(server, Envelope(datagram.AsMemory(0, port.Cipher.Seal(SealKind.Packet, packet, datagram))))
+            .Detach("WAN packet");
         return true;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Cluster;
@@ -31,6 +32,6 @@ internal sealed class WanFlooding(AgentContext context, GossipLoop lan, GossipLo
             || !int.TryParse(member.Tags.GetValueOrDefault("wan_join_port"), NumberStyles.None, CultureInfo.InvariantCulture, out int port)
             || wan.Members.Any(known => known.Name == $"{member.Name}.{context.Config.Datacenter}" && known.Status == MemberStatus.Alive))
             return;
-        _ = wan.JoinAsync(new IPEndPoint(address, port));
+        wan.JoinAsync(new IPEndPoint(address, port)).Detach("WAN join");
     }
 }

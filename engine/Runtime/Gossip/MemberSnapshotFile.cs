@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Storage;
@@ -48,7 +49,7 @@ public sealed class MemberSnapshotFile : IAsyncDisposable
         _self = self;
         _members = members;
         _log = log;
-        _timer = time.CreateTimer(static known => _ = ((MemberSnapshotFile)known!).FlushAsync(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => FlushAsync().Detach("member file"), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>

@@ -20,6 +20,12 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
     /// <summary>Tag of a server that feeds and relays views. Agents forward all questions to servers without it.</summary>
     public const string ViewsTag = "ft_vw";
 
+    /// <summary>Tag of a server that reports the loss of its leader to agents that wait for it.</summary>
+    public const string LeaderWatchTag = "ft_lw";
+
+    /// <summary>True if its release reports the loss of its leader.</summary>
+    public bool HasLeaderWatch { get; init; }
+
     /// <summary>Its datacenter, if that is not this one.</summary>
     public string Datacenter { get; init; } = "";
 
@@ -49,6 +55,7 @@ public sealed record DatacenterServer(string Id, string Name, string Address, Me
         return new DatacenterServer(id, member.Name, endPoint, member.Status, expect, tags.ContainsKey("bootstrap"), clusterId, level)
         {
             HasViews = tags.ContainsKey(ViewsTag),
+            HasLeaderWatch = tags.ContainsKey(LeaderWatchTag),
         };
     }
 
