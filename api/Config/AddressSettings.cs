@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
 using Praetor.Core.Codec;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Config;
 
@@ -28,6 +29,9 @@ public sealed class PortSettings(ConfigReader keys)
             return "server-port must be greater than zero";
         if (keys.Long("ports.serf_lan", 8301) <= 0)
             return "serf-lan-port must be greater than zero";
+        // Both are needed to read the addresses, so their errors cannot wait.
+        if (Server < 0 || SerfLan < 0)
+            return ServiceRules.Combine(keys.Errors);
         return CheckRange("proxy", Range(keys, "proxy", 20000, 20255)) ?? CheckRange("sidecar", Sidecar) ?? CheckRange("expose", Expose);
     }
 

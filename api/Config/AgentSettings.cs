@@ -1,4 +1,5 @@
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Runtime.Agent;
@@ -145,7 +146,8 @@ public sealed class TraceSettings
     public TraceSettings(ConfigReader keys)
     {
         string endpoint = keys.Text("telemetry.traces.endpoint");
-        if (Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", UserInfo: "" })
+        if (Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", UserInfo: "" }
+            && GoAddress.Ambiguity(endpoint) is null)
             Endpoint = url.AbsolutePath == "/" ? new Uri(url, "/v1/traces" + url.Query) : url;
         else if (endpoint.Length > 0)
             keys.Report("telemetry.traces.endpoint must be a URL that begins with http:// or https:// and names no user");

@@ -17,6 +17,7 @@ internal sealed class ConfigRules(AgentConfig config)
 {
     private const int SupportedRaftProtocol = 3;
     private const int MaxLabelLength = 63;
+    private const int MaxDatacenterNames = 256;
     private const int FileDescriptorReserve = 20;
     private const string DeploymentTable = "https://developer.hashicorp.com/consul/docs/architecture/consensus#deployment_table";
 
@@ -71,11 +72,11 @@ internal sealed class ConfigRules(AgentConfig config)
             yield return $"performance.raft_multiplier cannot be {multiplier}. Must be between 1 and {RaftSettings.MaxMultiplier}";
         yield return BootstrapEntries.FindError(keys);
         if (keys.BadNetwork("http_config.allow_write_http_from") is { } client)
-            yield return $"allow_write_http_from: invalid cidr: {client}";
+            yield return $"allow_write_http_from: invalid cidr: {GoAddress.Explained(client)}";
         foreach (var path in new[] { "serf_lan_allowed_cidrs", "serf_wan_allowed_cidrs" })
         {
             if (keys.BadNetwork(path) is { } member)
-                yield return $"{path}: invalid CIDR address: {member}";
+                yield return $"{path}: invalid CIDR address: {GoAddress.Explained(member)}";
         }
 
         yield return TlsSettings.CheckPlacement(keys);
@@ -158,9 +159,13 @@ internal sealed class ConfigRules(AgentConfig config)
 
     private IEnumerable<string?> LimitErrors()
     {
+        yield return First(config.Addresses.Http.Concat(config.Addresses.Https).Select(CheckSocketPath));
         if (config.Checks.OutputMaxSizeBytes < 1)
             yield return "check_output_max_size must be positive, to discard check output use the discard_check_output flag";
         yield return CheckNotNegative("autopilot.max_trailing_logs", config.Autopilot.MaxTrailingLogs);
+        // Both names must fit into the tags of a member.
+        if (config.Datacenter.Length + config.PrimaryDatacenter.Length > MaxDatacenterNames)
+            yield return $"datacenter and primary_datacenter cannot have more than {MaxDatacenterNames} characters together";
         yield return CheckName("primary_datacenter", _keys.Text("primary_datacenter").ToLowerInvariant(), canBeEmpty: true);
         if (config is { DevMode: false, Http: { UiEnabled: true, UiDirectory.Length: > 0 } })
         {
@@ -177,6 +182,19 @@ internal sealed class ConfigRules(AgentConfig config)
         if (config.EncryptKey.Length > 0)
             Base64Prefix.Decode(Encoding.UTF8.GetBytes(config.EncryptKey), message => keyError = $"encrypt has invalid key: {message}");
         yield return keyError;
+    }
+
+    private static string? CheckSocketPath(ListenAddress listener)
+    {
+        try
+        {
+            _ = listener.ToEndPoint();
+            return null;
+        }
+        catch (ArgumentException)
+        {
+            return $"the path of the socket {listener.ToUri()} is empty or too long";
+        }
     }
 
     private static string? CheckNotNegative(string key, int value) => value < 0 ? $"{key} cannot be {value}. Must be greater than or equal to zero" : null;
@@ -317,6 +335,12 @@ internal sealed class ConfigRules(AgentConfig config)
         {
             _keys.Warn("acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and tls.internal_rpc.verify_server_hostname: "
                 + "without them, any program that can connect to it can act as a server, and needs no token");
+        }
+
+        foreach (var key in (string[])["retry_join", "retry_join_wan", "primary_gateways", "recursors", "auto_config.server_addresses"])
+        {
+            foreach (var reason in _keys.List(key).Select(static text => GoAddress.Ambiguity(text)).OfType<string>())
+                _keys.Warn($"{key}: an address is not used: {reason}");
         }
 
         foreach (var rule in _keys.List("telemetry.prefix_filter"))

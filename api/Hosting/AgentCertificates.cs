@@ -15,9 +15,9 @@ internal sealed class AgentCertificates
     private AgentCertificates(AgentConfig config)
     {
         _enrolls = config.Enrollment.Enrolls;
-        Rpc = TlsContext.Load(RpcSettings(config));
-        Https = TlsContext.Load(HttpsSettings(config));
-        Grpc = new GrpcCertificate(config, Settings(config, config.Tls.Grpc));
+        Rpc = TlsContext.Load(RpcSettings(config, _enrolls));
+        Https = TlsContext.Load(Settings(config, config.Tls.Https, _enrolls));
+        Grpc = new GrpcCertificate(config, Settings(config, config.Tls.Grpc, _enrolls));
     }
 
     /// <summary>TLS between nodes. Checks may use its certificate, too.</summary>
@@ -46,14 +46,24 @@ internal sealed class AgentCertificates
         }
     }
 
+    /// <summary>Returns why <see cref="Load"/> would fail whatever the files hold, or null.</summary>
+    public static string? Refusal(AgentConfig config)
+    {
+        static string? LackOf(TlsSettings tls) => tls.Lack(hasAuthorities: tls.CaFile.Length + tls.CaPath.Length > 0);
+        bool enrolls = config.Enrollment.Enrolls;
+        return (LackOf(RpcSettings(config, enrolls)) ?? LackOf(Settings(config, config.Tls.Https, enrolls))) is { } lack
+            ? $"Failed to load TLS material: {lack}"
+            : null;
+    }
+
     /// <summary>Loads the files again. Returns an error if one is invalid.</summary>
     public string? Reload(AgentConfig config)
     {
         try
         {
-            Rpc.Reload(RpcSettings(config));
-            Https.Reload(HttpsSettings(config));
-            Grpc.Reload(config, Settings(config, config.Tls.Grpc));
+            Rpc.Reload(RpcSettings(config, _enrolls));
+            Https.Reload(Settings(config, config.Tls.Https, _enrolls));
+            Grpc.Reload(config, Settings(config, config.Tls.Grpc, _enrolls));
             return null;
         }
         catch (TlsSettingsException refused)
@@ -83,24 +93,22 @@ internal sealed class AgentCertificates
                 ? "tls.internal_rpc.verify_server_hostname is not set: every holder of a certificate of the CA can act as a server of this datacenter, and read and change all its data"
                 : null;
 
-    private TlsSettings RpcSettings(AgentConfig config) => Settings(config, config.Tls.InternalRpc) with
+    private static TlsSettings RpcSettings(AgentConfig config, bool enrolls) => Settings(config, config.Tls.InternalRpc, enrolls) with
     {
         // The certificate from the servers replaces that of the files. The token for it only goes to a verified server.
-        CertFile = _enrolls ? "" : config.Tls.InternalRpc.CertFile,
-        KeyFile = _enrolls ? "" : config.Tls.InternalRpc.KeyFile,
-        VerifyOutgoing = config.Tls.InternalRpc.VerifyOutgoing || _enrolls,
+        CertFile = enrolls ? "" : config.Tls.InternalRpc.CertFile,
+        KeyFile = enrolls ? "" : config.Tls.InternalRpc.KeyFile,
+        VerifyOutgoing = config.Tls.InternalRpc.VerifyOutgoing || enrolls,
         VerifyServerHostname = config.Tls.VerifyServerHostname,
     };
 
-    private TlsSettings HttpsSettings(AgentConfig config) => Settings(config, config.Tls.Https);
-
-    private TlsSettings Settings(AgentConfig config, TlsInterfaceSettings given) => new()
+    private static TlsSettings Settings(AgentConfig config, TlsInterfaceSettings given, bool enrolls) => new()
     {
         CaFile = given.CaFile,
         CaPath = given.CaPath,
         CertFile = given.CertFile,
         KeyFile = given.KeyFile,
-        ExpectsCertificate = _enrolls,
+        ExpectsCertificate = enrolls,
         VerifyIncoming = given.VerifyIncoming,
         MinVersion = given.MinVersion,
         CipherSuites = given.CipherSuites,

@@ -17,10 +17,10 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
             throw new AgentStartException(error);
     }
 
-    /// <summary>Replaces the running watches. If one is invalid, returns an error and changes nothing.</summary>
-    public async Task<string?> RestartAsync(AgentConfig config)
+    /// <summary>Reads the watches of a configuration. Returns null or the error.</summary>
+    public static string? Read(AgentConfig config, out List<ConfiguredWatch> watches)
     {
-        var watches = new List<ConfiguredWatch>();
+        watches = [];
         foreach (ConfigValue given in config.Registrations.Watches)
         {
             if (ConfiguredWatch.TryRead(given, out ConfiguredWatch watch) is { } error)
@@ -28,8 +28,14 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
             watches.Add(watch);
         }
 
-        if (watches.Count > 0 && config.Addresses.Http.Count == 0)
-            return "watch plans require an HTTP or HTTPS endpoint";
+        return watches.Count > 0 && config.Addresses.Http.Count == 0 ? "watch plans require an HTTP or HTTPS endpoint" : null;
+    }
+
+    /// <summary>Replaces the running watches. If one is invalid, returns an error and changes nothing.</summary>
+    public async Task<string?> RestartAsync(AgentConfig config)
+    {
+        if (Read(config, out List<ConfiguredWatch> watches) is { } error)
+            return error;
         await DisposeAsync().ConfigureAwait(false);
         if (watches.Count > 0)
             _running = WatchRunner.Start(watches, OwnHttpClient.AddressOf(context.Config), context.Loggers, context.Time);

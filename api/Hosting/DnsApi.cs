@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Dns;
+using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Recursion;
 using Praetor.Core;
 
@@ -16,6 +17,8 @@ internal static class DnsApi
         AgentConfig config = context.Config;
         if (config.Addresses.Dns.Count == 0)
             return null;
+        if (Refusal(config) is { } refusal)
+            throw new AgentStartException(refusal);
         var options = new DnsServerOptions
         {
             Addresses = [.. config.Addresses.Dns.Select(static listener => listener.EndPoint!)],
@@ -29,8 +32,6 @@ internal static class DnsApi
         };
         try
         {
-            foreach (string recursor in config.Addresses.Recursors)
-                _ = Recursors.Parse(recursor);
             IDnsListener listener = context.Keep(datacenter.ListenDns(options));
             context.OnReload(changed => listener.Reload(OptionsOf(changed)));
             return listener;
@@ -39,13 +40,27 @@ internal static class DnsApi
         {
             throw new AgentStartException($"error starting DNS server: {BindErrors.Explain(cause, config.Addresses.Dns)}", cause);
         }
+    }
+
+    /// <summary>Returns the setting with which DNS cannot start, or null.</summary>
+    public static string? Refusal(AgentConfig config)
+    {
+        if (config.Addresses.Dns.Count == 0)
+            return null;
+        try
+        {
+            foreach (string recursor in config.Addresses.Recursors)
+                _ = Recursors.Parse(recursor);
+            _ = new DnsZone(config.Dns.Domain, config.Dns.AltDomain, config.Datacenter);
+            return null;
+        }
         catch (FormatException cause)
         {
-            throw new AgentStartException($"Invalid recursor address: {cause.Message}", cause);
+            return $"Invalid recursor address: {cause.Message}";
         }
         catch (ArgumentException cause)
         {
-            throw new AgentStartException($"error starting DNS server: {cause.Message}", cause);
+            return $"error starting DNS server: {cause.Message}";
         }
     }
 

@@ -104,7 +104,7 @@ internal sealed class LocalServices : IAsyncDisposable
             Warn($"{entry.Kind.Name} {GoQuote.Quote(entry.Name)}", [.. entry.Patches]);
     }
 
-    private static AgentDefinitions DefinitionsOf(AgentConfig config) => new()
+    internal static AgentDefinitions DefinitionsOf(AgentConfig config) => new()
     {
         Services = config.Registrations.Services,
         Checks = config.Registrations.Checks,

@@ -58,6 +58,11 @@ internal sealed class Telemetry : IDisposable
         return telemetry;
     }
 
+    /// <summary>Returns why <see cref="StartAsync"/> would fail whichever daemons run, or null.</summary>
+    public static string? Refusal(TelemetrySettings given) => given.RetryFailedConnection ? null : SinksOf(given)
+        .Select(static sink => StatsdSink.Refusal(sink) is { } refusal ? $"Failed to start metrics: {sink.Address}: {refusal}" : null)
+        .FirstOrDefault(static refusal => refusal is not null);
+
     /// <summary>Adds autopilot's gauges. As in Consul, they are NaN on agents that do not lead (config 8).</summary>
     public static void Observe(AgentContext context, Func<AutopilotState?> autopilot)
     {

@@ -44,6 +44,11 @@ public sealed class SyslogSocket : IDisposable
     /// <summary>Where daemons listen.</summary>
     public static IReadOnlyList<string> StandardPaths => s_paths;
 
+    /// <summary>Returns the error for a facility that does not exist, or null.</summary>
+    public static string? Refusal(string facility) => facility.Length > 0 && Array.IndexOf(s_facilities, facility.ToUpperInvariant()) >= 0
+        ? null
+        : $"Syslog setup error: invalid syslog facility: {facility}";
+
     /// <summary>Connects, waiting up to a minute for a daemon that is not there yet.</summary>
     /// <param name="facility">syslog_facility, in any case.</param>
     /// <param name="paths">Sockets to try, in order.</param>
@@ -53,10 +58,9 @@ public sealed class SyslogSocket : IDisposable
     /// <returns>The socket, or what is wrong.</returns>
     public static async Task<(SyslogSocket? Socket, string? Error)> OpenAsync(string facility, IReadOnlyList<string> paths, TimeProvider time, Action<string> tell, CancellationToken cancellation)
     {
-        int number = facility.Length == 0 ? -1 : Array.IndexOf(s_facilities, facility.ToUpperInvariant());
-        if (number < 0)
-            return (null, $"Syslog setup error: invalid syslog facility: {facility}");
-        var opened = new SyslogSocket(paths, number);
+        if (Refusal(facility) is { } refusal)
+            return (null, refusal);
+        var opened = new SyslogSocket(paths, Array.IndexOf(s_facilities, facility.ToUpperInvariant()));
         for (int tried = 0; !opened.TryConnect(); tried++)
         {
             if (tried == SetupTries)

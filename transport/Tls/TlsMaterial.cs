@@ -39,12 +39,8 @@ internal sealed class TlsMaterial
     {
         X509Certificate2Collection authorities = LoadAuthorities(settings);
         SslStreamCertificateContext? certificate = LoadCertificate(settings);
-        if (settings.VerifyIncoming && authorities.Count == 0)
-            throw new TlsSettingsException("VerifyIncoming set but no CA certificates were provided");
-        if (settings.VerifyIncoming && certificate is null && !settings.ExpectsCertificate)
-            throw new TlsSettingsException("VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled");
-        if (settings.IsOutgoing && authorities.Count == 0)
-            throw new TlsSettingsException("VerifyOutgoing set but no CA certificates were provided");
+        if (settings.Lack(hasAuthorities: authorities.Count > 0) is { } lack)
+            throw new TlsSettingsException(lack);
         return new TlsMaterial(settings, authorities, certificate);
     }
 

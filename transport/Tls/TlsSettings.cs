@@ -46,4 +46,16 @@ public sealed record TlsSettings
 
     /// <summary>True if this node connects with TLS.</summary>
     public bool IsOutgoing => VerifyOutgoing || VerifyServerHostname;
+
+    /// <summary>Returns what these settings need and do not name, or null. Reads no file.</summary>
+    public string? Lack(bool hasAuthorities)
+    {
+        if ((CertFile.Length == 0) != (KeyFile.Length == 0))
+            return "Failed to load cert/key pair: cert_file and key_file must be set together";
+        if (VerifyIncoming && !hasAuthorities)
+            return "VerifyIncoming set but no CA certificates were provided";
+        if (VerifyIncoming && CertFile.Length == 0 && !ExpectsCertificate)
+            return "VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled";
+        return IsOutgoing && !hasAuthorities ? "VerifyOutgoing set but no CA certificates were provided" : null;
+    }
 }

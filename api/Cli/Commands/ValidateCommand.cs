@@ -1,7 +1,7 @@
+using Praetor.Api.Cli.Agent;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
-using Praetor.Api.Hosting;
 
 namespace Praetor.Api.Cli.Commands;
 
@@ -24,16 +24,14 @@ internal sealed class ValidateCommand : CliCommand
     /// <inheritdoc/>
     public override string Description => """
         Reads configuration files as the agent would and tells the first thing that is wrong with them. Nothing is
-        started, and no agent is asked.
+        started, and no agent is asked. What only this machine lacks, such as a certificate's file, is a warning.
         """;
 
     /// <inheritdoc/>
     public override string? FlagErrorTrailer(string error) => error;
 
     /// <inheritdoc/>
-    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) => Task.FromResult(Run(call));
-
-    private int Run(CliCall call)
+    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
         var format = _format.Get(call.Flags);
         if (format is not ("" or "hcl" or "json"))
@@ -43,12 +41,12 @@ internal sealed class ValidateCommand : CliCommand
         var load = ConfigLoader.Load(new ConfigInput { Paths = call.Arguments, Format = format.Length > 0 ? format : null }, HostFacts.OfThisMachine());
         if (load.Error is { } error)
             return call.Io.Fail($"Config validation failed: {error}");
-        // An agent would not start with it.
-        if (UnsupportedSettings.Refusal(load.Config!) is { } refusal)
+        List<string> warnings = [.. load.Warnings];
+        if (await StartRehearsal.RunAsync(load.Config!, warnings).ConfigureAwait(false) is { } refusal)
             return call.Io.Fail($"Config validation failed: {refusal}");
         if (_quiet.Get(call.Flags))
             return ExitCode.Success;
-        foreach (var warning in load.Warnings.Concat(UnsupportedSettings.Warnings(load.Config!)))
+        foreach (var warning in warnings)
             call.Io.Error.WriteLine(warning);
         call.Io.Out.WriteLine("Configuration is valid!");
         return ExitCode.Success;

@@ -134,6 +134,12 @@ internal sealed class ConfigDecoder
             return null;
         }
 
+        if (value.AsString.Contains('\0', StringComparison.Ordinal) && field.Name.Split('_')[^1] is "file" or "path" or "dir")
+        {
+            _typeErrors.Add($"'{path}' is no path: it contains a NUL character");
+            return null;
+        }
+
         if (field.Type is not (ConfigType.Int or ConfigType.Uint))
             return value;
         if (field.Type == ConfigType.Uint && value.AsNumber < 0)

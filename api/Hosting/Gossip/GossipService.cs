@@ -117,6 +117,12 @@ internal sealed class GossipService : IAsyncDisposable
         return config.DevMode ? profile.ForDevelopment() : profile;
     }
 
+    /// <summary>Returns why the configured key is none, or null.</summary>
+    public static string? KeyRefusal(AgentConfig config) =>
+        config.EncryptKey.Length > 0 && KeyRing.TryParse(config.EncryptKey, out string? refusal) is null
+            ? $"Invalid encryption key: {refusal}"
+            : null;
+
     private static int Ms(TimeSpan time) => (int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue);
 
     /// <summary>Keys on disk override the configured key, because they may have been rotated since (gossip-raft 3.4).</summary>
@@ -125,9 +131,9 @@ internal sealed class GossipService : IAsyncDisposable
         var ring = new KeyRing();
         bool isKept = !config.DevMode && !config.Cluster.DisableKeyringFile && config.DataDirectory.Length > 0;
         string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.keyring" : "remote.keyring");
-        byte[]? configured = null;
-        if (config.EncryptKey.Length > 0 && (configured = KeyRing.TryParse(config.EncryptKey, out string? refusal)) is null)
-            throw new AgentStartException($"Invalid encryption key: {refusal}");
+        if (KeyRefusal(config) is { } refusal)
+            throw new AgentStartException(refusal);
+        byte[]? configured = config.EncryptKey.Length > 0 ? KeyRing.TryParse(config.EncryptKey, out _) : null;
         try
         {
             if (isKept && KeyRingFile.TryLoad(path, ring))

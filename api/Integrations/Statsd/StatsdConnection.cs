@@ -28,7 +28,7 @@ internal static class StatsdConnection
         }
     }
 
-    private static (EndPoint Target, Socket Socket) Target(StatsdOptions sink)
+    internal static (EndPoint Target, Socket Socket) Target(StatsdOptions sink)
     {
         if (sink.Dialect == StatsdDialect.Dogstatsd && sink.Address.StartsWith(UnixPrefix, StringComparison.Ordinal))
             return (new UnixDomainSocketEndPoint(sink.Address[UnixPrefix.Length..]), new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified));

@@ -71,6 +71,20 @@ public sealed class StatsdSink : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns what is wrong with the syntax of the address, or null.</summary>
+    public static string? Refusal(StatsdOptions sink)
+    {
+        try
+        {
+            StatsdConnection.Target(sink).Socket.Dispose();
+            return null;
+        }
+        catch (Exception malformed) when (IsFailure(malformed))
+        {
+            return malformed.Message;
+        }
+    }
+
     /// <summary>Sends what is pending and stops.</summary>
     public async ValueTask DisposeAsync()
     {

@@ -9,8 +9,9 @@ namespace Praetor.Runtime.Agent;
 /// <summary>
 /// Changes the services and checks of this agent: the state, the runners of the checks and the files together. A change that cannot be written to disk is
 /// undone, so that a restart restores exactly what the agent has acknowledged. Callers make one change at a time.
+/// Without <paramref name="running"/> no check runs.
 /// </summary>
-internal sealed class LocalRegistry(LocalState state, RunningChecks running, AgentOptions options, AgentParts parts)
+internal sealed class LocalRegistry(LocalState state, RunningChecks? running, AgentOptions options, AgentParts parts)
 {
     private readonly RegistrationFiles _files = new(parts.Store, parts.Logger);
 
@@ -222,7 +223,7 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
     {
         _touchedChecks.Add(check.Record.CheckId);
         _files.Put(check);
-        if (check.Spec is not { } spec)
+        if (check.Spec is not { } spec || running is null)
             return;
         if (isNew && spec.DeregisterCriticalServiceAfter > TimeSpan.Zero && spec.DeregisterCriticalServiceAfter < CriticalReaper.Minimum)
             AgentLog.ShortReapTime(parts.Logger, spec.CheckId, "1m0s");
@@ -274,7 +275,8 @@ internal sealed class LocalRegistry(LocalState state, RunningChecks running, Age
     private async Task ForgetCheckAsync(string id)
     {
         _touchedChecks.Add(id);
-        await running.StopAsync(id).ConfigureAwait(false);
+        if (running is not null)
+            await running.StopAsync(id).ConfigureAwait(false);
         _files.RemoveCheck(id);
         parts.Store.Remove(AgentFileKind.CheckState, id);
     }

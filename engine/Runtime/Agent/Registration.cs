@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Sockets;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
@@ -114,10 +113,10 @@ public static class Registration
     }
 
     /// <summary>Family of an address in its canonical notations only: <c>1.2</c> and <c>0x7f000001</c> are names here, as in Go.</summary>
-    private static IpFamily FamilyOf(string address) => GoAddress.ParsePlain(address)?.AddressFamily switch
+    private static IpFamily FamilyOf(string address) => GoAddress.ParsePlain(address)?.GetAddressBytes().Length switch
     {
         null => IpFamily.None,
-        AddressFamily.InterNetwork => IpFamily.V4,
+        4 => IpFamily.V4,
         _ => IpFamily.V6,
     };
 

@@ -45,7 +45,7 @@ public static class CheckRules
 
         return KindThatRuns(spec) switch
         {
-            CheckKind.OsService when !OperatingSystem.IsWindows() => "not implemented",
+            CheckKind.OsService when !options.HasOsServices => "not implemented",
             CheckKind.Docker when !IsDockerHost(options.DockerHost) => $"unable to parse docker host `{options.DockerHost}`",
             _ => null,
         };

@@ -27,6 +27,9 @@ public sealed class CheckRunnerOptions
     /// <summary>enable_local_script_checks: scripts may come from configuration files.</summary>
     public bool ScriptsFromFiles { get; init; }
 
+    /// <summary>True on a machine whose services <c>os_service</c> can ask.</summary>
+    public bool HasOsServices { get; init; } = OperatingSystem.IsWindows();
+
     /// <summary>True if the agent could run sidecars, but leaves them to other programs. Their failing checks then say so.</summary>
     public bool LeavesProxiesToOthers { get; init; }
 

@@ -1,0 +1,104 @@
+using System.Net;
+using Praetor.Api.Config;
+using Praetor.Api.Config.Schema;
+using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting;
+using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Logging;
+using Praetor.Core.Codec;
+using Praetor.Runtime.Agent;
+using Praetor.Runtime.Agent.Checks;
+
+namespace Praetor.Api.Cli.Agent;
+
+/// <summary>
+/// Finds what would end the start of an agent whose configuration loads (cli 8.23), with the checks of the parts themselves.
+/// It binds no port, writes no file and runs no check.
+/// </summary>
+internal static class StartRehearsal
+{
+    /// <summary>Returns why no agent could start with this configuration, or null.</summary>
+    /// <param name="config">The configuration.</param>
+    /// <param name="warnings">Receives the obstacles that another machine need not have.</param>
+    public static async Task<string?> RunAsync(AgentConfig config, List<string> warnings)
+    {
+        string? refusal = (LogLevels.TryParse(config.Log.Level, out _) ? null : LogLevels.Refusal(config.Log.Level))
+            ?? NodeIdFile.Resolve(config.NodeId, dataDirectory: "", Guid.NewGuid, out _)
+            ?? (config.Log.Syslog ? SyslogSocket.Refusal(config.Log.SyslogFacility) : null)
+            ?? UnsupportedSettings.Refusal(config)
+            ?? AgentCertificates.Refusal(config)
+            ?? Telemetry.Refusal(config.Telemetry)
+            ?? GossipService.KeyRefusal(config)
+            ?? DnsApi.Refusal(config)
+            ?? ConfiguredWatches.Read(config, out _)
+            ?? await RegisterAsync(config, warnings).ConfigureAwait(false);
+        if (refusal is not null)
+            return refusal;
+        warnings.AddRange(UnsupportedSettings.Warnings(config));
+        warnings.AddRange(Obstacles(config).OfType<string>().Distinct().Select(OnThisMachine));
+        return null;
+    }
+
+    private static string OnThisMachine(string obstacle) => $"An agent would not start on this machine: {obstacle}";
+
+    /// <summary>Registers the services and checks, first as on a machine that can run every kind of check.</summary>
+    private static async Task<string?> RegisterAsync(AgentConfig config, List<string> warnings)
+    {
+        AgentOptions node = LocalServices.IdentityOf(config);
+        AgentDefinitions definitions = LocalServices.DefinitionsOf(config);
+        CheckRunnerOptions here = LocalServices.OptionsOf(config, static () => throw new InvalidOperationException("no check runs"));
+        CheckRunnerOptions anywhere = new()
+        {
+            ScriptsFromFiles = here.ScriptsFromFiles,
+            ScriptsFromRemote = here.ScriptsFromRemote,
+            HasOsServices = true,
+        };
+        List<CheckSpec> orphans = [];
+        if (await TrialRegistration.RunAsync(node, anywhere, definitions, orphans).ConfigureAwait(false) is { } refusal)
+            return refusal;
+        warnings.AddRange(orphans.Select(static check => $"check {GoQuote.Quote(check.Name)} belongs to the service "
+            + $"{GoQuote.Quote(check.ServiceId)}, which none of these files defines: an agent would not start with them alone"));
+        if (await TrialRegistration.RunAsync(node, here, definitions, []).ConfigureAwait(false) is { } obstacle)
+            warnings.Add(OnThisMachine(obstacle));
+        return null;
+    }
+
+    private static IEnumerable<string?> Obstacles(AgentConfig config)
+    {
+        yield return CertificateObstacle(config);
+        yield return MissingFolder("pid_file", config.PidFile);
+        AddressSettings addresses = config.Addresses;
+        yield return ForeignAddress(config, addresses.Bind);
+        yield return ForeignAddress(config, addresses.SerfLan.Address);
+        foreach (ListenAddress listener in (ListenAddress[])[.. addresses.Dns, .. addresses.Http, .. addresses.Https])
+        {
+            yield return listener.EndPoint is { } own
+                ? ForeignAddress(config, own.Address)
+                : MissingFolder("the socket", listener.SocketPath!);
+        }
+    }
+
+    private static string? CertificateObstacle(AgentConfig config)
+    {
+        try
+        {
+            _ = AgentCertificates.Load(config);
+            return null;
+        }
+        catch (AgentStartException unusable)
+        {
+            return unusable.Message;
+        }
+    }
+
+    private static string? MissingFolder(string what, string path) =>
+        Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder)
+            ? $"the directory of {what} {GoQuote.Quote(path)} does not exist"
+            : null;
+
+    private static string? ForeignAddress(AgentConfig config, IPAddress address) =>
+        AddressKinds.IsAny(address) || IPAddress.IsLoopback(address)
+        || config.Keys.Host.Addresses().Any(own => own.Address.GetAddressBytes().AsSpan().SequenceEqual(address.GetAddressBytes()))
+            ? null
+            : $"no interface has the address {address}";
+}

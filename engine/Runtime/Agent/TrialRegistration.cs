@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Agent.Checks;
+using Praetor.Runtime.Agent.Store;
+using Praetor.Runtime.Agent.Sync;
+
+namespace Praetor.Runtime.Agent;
+
+/// <summary>Registers definitions as a start does, but in memory. No check runs, and no catalog learns of them.</summary>
+public static class TrialRegistration
+{
+    /// <summary>Returns the first definition that is refused, or null.</summary>
+    /// <param name="node">The agent.</param>
+    /// <param name="checks">Which checks it may run.</param>
+    /// <param name="definitions">What the files define.</param>
+    /// <param name="orphans">Receives the checks whose service is not defined. They are tried as checks of the node.</param>
+    public static async Task<string?> RunAsync(
+        AgentOptions node, CheckRunnerOptions checks, AgentDefinitions definitions, List<CheckSpec> orphans)
+    {
+        var store = new MemoryAgentStore(isPersistent: false);
+        var parts = new AgentParts(new NoCatalog(), store, checks, TimeProvider.System, new Random(0), NullLogger.Instance);
+        using var state = new LocalState(node, checks, parts.Time, parts.Random, parts.Logger);
+        var registry = new LocalRegistry(state, running: null, node, parts);
+        if (await registry.StartAsync(new AgentDefinitions { Services = definitions.Services }).ConfigureAwait(false) is { } refusal)
+            return refusal;
+        bool IsOrphan(CheckSpec check) => check.ServiceId.Length > 0 && !state.Snapshot.Services.ContainsKey(check.ServiceId);
+        orphans.AddRange(definitions.Checks.Where(IsOrphan));
+        CheckSpec[] tried = [.. definitions.Checks.Select(check => IsOrphan(check) ? check with { ServiceId = "" } : check)];
+        return await registry.StartAsync(new AgentDefinitions { Checks = tried }).ConfigureAwait(false);
+    }
+
+    private sealed class NoCatalog : ICatalogAccess
+    {
+        public ValueTask<NodeReading> ReadNodeAsync(
+            string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+    }
+}
