@@ -161,7 +161,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
         if (port <= 0)
             return [];
         if (!keys.IsSet($"addresses.{name}"))
-            return [.. client.Select(address => new ListenAddress(new IPEndPoint(address, port), null))];
+            return ListenAddress.ToBind([.. client.Select(address => new ListenAddress(new IPEndPoint(address, port), null))]);
         var listeners = new List<ListenAddress>();
         foreach (var part in keys.Expand($"addresses.{name}", keys.Text($"addresses.{name}")))
         {
@@ -173,7 +173,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
                 keys.Report(Invalid($"addresses.{name}", part));
         }
 
-        return listeners;
+        return ListenAddress.ToBind(listeners);
     }
 
     private static SortedList<string, string> TaggedAddresses(ConfigReader keys, IPAddress lan, IPAddress wan)

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using Praetor.Core.Codec;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
@@ -82,7 +83,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         {
             SocketTuning.SetKeepAlive(socket);
             if (source?.AddressFamily == endPoint.AddressFamily)
-                socket.Bind(new IPEndPoint(source, 0));
+                BoundSocket.SetSource(socket, source);
             await socket.ConnectAsync(endPoint, cancellation).ConfigureAwait(false);
             return socket;
         }

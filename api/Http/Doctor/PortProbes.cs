@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Runtime.Routing;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Http.Doctor;
 
@@ -59,7 +60,7 @@ internal sealed class PortProbes(string ownName, IPAddress? source, DoctorGauges
         {
             using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             if (source?.AddressFamily == address.AddressFamily)
-                socket.Bind(new IPEndPoint(source, 0));
+                BoundSocket.SetSource(socket, source);
             Task connected = socket.ConnectAsync(new IPEndPoint(address, member.Port));
             await connected.WaitAsync(gauges.PortPatience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // On a busy machine the timer may come before the news of a connection, so the kernel has the last word.

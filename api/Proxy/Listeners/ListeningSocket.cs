@@ -65,17 +65,14 @@ internal static class ListeningSocket
     public static Socket Open(PlanListener plan)
     {
         bool isUnix = plan.SocketPath.Length > 0;
-        EndPoint place = PlaceOf(plan);
-        var socket = new Socket(place.AddressFamily, SocketType.Stream, isUnix ? ProtocolType.Unspecified : ProtocolType.Tcp);
+        RemoveFile(plan);
+        // A machine may lack one of the two loopback addresses, and that is no fault.
+        Action<Socket>? prepare = plan.SecondAddress.Length > 0 && OperatingSystem.IsLinux()
+            ? static socket => socket.SetRawSocketOption((int)SocketOptionLevel.IP, FreeBind, BitConverter.GetBytes(1))
+            : null;
+        Socket socket = BoundSocket.Open(PlaceOf(plan), SocketType.Stream, prepare, isLikeEnvoy: true);
         try
         {
-            RemoveFile(plan);
-            if (IPAddress.IPv6Any.Equals((place as IPEndPoint)?.Address))
-                socket.DualMode = true;
-            // A machine may lack one of the two loopback addresses, and that is no fault.
-            if (plan.SecondAddress.Length > 0 && OperatingSystem.IsLinux())
-                socket.SetRawSocketOption((int)SocketOptionLevel.IP, FreeBind, BitConverter.GetBytes(1));
-            socket.Bind(place);
             if (isUnix)
                 new UnixSocketFile("", "", plan.SocketMode).Apply(plan.SocketPath);
             socket.Listen();

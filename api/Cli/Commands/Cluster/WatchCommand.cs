@@ -83,7 +83,7 @@ internal sealed class WatchCommand : ClientCommand
         {
             if (call.Arguments.Count == 0)
             {
-                call.Io.Out.WriteLine(IndentedJson.Format(result.Json, "    "));
+                call.Io.Out.WriteExactLine(IndentedJson.Format(result.Json, "    "));
                 return false;
             }
 

@@ -53,7 +53,7 @@ internal static class GatewayRegistration
         try
         {
             using var socket = new Socket(ip.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(new IPEndPoint(ip, 0));
+            BoundSocket.SetSource(socket, ip);
             return true;
         }
         catch (SocketException)
