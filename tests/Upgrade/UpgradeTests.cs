@@ -70,6 +70,7 @@ public sealed class UpgradeTests
             Assert.Equal(HttpStatusCode.Forbidden, await PutAsWriterAsync(agent, "elsewhere", "x"));
             Assert.True(await agent.PutAsync("/v1/kv/leased?ttl=1m", agent.Address));
             Assert.True(await agent.PutAsync("/v1/config", $$"""{"Kind": "service-defaults", "Name": "web-{{agent.Id}}"}"""));
+            Assert.True(await agent.PutAsync("/v1/acl/token", """{"Name": "named"}"""));
         }
     }
 
