@@ -40,7 +40,7 @@ public static partial class DebugConfig
         fields["CheckDeregisterIntervalMin"] = "1m0s";
         fields["CheckReapInterval"] = "30s";
         fields["Checks"] = config.Registrations.Checks.Select(check => (object?)check.Name).ToList();
-        fields["DataDir"] = config.DataDirectory;
+        fields["DataDir"] = config.Keys.Text("data_dir");
         fields["Datacenter"] = config.Datacenter;
         fields["DefaultIntentionPolicy"] = config.DefaultIntentionPolicy;
         fields["DefaultQueryTime"] = Duration(config.DefaultQueryTime);

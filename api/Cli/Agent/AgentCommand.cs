@@ -1,5 +1,7 @@
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting;
+using Praetor.Api.Hosting.Data;
 using Praetor.Api.Logging;
 
 namespace Praetor.Api.Cli.Agent;
@@ -42,15 +44,28 @@ internal sealed class AgentCommand : CliCommand
         if (call.Arguments.Count > 0)
             return Fail(call, $"Unexpected extra arguments: [{string.Join(' ', call.Arguments.Select(static argument => argument.Split('=')[0]))}]");
         var input = _flags.ToInput(call.Flags);
-        var load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
+        var load = Load();
         if (load.Config is not { } config)
             return Fail(call, load.Error ?? "");
         if (!LogLevels.TryParse(config.Log.Level, out var level))
             return Fail(call, LogLevels.Refusal(config.Log.Level));
+        List<string> warnings = [.. load.Warnings];
+        try
+        {
+            if (ConsulFiles.Protect(config, warnings))
+                config = Load().Config ?? throw new AgentStartException("the configuration has changed during the start");
+        }
+        catch (AgentStartException refused)
+        {
+            return Fail(call, refused.Message);
+        }
+
         if (NodeIdFile.Resolve(config.NodeId, config.DataDirectory, config.DisableHostNodeId ? Guid.NewGuid : HostIdentity.NodeId, out var nodeId) is { } nodeIdError)
             return Fail(call, nodeIdError);
         return AgentProcess.RunAsync(
-            new AgentStart(config with { NodeId = nodeId }, level, load.Warnings, () => ConfigLoader.Load(input, HostFacts.OfThisMachine()), input.Paths), call.Io, cancellation);
+            new AgentStart(config with { NodeId = nodeId }, level, warnings, Load, input.Paths), call.Io, cancellation);
+
+        ConfigLoad Load() => ConfigLoader.Load(input, HostFacts.OfThisMachine());
     }
 
     private static Task<int> Fail(CliCall call, string error) => Task.FromResult(call.Io.Fail(ErrorPrefix + error));

@@ -38,7 +38,7 @@ internal static class AutoConfigFile
     /// <summary>Returns the saved settings for an agent with this local configuration; null if there are none.</summary>
     public static ConfigSource? SourceFor(ConfigValue local)
     {
-        var directory = local.Text("data_dir");
+        var directory = OwnDirectory.In(local.Text("data_dir"));
         if (local.FindPath("auto_config.enabled") is not { AsBool: true } || Read(directory)?.Find(Settings) is not { } saved)
             return null;
         var settings = Pick(saved);

@@ -9,7 +9,7 @@ namespace Praetor.Api.Hosting.Data;
 /// </summary>
 internal sealed class DataLock : IDisposable
 {
-    private const string Name = "agent.lock";
+    public const string Name = "agent.lock";
 
     private readonly SafeFileHandle _file;
 
