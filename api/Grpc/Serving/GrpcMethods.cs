@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -21,14 +22,14 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
 {
     private const string ContentType = "application/grpc";
 
-    private readonly Dictionary<string, RequestDelegate> _byPath = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RouteEndpoint> _byPath = new(StringComparer.Ordinal);
     private readonly ArrivingMessages _arriving;
     private readonly AddressLimit _calls;
 
     /// <summary>Creates the services, and maps their methods.</summary>
     public GrpcMethods(IEnumerable<Func<ServerServiceDefinition>> services, GrpcOptions options, AddressLimit calls, GrpcLog log)
     {
-        (_arriving, _calls) = (new ArrivingMessages(options.MaxArrivingBytes), calls);
+        (_arriving, _calls) = (new ArrivingMessages(options), calls);
         var parts = new ServiceCollection();
         parts.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         parts.AddGrpc(library =>
@@ -45,7 +46,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
             create().BindService(guarded);
         this.MapGrpcService(guarded.Build());
         foreach (RouteEndpoint method in DataSources.SelectMany(static source => source.Endpoints).Cast<RouteEndpoint>())
-            _byPath.Add(method.RoutePattern.RawText!, method.RequestDelegate!);
+            _byPath.Add(method.RoutePattern.RawText!, method);
     }
 
     public IServiceProvider ServiceProvider { get; }
@@ -62,7 +63,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
     public async Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client)
     {
         var context = new DefaultHttpContext(stream) { RequestServices = ServiceProvider };
-        if (!_byPath.TryGetValue(context.Request.Path.Value ?? "", out RequestDelegate? method))
+        if (!_byPath.TryGetValue(context.Request.Path.Value ?? "", out RouteEndpoint? method))
         {
             Refuse(context.Response, StatusCode.Unimplemented, $"unknown service or method {context.Request.Path.ToUriComponent()}");
             return;
@@ -76,11 +77,12 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder
 
         KeepFirstValues(context.Request.Headers);
         (context.Connection.RemoteIpAddress, context.Connection.RemotePort) = (client?.Address, client?.Port ?? 0);
-        ArrivingMessages.Body body = _arriving.Count(context.Request.BodyReader);
+        bool isSingle = method.Metadata.GetMetadata<GrpcMethodMetadata>()?.Method.Type != MethodType.DuplexStreaming;
+        ArrivingMessages.Body body = _arriving.Count(context.Request.BodyReader, isSingle, context.Abort);
         stream.Set<IRequestBodyPipeFeature>(body);
         try
         {
-            await method(context).ConfigureAwait(false);
+            await method.RequestDelegate!(context).ConfigureAwait(false);
         }
         finally
         {

@@ -31,6 +31,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     private readonly List<(SocketListener Socket, GrpcTls? Tls)> _listeners = [];
     private readonly AddressLimit _connections = new(0);
     private readonly AddressLimit _calls = new(0);
+    private readonly UnprovenConnections _unproven;
     private readonly OpenConnections _open = new();
     private readonly CancellationTokenSource _stopping = new();
     private int _isDisposed;
@@ -39,6 +40,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     public GrpcServer(GrpcOptions options, TimeProvider time, ILogger log)
     {
         (_options, _time, _log) = (options, time, new GrpcLog(log, time));
+        _unproven = new UnprovenConnections(options.MaxUnprovenConnections);
         _kestrel = new KestrelHost(options.Limit);
         _methods = new(() => new GrpcMethods(_services, options, _calls, _log));
     }
@@ -121,14 +123,17 @@ internal sealed class GrpcServer : IAsyncDisposable
             return null;
         }
 
+        LinkedListNode<AcceptedSocket> place = _unproven.Add(socket, out AcceptedSocket? dropped);
         try
         {
+            if (dropped is not null)
+                _log.Refused(dropped.Client, "the heap has no room for more connections without a successful call, and this is the oldest");
             if (!_open.TrySet(socket, null))
                 return null;
             using ITimer opening = socket.AbortAfter(_options.HandshakeTimeout, _time);
             if (tls is null)
             {
-                await ServeAsync(socket, opening).ConfigureAwait(false);
+                await ServeAsync(socket, opening, place).ConfigureAwait(false);
                 return null;
             }
 
@@ -138,13 +143,14 @@ internal sealed class GrpcServer : IAsyncDisposable
                 return hello.ToStream();
             using TlsSocket? secured = await tls.SecureAsync(hello, _log).ConfigureAwait(false);
             if (secured is not null)
-                await ServeAsync(secured, opening).ConfigureAwait(false);
+                await ServeAsync(secured, opening, place).ConfigureAwait(false);
             return null;
         }
         finally
         {
             if (source is not null)
                 _connections.Leave(source);
+            _unproven.Remove(place);
             _open.Remove(socket);
         }
     }
@@ -162,13 +168,14 @@ internal sealed class GrpcServer : IAsyncDisposable
         return null;
     }
 
-    private async Task ServeAsync(AcceptedSocket socket, ITimer opening)
+    private async Task ServeAsync(AcceptedSocket socket, ITimer opening, LinkedListNode<AcceptedSocket> place)
     {
         var peeked = new PeekedSocket(socket, Preface.Length);
         if (!await BeginsHttp2Async(peeked).ConfigureAwait(false))
             return;
         await opening.DisposeAsync().ConfigureAwait(false);
-        await new Http2Connection(peeked, AnswerAsync, _kestrel).RunAsync().ConfigureAwait(false);
+        await new Http2Connection(peeked, (stream, client) => AnswerAsync(stream, client, place), _kestrel).RunAsync()
+            .ConfigureAwait(false);
     }
 
     /// <summary>Waits for the preface of HTTP/2. Any other input gets an error in HTTP/1.1.</summary>
@@ -191,8 +198,9 @@ internal sealed class GrpcServer : IAsyncDisposable
         return false;
     }
 
-    private Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client)
+    private Task AnswerAsync(IFeatureCollection stream, IPEndPoint? client, LinkedListNode<AcceptedSocket> place)
     {
+        _unproven.Watch(place, stream);
         if (!GrpcMethods.IsCall(stream.GetRequiredFeature<IHttpRequestFeature>()))
             return ProxyRoutes?.TryAnswerAsync(new Http2Exchange(stream, client)) ?? AnswerNotFoundAsync(stream);
         try

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Praetor.Api.Grpc.Serving;
@@ -49,6 +50,29 @@ public sealed class GrpcServerTests
     }
 
     [Theory]
+    [InlineData("known")]
+    [InlineData("other")]
+    public async Task Of_repeated_metadata_the_first_value_counts(string second)
+    {
+        static string Frame(char type, char flags, string payload) => $"\0\0{(char)payload.Length}{type}{flags}\0\0\0\u0001{payload}";
+        (string Name, string Value)[] headers =
+        [
+            (":method", "POST"), (":scheme", "http"), (":authority", "a"), (":path", Once), ("content-type", "application/grpc"),
+            ("content-type", "application/grpc"), (GrpcCaller.TokenKey, "known"), (GrpcCaller.TokenKey, second),
+        ];
+        string block =
+            string.Concat(headers.Select(static one => $"\0{(char)one.Name.Length}{one.Name}{(char)one.Value.Length}{one.Value}"));
+        await using GrpcRig rig = Start();
+        using RawConnection client = await ConnectAsync(rig);
+
+        // The GOAWAY ends the connection with the call.
+        await client.SendAsync(Preface + EmptySettings + Frame('\u0001', '\u0004', block)
+            + Frame('\0', '\u0001', "\0\0\0\0\b\n\u0006rights") + "\0\0\b\a" + new string('\0', 13));
+
+        Assert.Contains("accessor-of-known", (await client.ReadRestAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(Once)]
     [InlineData(Each)]
     public async Task A_handler_that_throws_gives_Internal_and_only_the_log_has_the_cause(string method)
@@ -95,22 +119,75 @@ public sealed class GrpcServerTests
         await AssertAnswersAsync(rig);
     }
 
-    [Fact]
-    public async Task Messages_that_arrive_share_a_bound_and_give_it_back()
+    /// <summary>The heap allows messages of 1 MiB, and 4 MiB for all. A single message counts until its body ends.</summary>
+    [Theory]
+    [InlineData(Each, 1)]
+    [InlineData(Once, 1)]
+    [InlineData(Once, 0)]
+    public async Task Messages_that_arrive_share_a_sixteenth_of_a_small_heap(string method, int missingBytes)
     {
-        await using GrpcRig rig = Start(new GrpcOptions { MaxArrivingBytes = 3 << 20 });
-        StringValue fitting = Text(new string('x', 2 << 20));
+        await using GrpcRig rig = Start(new GrpcOptions { HeapBytes = 64 << 20 });
+        byte[] message = Text(new string('x', 1_000_000)).ToByteArray();
+        GrpcCall[] calls = [.. Enumerable.Range(0, 8).Select(_ => GrpcCall.Open(rig.Address, method))];
 
-        GrpcReply refused = await GrpcCall.UnaryAsync(rig.Address, Once, Text(new string('x', 6 << 20)));
+        foreach (GrpcCall call in calls)
+            await call.SendRawAsync([.. GrpcCall.HeadOf(message.Length), .. message[..^missingBytes]]);
 
+        GrpcReply refused = await await Task.WhenAny(calls.Select(static call => call.EndAsync()));
         Assert.Equal((StatusCode.ResourceExhausted, "too many long messages are arriving at once, try again later"),
             (refused.Code, refused.Text));
+        await AssertAnswersAsync(rig);
+        foreach (GrpcCall call in calls)
+            await call.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_message_that_has_arrived_no_longer_counts()
+    {
+        await using GrpcRig rig = Start(new GrpcOptions { HeapBytes = 64 << 20 });
+        StringValue fitting = Text(new string('x', 1_000_000));
         await using GrpcCall call = GrpcCall.Open(rig.Address, Each);
-        for (int i = 0; i < 3; i++)
+        for (int i = 0; i < 6; i++)
         {
             await call.SendAsync(fitting);
             Assert.Equal(fitting, await call.NextAsync(StringValue.Parser));
+            Assert.Equal(StatusCode.OK, (await GrpcCall.UnaryAsync(rig.Address, Once, fitting)).Code);
         }
+    }
+
+    [Fact]
+    public async Task A_connection_whose_calls_were_refused_makes_way_for_new_ones_and_one_that_was_answered_stays()
+    {
+        await using GrpcRig rig = Start(new GrpcOptions { HeapBytes = 512 * 1024 });
+        await using GrpcCall running = await OpenStreamAsync(rig);
+        await using GrpcCall refused = GrpcCall.Open(rig.Address, Once);
+        await refused.SendAsync(Text("deny"));
+        await refused.CompleteAsync();
+        Assert.Equal(StatusCode.PermissionDenied, (await refused.EndAsync()).Code);
+
+        await AssertAnswersAsync(rig);
+
+        Assert.True(_log.Contains("the heap has no room for more connections"));
+        await running.SendAsync(Text("again"));
+        Assert.Equal("again", (await running.NextAsync(StringValue.Parser)).Value);
+    }
+
+    [Fact]
+    public async Task Calls_that_send_no_request_make_way_for_new_ones_and_end_no_running_stream()
+    {
+        await using GrpcRig rig = Start(new GrpcOptions { HeapBytes = 2 << 20 });
+        await using GrpcCall running = await OpenStreamAsync(rig);
+        GrpcCall[] silent = [.. Enumerable.Range(0, 3).Select(_ => GrpcCall.Open(rig.Address, Each))];
+
+        foreach (GrpcCall call in silent)
+            await call.SendRawAsync([0]);
+
+        Assert.Equal(StatusCode.Unavailable, (await await Task.WhenAny(silent.Select(static call => call.EndAsync()))).Code);
+        await AssertAnswersAsync(rig);
+        await running.SendAsync(Text("again"));
+        Assert.Equal("again", (await running.NextAsync(StringValue.Parser)).Value);
+        foreach (GrpcCall call in silent)
+            await call.DisposeAsync();
     }
 
     [Theory]
