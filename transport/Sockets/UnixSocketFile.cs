@@ -32,11 +32,25 @@ public sealed partial record UnixSocketFile(string User, string Group, string Mo
         }
 
         int user = User.Length == 0 ? -1 : UserId();
-        int group = Group.Length == 0 ? -1 : int.TryParse(Group, NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id : throw Refusal($"invalid group specified: {Group}");
+        int group = GroupId();
         if ((user >= 0 || group >= 0) && ChangeOwner(path, user, group) != 0)
             throw Refusal($"chown {path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()).ToLowerInvariant()}");
         if (Mode.Length > 0)
             File.SetUnixFileMode(path, ParseMode());
+    }
+
+    /// <summary>Returns why no machine could apply the group or the mode, or null.</summary>
+    public string? SyntaxError()
+    {
+        try
+        {
+            _ = (GroupId(), ParseMode());
+            return null;
+        }
+        catch (SocketSetupException invalid)
+        {
+            return invalid.Message;
+        }
     }
 
     private static SocketSetupException Refusal(string detail) => new($"Failed setting up socket: {detail}");
@@ -48,6 +62,10 @@ public sealed partial record UnixSocketFile(string User, string Group, string Mo
             mode = digit is >= '0' and <= '7' && mode < 0x10000 ? (mode * 8) + (digit - '0') : throw Refusal($"invalid mode specified: {Mode}");
         return (UnixFileMode)(mode & Convert.ToInt32("7777", 8));
     }
+
+    private int GroupId() => Group.Length == 0 ? -1
+        : int.TryParse(Group, NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id
+        : throw Refusal($"invalid group specified: {Group}");
 
     private int UserId()
     {
