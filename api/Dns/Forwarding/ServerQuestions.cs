@@ -1,5 +1,6 @@
 using Praetor.Api.Dns.Lookups;
 using Praetor.Api.Dns.Recursion;
+using Praetor.Core;
 using Praetor.Runtime;
 
 namespace Praetor.Api.Dns.Forwarding;
@@ -54,7 +55,7 @@ internal sealed class ServerQuestions(AnswerOnce ask, LastReplies last, TimeProv
         if (await WithinAsync(call, _isOutage ? s_outagePatience : s_patience).ConfigureAwait(false) is { } reply)
             return reply;
         _isOutage = Volatile.Read(ref _replies) == repliesBefore;
-        _ = CountLateAsync(call);
+        CountLateAsync(call).Detach("late DNS call");
         return FindLastKnown(packet.Span, asker, viewed) ?? await WithinAsync(call, s_furtherPatience).ConfigureAwait(false);
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
@@ -284,5 +285,6 @@ public sealed class ViewFollower : IDisposable
     }
 
     private void Send(Tuple<Follower, ViewCall> call) =>
-        _ = FollowerCalls.MakeAsync(_servers, call.Item1, call.Item2, step => Run(call.Item1, step), _time, _stopping.Token);
+        FollowerCalls.MakeAsync(_servers, call.Item1, call.Item2, step => Run(call.Item1, step), _time, _stopping.Token)
+            .Detach("views");
 }
