@@ -13,7 +13,7 @@ internal static class KvKeysGet
         QueryOptions options = request.ReadOptions;
         VisibleKeys visible = VisibleKeys.Below(request, request.TailBytes);
         var read = new KvPrefixRead(request.TailBytes.ToArray());
-        StateRoot root = await BlockingQueryRunner.ReadAsync(request, read, options).ConfigureAwait(false);
+        StateRoot root = await KvListWaits.ReadAsync(request, read).ConfigureAwait(false);
         request.SetMetadata(read.IndexOf(root), options, effectiveConsistency: false);
         visible.SetHeader(request, root, read.Prefix);
         byte[] separator = Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));

@@ -26,7 +26,6 @@ internal static class KvListGet
 
     public static async ValueTask AnswerAsync(ApiRequest request)
     {
-        QueryOptions options = request.ReadOptions;
         if (!KvPage.TryRead(request, out KvPage page, out Refusal refusal))
         {
             await request.RefuseAsync(refusal).ConfigureAwait(false);
@@ -35,7 +34,7 @@ internal static class KvListGet
 
         VisibleKeys visible = VisibleKeys.Below(request, page.Prefix);
         var read = new KvPrefixRead(page.Prefix);
-        StateRoot root = await BlockingQueryRunner.ReadAsync(request, read, options).ConfigureAwait(false);
+        StateRoot root = await KvListWaits.ReadAsync(request, read).ConfigureAwait(false);
         using StreamedJson body = request.StreamJson();
         for (int restarts = 0; ; restarts++)
         {

@@ -18,7 +18,8 @@ public class BlockingTests
     {
         int before = server.Runtime.Watches.Count;
         Task<Reply> waiting = server.GetAsync(target);
-        await server.WaitForWaitersAsync(before + 1);
+        // A prefix without keys also watches its neighbours.
+        await server.WaitForWaitersAsync(before + (target.StartsWith("/v1/kv/none/", StringComparison.Ordinal) ? 2 : 1));
         return waiting;
     }
 

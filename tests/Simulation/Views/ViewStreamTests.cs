@@ -29,6 +29,30 @@ public sealed class ViewStreamTests
     }
 
     [Fact]
+    public void Only_neighbours_wake_the_view_of_a_prefix_without_keys_and_at_most_once_a_second()
+    {
+        var stream = new DirectStream();
+        Put("config/shop/data");
+        stream.Follow(ViewKind.Prefix, "config/shop,dev/").AddWaiter();
+        stream.Settle();
+
+        Assert.Equal(0, WakesInThreeSeconds("config/cart/data"));
+        Assert.Equal(3, WakesInThreeSeconds("config/shop/data"));
+
+        void Put(string key) => stream.State.Put(key, $"{stream.NowMs}");
+
+        int WakesInThreeSeconds(string key) => Enumerable.Range(0, 30).Count(_ =>
+        {
+            stream.Follower.TakeChanged();
+            stream.NowMs += 100;
+            Put(key);
+            stream.Settle();
+            stream.Settle();
+            return stream.Follower.TakeChanged().Length > 0;
+        });
+    }
+
+    [Fact]
     public void A_resume_of_20_unchanged_views_takes_under_1_KB()
     {
         var stream = new DirectStream(hasTokens: true);

@@ -15,6 +15,8 @@ internal sealed class KindFeeds(TopicKind kind, StateFeeds source) : IChangedTop
 
     public IEnumerable<string> Names => _byName.Keys;
 
+    public IEnumerable<StateFeed> All => _byName.Values.SelectMany(static feeds => feeds.Values);
+
     /// <summary>Number of feeds.</summary>
     public int Count { get; private set; }
 

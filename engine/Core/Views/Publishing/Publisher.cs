@@ -88,7 +88,7 @@ public sealed class Publisher
     /// <summary>Sends the pulses that are due, and forgets silent streams.</summary>
     public void Tick()
     {
-        _feeds.Snapshots.Tick(_streams.Now.NowMs);
+        _feeds.Tick(_streams.Now.NowMs, _streams.Subscriptions);
         _streams.Tick();
     }
 

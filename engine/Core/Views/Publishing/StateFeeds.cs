@@ -17,6 +17,8 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
     /// <summary>Tokens that were resolved since the last step. One may be missing in both states of the next step.</summary>
     private readonly HashSet<string> _newAccessors = new(StringComparer.OrdinalIgnoreCase);
 
+    private readonly NeighbourWakes _neighbours = new();
+
     /// <summary>The state of the last step.</summary>
     public StateRoot Root { get; private set; } = StateRoot.Empty;
 
@@ -47,6 +49,8 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
 
         if (!_feeds.TryGetValue((int)follow.Topic.Kind, out KindFeeds? feeds))
             _feeds[(int)follow.Topic.Kind] = feeds = new KindFeeds(kind, this);
+        if (follow.Topic.Kind == ViewKind.Prefix && feeds.Count == 0)
+            _neighbours.BeginAt(Root.Kv);
         return feeds.Open(follow.Topic, selecting);
     }
 
@@ -74,6 +78,13 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
             feeds.Advance(before, after, news);
         foreach ((Feed feed, ViewEnd end) in news)
             subscriptions.Announce(feed, end);
+    }
+
+    /// <summary>Does what depends on time.</summary>
+    public void Tick(long nowMs, Subscriptions subscriptions)
+    {
+        Snapshots.Tick(nowMs);
+        _neighbours.Tick(Root.Kv, nowMs, _feeds.GetValueOrDefault((int)ViewKind.Prefix), subscriptions);
     }
 
     /// <summary>A changed token concerns its own views. A changed policy or role may concern any.</summary>

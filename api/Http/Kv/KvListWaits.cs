@@ -1,0 +1,68 @@
+using Praetor.Api.Http.Reads;
+using Praetor.Core.State;
+using Praetor.Core.State.Kv;
+
+namespace Praetor.Api.Http.Kv;
+
+/// <summary>
+/// Runs the blocking queries for lists of keys. A wait on a prefix without keys also ends when a neighbour changes (http-core 2.3): Spring
+/// waits on its folders one after the other, and needs that to reach the next. A client that comes back with the index of such an answer
+/// gets the next a second later at the earliest. Thread-safe.
+/// </summary>
+internal sealed class KvListWaits(TimeProvider time)
+{
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
+
+    /// <summary>When a wait has ended, by a hash of prefix and index. A collision only delays another prefix without keys.</summary>
+    private readonly long[] _endedAt = new long[4096];
+
+    /// <summary>Returns the state for the answer.</summary>
+    public static ValueTask<StateRoot> ReadAsync(ApiRequest request, KvPrefixRead read) =>
+        request.ReadOptions.Index > 0 && KvNeighbours.IsUnused(request.State.Root.Kv, read.Prefix)
+            ? request.Services.ListWaits.ReadUnusedAsync(request, read)
+            : BlockingQueryRunner.ReadAsync(request, read, request.ReadOptions);
+
+    private async ValueTask<StateRoot> ReadUnusedAsync(ApiRequest request, KvPrefixRead read)
+    {
+        QueryOptions options = request.ReadOptions;
+        long endedAt = Volatile.Read(ref _endedAt[SlotOf(read.Prefix, options.Index)]);
+        TimeSpan quiet = endedAt == 0 ? TimeSpan.Zero : s_period - time.GetElapsedTime(endedAt);
+        if (quiet > TimeSpan.Zero)
+        {
+            quiet = quiet < options.Wait ? quiet : options.Wait;
+            await BlockingQueryRunner.ReadAsync(request, new OwnKeysRead(read), options with { Wait = quiet }).ConfigureAwait(false);
+            options = options with { Wait = options.Wait - quiet };
+        }
+
+        // A view has no neighbours. Its server wakes it for them.
+        WatchableQuery awaited = request.State is ServerState ? new NeighboursRead(read) : read;
+        StateRoot root = await BlockingQueryRunner.ReadAsync(request, awaited, options).ConfigureAwait(false);
+        if (read.IndexOf(root) > options.Index && KvNeighbours.IsUnused(root.Kv, read.Prefix))
+            Volatile.Write(ref _endedAt[SlotOf(read.Prefix, read.IndexOf(root))], time.GetTimestamp());
+        return root;
+    }
+
+    private int SlotOf(byte[] prefix, long index)
+    {
+        HashCode hash = default;
+        hash.AddBytes(prefix);
+        return (int)((ulong)((uint)hash.ToHashCode() + index) % (ulong)_endedAt.Length);
+    }
+
+    private sealed class OwnKeysRead(KvPrefixRead read) : WatchableQuery
+    {
+        public override WatchTopic Topic => read.Topic;
+
+        public override long IndexOf(StateRoot root) => KvNeighbours.IsUnused(root.Kv, read.Prefix) ? 0 : read.IndexOf(root);
+    }
+
+    private sealed class NeighboursRead(KvPrefixRead read) : WatchableQuery
+    {
+        public override WatchTopic Topic => read.Topic;
+
+        public override IReadOnlyList<WatchTopic> FurtherTopics(StateRoot root) =>
+            [WatchTopic.KvPrefix(KvNeighbours.PrefixOf(root.Kv, read.Prefix))];
+
+        public override long IndexOf(StateRoot root) => read.IndexOf(root);
+    }
+}

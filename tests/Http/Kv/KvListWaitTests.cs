@@ -1,0 +1,68 @@
+using Praetor.Tests.Host.Views;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Http.Kv;
+
+/// <summary>Waits on prefixes without keys (http-core 2.3).</summary>
+public sealed class KvListWaitTests
+{
+    private readonly ManualTime _time = new();
+
+    [Theory]
+    [InlineData("config/shop,dev/?recurse", "config/shop/data", "config/cart/data other/a")]
+    [InlineData("config/application/?keys", "config/cart/data", "other/a")]
+    [InlineData("none/?recurse", "other/a", "")]
+    public async Task The_keys_that_share_the_longest_beginning_end_the_wait(string read, string neighbour, string others)
+    {
+        await using TestServer server = await StartAsync();
+        Task<Reply> waiting = server.GetAsync($"/v1/kv/{read}&index={(await server.GetAsync($"/v1/kv/{read}")).Index}");
+        await server.WaitForWaitersAsync(2);
+
+        foreach (string key in others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Append(neighbour))
+            await server.PutAsync($"/v1/kv/{key}", "2");
+
+        Assert.Equal((404, (await server.GetAsync($"/v1/kv/{neighbour}")).Index), ((await waiting).Status, (await waiting).Index));
+    }
+
+    [Theory]
+    [InlineData("config/shop/data", 404)]
+    [InlineData("config/shop,dev/data", 200)]
+    public async Task After_such_an_end_only_an_own_key_ends_the_next_wait_within_a_second(string key, int status)
+    {
+        const string Read = "/v1/kv/config/shop,dev/?recurse";
+        await using TestServer server = await StartAsync();
+        long index = (await server.GetAsync($"{Read}&index=1")).Index;
+        await server.PutAsync("/v1/kv/config/shop/data", "2");
+        Task<Reply> waiting = server.GetAsync($"{Read}&index={index}");
+        await server.WaitForWaitersAsync(1);
+
+        await server.PutAsync($"/v1/kv/{key}", "3");
+        while (status == 404 && await Task.WhenAny(waiting, server.GetAsync("/v1/status/leader")) != waiting)
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+
+        Assert.Equal((status, (await server.GetAsync($"/v1/kv/{key}")).Index), ((await waiting).Status, (await waiting).Index));
+    }
+
+    [Fact]
+    public async Task A_neighbour_ends_a_wait_in_a_view()
+    {
+        const string Read = "/v1/kv/config/shop,dev/?recurse";
+        await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await cluster.PutAsync("/v1/kv/config/shop/data", "1");
+        Task<Reply> waiting = cluster.Client.GetAsync($"{Read}&index={(await cluster.Server.GetAsync(Read)).Index}");
+        await cluster.UntilViewAsync();
+
+        await cluster.PutAsync("/v1/kv/config/shop/data", "2");
+
+        Assert.Equal((404, (await cluster.Server.GetAsync(Read)).Index), ((await waiting).Status, (await waiting).Index));
+    }
+
+    private async Task<TestServer> StartAsync()
+    {
+        TestServer server = await TestServer.StartAsync(new() { Time = _time });
+        _time.Advance(TimeSpan.FromSeconds(1));
+        foreach (string key in new[] { "config/shop/data", "config/cart/data", "other/a" })
+            await server.PutAsync($"/v1/kv/{key}", "1");
+        return server;
+    }
+}
