@@ -75,9 +75,7 @@ internal sealed class ClientAgent : IDatacenter
     public static async Task<ClientAgent> OpenAsync(AgentContext context, AgentCertificates certificates) =>
         new(context, certificates, await GossipPools.OpenAsClientAsync(context).ConfigureAwait(false));
 
-    public void Start()
-    {
-    }
+    public void Start() => NodeCalls.WatchLeader(_context, _servers, Calls);
 
     public bool OnMember(MemberChange change)
     {

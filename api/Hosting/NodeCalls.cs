@@ -1,5 +1,9 @@
 using System.Net;
 using Praetor.Api.Config;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Routing;
 using Praetor.Transport.Rpc;
 
 namespace Praetor.Api.Hosting;
@@ -10,6 +14,23 @@ internal static class NodeCalls
     /// <summary>Creates a client for calls to servers. It connects on the first call.</summary>
     public static RpcClient Open(AgentContext context, NodeIdentity identity, AgentCertificates certificates) =>
         context.Keep(new RpcClient(identity, OptionsOf(context.Config), certificates.Rpc, context.Time, context.LogOf("agent.rpc")));
+
+    /// <summary>Keeps a router away from servers that have lost their leader, until the agent stops.</summary>
+    public static void WatchLeader(AgentContext context, ServerRouter router, IRpcClient calls)
+    {
+        var watch = new LeaderWatch(router, calls, AskOlderAsync, context.Time, router.Log ?? context.Log);
+        context.RunInBackground("leader watch", watch.RunAsync);
+
+        async ValueTask<bool> AskOlderAsync(ServerAddress server, TimeSpan timeout, CancellationToken cancellation)
+        {
+            var requests = new OwnRequests(
+                (request, _, _, cancelled) => calls.CallAsync(server, ServerMethod.Http, request, timeout, cancelled),
+                context.Config.NodeName);
+            var status = new DatacenterRequest("GET", "/v1/status/leader");
+            DatacenterAnswer answer = await requests.SendAsync(status, cancellation).ConfigureAwait(false);
+            return answer.Status == 200 ? !answer.Body.Span.StartsWith("\"\""u8) : throw new ServerErrorException(answer.Text);
+        }
+    }
 
     /// <summary>Returns this agent's identity towards other nodes.</summary>
     public static NodeIdentity IdentityOf(AgentConfig config, Func<string> clusterId) =>

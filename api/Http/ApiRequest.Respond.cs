@@ -10,6 +10,7 @@ using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
+using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http;
@@ -68,7 +69,7 @@ public sealed partial class ApiRequest
     public void SetLeaderMetadata(QueryOptions options) => SetReadHeaders(0, options, null);
 
     private void SetReadHeaders(long index, QueryOptions options, string? consistency) =>
-        Answer.Set(options.Consistency == ReadConsistency.Stale
+        Answer.Set(options.Consistency == ReadConsistency.Stale || (options.Cached && _state is { KnowsLeader: false })
             ? new ReadHeaders(index, State.KnowsLeader, (long)State.SinceLeaderContact.TotalMilliseconds, consistency)
             : new ReadHeaders(index, KnowsLeader: true, ContactMs: 0, consistency));
 
@@ -145,6 +146,8 @@ public sealed partial class ApiRequest
     public ValueTask RespondErrorAsync(int status, string text, Exception? cause = null)
     {
         LogError(status, text, cause);
+        if (cause is NoLeaderException && _exchange is ForwardedCall call)
+            call.HasFoundNoLeader = true;
         if (Rules.HasErrorMetadata && status == 500 && Method == "GET" && Answer.First(HeaderNames.Index) is null)
             Answer.Set(new ReadHeaders(Index: 1, KnowsLeader: false, ContactMs: 0, Consistency: null));
         return RespondTextAsync(status, text);

@@ -48,6 +48,10 @@ public sealed class Relay(TimeSpan delay = default) : IAsyncDisposable
     /// <summary>These sites and all others hear nothing of each other. Like each fault, it replaces the one before.</summary>
     public void CutOff(params string[] sites) => Change(way => sites.Contains(way.From) != sites.Contains(way.To.Site));
 
+    /// <summary>One site and these others hear nothing of each other. The rest reach them all.</summary>
+    public void Separate(string site, params string[] others) =>
+        Change(way => (way.From == site && others.Contains(way.To.Site)) || (way.To.Site == site && others.Contains(way.From)));
+
     /// <summary>A firewall: packets and connections of one site do not reach another. Connections in the other direction are answered.</summary>
     public void Block(string from, string to) => Change(way => way.From == from && way.To.Site == to);
 

@@ -416,7 +416,7 @@ public sealed class LeaderDutiesTests
     [Fact]
     public void A_server_tells_the_pool_what_it_is()
     {
-        Assert.Equal($"acls=0,build=2.0.4:,dc=dc1,feature_level={FeatureLevel.Supported},ft_fs=1,ft_si=1,ft_vw=1,grpc_port=8502,"
+        Assert.Equal($"acls=0,build=2.0.4:,dc=dc1,feature_level={FeatureLevel.Supported},ft_fs=1,ft_lw=1,ft_si=1,ft_vw=1,grpc_port=8502,"
             + "grpc_tls_port=8503,id=11111111-2222-3333-4444-555555555555,port=8300,praetor=0.2.0+1a2b3c4d,raft_vsn=3,role=consul,"
             + "segment=,vsn=2,vsn_max=3,vsn_min=2,wan_join_port=8302",
             string.Join(',', s_server.Tags.Select(pair => $"{pair.Key}={pair.Value}")));

@@ -48,7 +48,7 @@ public class FrozenEnumTests
         "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9"
         + " ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18"
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
-        + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52", Values<ServerMethod>());
+        + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()
@@ -59,6 +59,7 @@ public class FrozenEnumTests
             + " Unreachable=10", Values<ViewEnd>());
         Assert.Equal("None=0 Default=1 Consistent=2", Values<BarrierKind>());
         Assert.Equal("Changes=1 Snapshot=2 End=3", Values<DeliveryItem>());
+        Assert.Equal("Now=0 Watch=1 Release=2", Values<Praetor.Core.Views.Following.LeaderQuestion>());
     }
 
     [Fact]

@@ -39,6 +39,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly ServerRpcHandler _callee;
     private readonly ServerDuties _duties;
     private readonly LeadershipWatch _leadership;
+    private readonly LeaderLoss _loss;
     private readonly ServerDeparture _departure;
     private readonly RequestLimits _limits;
     private readonly ServerTokens _tokens;
@@ -61,6 +62,8 @@ internal sealed class ServerAgent : IDatacenter
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
         _changes = new RecentChanges(server, context.Time);
         _leadership = new LeadershipWatch(context, server, directory, pools, _duties.Leader, _changes);
+        _loss = new LeaderLoss(server, context.Config.Raft.RpcHoldTimeout, context.Time);
+        callee.Serve(ServerMethod.Leader, _loss.AnswerAsync);
         _departure = new ServerDeparture(context, server);
         _disks = new DiskTimes(callee.Syncs, context.Config.NodeId, directory, calls, context.Time) { Commits = callee.Commits };
         _meters = new HttpMeters(context.Meter, context.Config.NodeName, isServer: true);
@@ -123,6 +126,7 @@ internal sealed class ServerAgent : IDatacenter
     {
         _duties.Start();
         _context.RunInBackground("leadership", _leadership.RunAsync);
+        _context.RunInBackground("leader loss", _loss.RunAsync);
         _context.RunInBackground("removed servers", _leadership.NoteRemovalsAsync);
         _context.RunInBackground("changes", _changes.RunAsync);
         _context.RunInBackground("disk times", _disks.RunAsync);
@@ -166,7 +170,7 @@ internal sealed class ServerAgent : IDatacenter
         };
         var budgets = new HttpBudgets(options);
         var ofAgents = new ForwardedHttp(new ApiApplication(ServicesOf(forwarded, budgets, _tokens.Callers, static () => ""), reachable));
-        _callee.Http = ofAgents.AnswerAsync;
+        _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = new OwnRequests((request, _, _, cancelled) => ofAgents.AnswerAsync(request, cancelled), options.NodeName);
         _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter

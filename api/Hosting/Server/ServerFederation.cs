@@ -32,6 +32,7 @@ internal sealed class ServerFederation
         Datacenters = new Federation(config.Datacenter, new WanView(() => pools.WanMembers, pools.WanRoundTrips), calls, config.Raft.RpcHoldTimeout, config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter)
         {
             MaxStreams = (int)(config.Limits.RpcMaxConnsPerClient * 0.9),
+            OnRouter = router => NodeCalls.WatchLeader(context, router, calls),
         };
         tokens.Federation = Datacenters;
         Failover = new QueryFailover(server, Datacenters, tokens.Callers, tokens.IsLocal, Random.Shared, context.Time);

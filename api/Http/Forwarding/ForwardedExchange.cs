@@ -49,6 +49,9 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     /// <summary>Bytes of the answer's body. They are not kept beyond <see cref="MaxBytes"/>.</summary>
     public long Length { get; private set; }
 
+    /// <summary>True if the answer is the error that no leader was found.</summary>
+    public bool HasFoundNoLeader { get; set; }
+
     public override long? ContentLength => _body.Length;
 
     public override PipeReader Body => field ??= new WholeBody(_body);

@@ -10,8 +10,15 @@ namespace Praetor.Api.Http.Forwarding;
 internal sealed class ForwardedHttp(ApiApplication application)
 {
     /// <summary>Answers one request.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> forwarded, CancellationToken cancellation)
+    public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> forwarded, CancellationToken cancellation) =>
+        AnswerAsync(forwarded, null, cancellation);
+
+    /// <summary>The same for a sender that can ask another server, if <paramref name="loss"/> is given.</summary>
+    /// <exception cref="ServerErrorException">The request has found no leader, and has changed nothing.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
+        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation)
     {
+        long mark = loss?.WriteMark ?? 0;
         using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation);
         var request = new ApiRequest(application.Services);
         try
@@ -23,6 +30,9 @@ internal sealed class ForwardedHttp(ApiApplication application)
             return ForwardedCodec.EncodeAnswer(StreamNeededException.Status, new HeaderList(), []);
         }
 
+        // A request may write several times, and the error speaks only of its last step.
+        if (call.HasFoundNoLeader && loss is not null && (call.Method is "GET" or "HEAD" || loss.WriteMark == mark))
+            throw LeaderLoss.Refusal();
         return call.Length <= ForwardedCall.MaxBytes
             ? call.Encode(request.Answer)
             : throw new ServerErrorException(

@@ -101,6 +101,7 @@ public sealed record RouteRules
         LeaseParameter = LeaseParameter,
         IsLimited = IsLimited,
         IsCheckedByServer = !IsPublic,
+        HasErrorMetadata = HasErrorMetadata,
         IsQuick = IsQuick,
     };
 

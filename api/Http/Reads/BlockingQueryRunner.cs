@@ -17,17 +17,26 @@ internal static class BlockingQueryRunner
     /// <summary>Answers a query.</summary>
     public static async ValueTask AnswerAsync(ApiRequest request, BlockingQuery query, QueryOptions options)
     {
-        // The local state is older than the client accepts, so the leader is asked (http-core 3).
-        if (options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader
-            && request.State.SinceLeaderContact > options.MaxStale)
+        if (IsTooStale(request, query, options))
             options = options with { Consistency = ReadConsistency.Default };
         StateRoot root = options.Index > 0 && (request.State as ICallerResolver ?? request.Services.Callers) is { } callers
             ? await ReadGuardedAsync(request, query, options, callers).ConfigureAwait(false)
             : await ReadAsync(request, query, options).ConfigureAwait(false);
+        if (IsTooStale(request, query, options))
+        {
+            options = options with { Consistency = ReadConsistency.Default };
+            root = await request.State.ReadAsync(options.Consistency, request.Aborted).ConfigureAwait(false);
+        }
+
         // What is hidden counts for the index: with a lower one, a caller who does not see it would be answered at once again and again.
         long index = query.IndexOf(root);
         await SendAsync(request, query, options, await query.VisibleAsync(root, request).ConfigureAwait(false), index).ConfigureAwait(false);
     }
+
+    /// <summary>True if the local state is older than the client accepts, so that the leader must be asked (http-core 3).</summary>
+    private static bool IsTooStale(ApiRequest request, BlockingQuery query, QueryOptions options) =>
+        options is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } && query.EffectiveConsistencyHeader
+        && request.State.SinceLeaderContact > options.MaxStale;
 
     /// <summary>The same as <see cref="ReadAsync"/> with access control: the token may lose rights or be deleted during the wait (acl 7).</summary>
     private static async ValueTask<StateRoot> ReadGuardedAsync(ApiRequest request, BlockingQuery query, QueryOptions options, ICallerResolver callers)
@@ -104,7 +113,7 @@ internal static class BlockingQueryRunner
             wasMissing = missing;
             if (time.GetElapsedTime(started) < limit && watched.Renew(state.Watches, query, root))
                 continue;
-            // A view may have lost its stream before this wait was registered.
+            // The leader or the stream of a view may have been lost before this wait was registered.
             if (consistency == ReadConsistency.Default && state.NeedsConfirmation(consistency))
                 await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
             TimeSpan remaining = limit - time.GetElapsedTime(started);
@@ -115,9 +124,11 @@ internal static class BlockingQueryRunner
                     reason = await watched.WaitAsync(remaining, request.Aborted).ConfigureAwait(false);
             }
 
+            if (reason == WakeReason.Leaderless && consistency != ReadConsistency.Stale && !state.KnowsLeader)
+                throw new NoLeaderException();
             if (state.NeedsConfirmation(consistency))
                 await state.ReadAsync(consistency, request.Aborted).ConfigureAwait(false);
-            if (reason != WakeReason.Changed)
+            if (reason is WakeReason.TimedOut or WakeReason.Released)
                 return state.Root;
         }
     }

@@ -1,4 +1,5 @@
 using Praetor.Core.State;
+using Praetor.Core.Views;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
@@ -40,7 +41,7 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
 
     public WatchHub Watches => server.Watches;
 
-    public bool KnowsLeader => server.LeaderId is not null;
+    public bool KnowsLeader => LeaderContact.Of(server.LeaderId, SinceLeaderContact).IsKnown;
 
     public TimeSpan SinceLeaderContact => server.SinceLeaderContact;
 
@@ -49,7 +50,8 @@ internal sealed class ServerState(ServerRuntime server) : IReadState
     public ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation) =>
         server.ReadAsync(consistency, cancellation);
 
-    public bool NeedsConfirmation(ReadConsistency consistency) => consistency == ReadConsistency.Consistent;
+    public bool NeedsConfirmation(ReadConsistency consistency) =>
+        consistency == ReadConsistency.Consistent || (consistency == ReadConsistency.Default && !KnowsLeader);
 
     public TimeSpan? CacheAge(bool isReused) => isReused ? TimeSpan.Zero : null;
 }

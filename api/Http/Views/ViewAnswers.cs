@@ -89,8 +89,11 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
         if ((content ?? await views.BeginAsync(view, s_snapshotLimit).ConfigureAwait(false)) is not { } begun)
             return null;
         state.Take(begun);
-        state.IsCached = isCached && state.BlindTime.TotalSeconds <= (request.ReadOptions.MaxCacheSeconds ?? long.MaxValue);
-        state.IsHit &= state.IsCached;
+        long maxAgeSeconds = isCached ? request.ReadOptions.MaxCacheSeconds ?? long.MaxValue : -1;
+        state.IsHit &= state.Age.TotalSeconds <= maxAgeSeconds;
+        // A stale read becomes a default one when it exceeds max_stale. It must then get its barrier.
+        if (request.ReadOptions.Consistency == ReadConsistency.Default)
+            state.MaxAgeSeconds = maxAgeSeconds;
         // An idle stream has heard nothing since its last pulse, although its server may be in contact with the leader.
         if (request.ReadOptions is { Consistency: ReadConsistency.Stale, MaxStale.Ticks: > 0 } options
             && state.SinceLeaderContact > options.MaxStale)

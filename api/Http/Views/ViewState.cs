@@ -22,8 +22,8 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
 
     private ViewContent _content;
 
-    /// <summary>A default read is answered as a stale one.</summary>
-    public bool IsCached { get; set; }
+    /// <summary>A default read is answered as a stale one while the view is not older. Negative for a read that is not cached.</summary>
+    public long MaxAgeSeconds { get; set; } = -1;
 
     /// <summary>The view had its content before the request came.</summary>
     public bool IsHit { get; set; }
@@ -33,8 +33,8 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     /// <summary>The rights of the token.</summary>
     public ViewRights Rights => _content.Rights;
 
-    /// <summary>Time without a stream; zero while there is one.</summary>
-    public TimeSpan BlindTime => _content.IsCurrent ? TimeSpan.Zero : views.AgeOf(_content);
+    /// <summary>Time since a leader stood behind the content; zero while one does.</summary>
+    public TimeSpan Age => AgeOf(_content);
 
     public StateRoot Root => Take(view.Content).Root;
 
@@ -53,11 +53,12 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
         return Take(await reading.ConfigureAwait(false)).Root;
     }
 
-    /// <summary>Without a stream, a wait would end as if nothing had changed. It must fail as a forwarded one does.</summary>
+    /// <summary>Without a stream or a leader, a wait would end as if nothing had changed. It must fail as a forwarded one does.</summary>
     public bool NeedsConfirmation(ReadConsistency consistency) =>
-        consistency == ReadConsistency.Consistent || (!IsStale(consistency) && view.Content is not { IsCurrent: true });
+        consistency == ReadConsistency.Consistent
+        || (view.Content is not { IsCurrent: true, Progress.Leader.IsLost: false } && !IsStale(consistency));
 
-    public TimeSpan? CacheAge(bool isReused) => IsHit ? BlindTime : null;
+    public TimeSpan? CacheAge(bool isReused) => IsHit ? Age : null;
 
     /// <summary>A view ends when its rights change, so they are those of its start.</summary>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) => new(Rights.Caller);
@@ -67,12 +68,18 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
     {
         // A request that goes on waiting at a server must not keep the rows of an ended view.
         _content = content.GetValueOrDefault();
-        return content is null || (Rights.ExpirationTime is { } end && end <= time.GetUtcNow()) || BlindTime > maxBlindTime
+        return content is null || (Rights.ExpirationTime is { } end && end <= time.GetUtcNow())
+            || (!_content.IsCurrent && views.AgeOf(_content) > maxBlindTime)
             ? throw new ViewUnavailableException()
             : _content;
     }
 
-    private bool IsStale(ReadConsistency consistency) => IsCached || consistency == ReadConsistency.Stale;
+    private TimeSpan AgeOf(ViewContent content) => content is { IsCurrent: true, Progress.Leader.IsKnown: true }
+        ? TimeSpan.Zero
+        : views.AgeOf(content) + TimeSpan.FromMilliseconds(content.Progress.Leader.AgeMs);
+
+    private bool IsStale(ReadConsistency consistency) => consistency == ReadConsistency.Stale
+        || (MaxAgeSeconds >= 0 && (view.Content is not { } content || AgeOf(content).TotalSeconds <= MaxAgeSeconds));
 }
 
 /// <summary>A view cannot answer a request, or no longer. The request is forwarded.</summary>

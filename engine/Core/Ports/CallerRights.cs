@@ -44,7 +44,7 @@ public static class CallerRights
         // Client agents forward the requests of their own clients, and register and deregister on their node. So do servers of other datacenters.
         ServerMethod.Http or ServerMethod.Dns or ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
-        ServerMethod.Views or ServerMethod.Doctor => form == MethodForm.Call,
+        ServerMethod.Views or ServerMethod.Doctor or ServerMethod.Leader => form == MethodForm.Call,
         ServerMethod.HttpStream => form == MethodForm.Stream,
 
         // The gossip key protects these, as it does on the gossip port.
@@ -69,6 +69,7 @@ public static class CallerRights
     {
         ServerMethod.Raft or ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
         ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket or ServerMethod.Doctor => 4 * 1024,
+        ServerMethod.Leader => 64,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         _ => 1024 * 1024,
     };

@@ -101,6 +101,9 @@ public enum ServerMethod : byte
 
     /// <summary>Returns the newest archives in the backup directory of a server. Needs feature level 8.</summary>
     Backups = 52,
+
+    /// <summary>Returns the server's contact with its leader, at once or when that is lost.</summary>
+    Leader = 56,
 }
 
 /// <summary>Address of another server.</summary>

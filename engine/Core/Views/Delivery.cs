@@ -26,15 +26,14 @@ internal readonly record struct Delivery(long Number, ulong Epoch, long Index, T
         writer.Int(Index);
         Tables.Write(writer);
         writer.Bool(IsConfirmed);
-        writer.Bool(Leader.IsKnown);
-        writer.Int(Math.Max(Leader.AgeMs, 0));
+        Leader.Write(writer);
     }
 
     public static Delivery Read(ref FieldReader reader)
     {
         long number = reader.Index();
         ulong epoch = number == 0 ? reader.UInt() : 0;
-        return new(number, epoch, reader.Index(), TableIndexes.Read(ref reader), reader.Bool(), new(reader.Bool(), reader.Index()));
+        return new(number, epoch, reader.Index(), TableIndexes.Read(ref reader), reader.Bool(), LeaderContact.Read(ref reader));
     }
 }
 
@@ -57,7 +56,40 @@ internal enum DeliveryItem : byte
 /// <summary>What a server knows of the leader.</summary>
 /// <param name="IsKnown">True while it knows one.</param>
 /// <param name="AgeMs">Time since its last contact with one; 0 on a leader.</param>
-public readonly record struct LeaderContact(bool IsKnown, long AgeMs);
+public readonly record struct LeaderContact(bool IsKnown, long AgeMs)
+{
+    /// <summary>A server has lost its leader after this time without contact. Most elections take less.</summary>
+    public const int LostMs = 1000;
+
+    /// <summary>True if it has had no leader for longer than most elections take.</summary>
+    public bool IsLost => !IsKnown && AgeMs >= LostMs;
+
+    /// <summary>True if it has just heard from a leader. The followers of a dead one still know it for a while.</summary>
+    public bool IsRecent => IsKnown && AgeMs < LostMs / 2;
+
+    /// <summary>Returns the contact of a server. One that does not vote never forgets its leader, so silence counts, too.</summary>
+    public static LeaderContact Of(string? leaderId, TimeSpan silence) =>
+        new(leaderId is not null && silence.TotalMilliseconds < LostMs, (long)silence.TotalMilliseconds);
+
+    /// <summary>Returns the contact that a delivery reports.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public static LeaderContact OfDelivery(ReadOnlySpan<byte> delivery)
+    {
+        var reader = new FieldReader(delivery);
+        return Delivery.Read(ref reader).Leader;
+    }
+
+    /// <summary>Reads what <see cref="Write"/> wrote.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public static LeaderContact Read(ref FieldReader reader) => new(reader.Bool(), reader.Index());
+
+    /// <summary>Writes the wire format.</summary>
+    public void Write(FieldWriter writer)
+    {
+        writer.Bool(IsKnown);
+        writer.Int(Math.Max(AgeMs, 0));
+    }
+}
 
 /// <summary>What a view has besides rows. The agent computes none of it.</summary>
 /// <param name="Index">Index of the topic; 0 if it has none of its own, because it does not exist.</param>

@@ -78,7 +78,7 @@ public static class OwnMember
             tags["wan_join_port"] = Text(server.SerfWanPort);
         if (server.SerfWanPort > 0 && server.WanAddress.Length > 0 && server.WanAddress != agent.Address)
             tags[WanAddressTag] = server.WanAddress;
-        return InLan(agent, server, WithIfRoom(tags, DatacenterServer.ViewsTag, "1"));
+        return InLan(agent, server, WithFeatures(tags));
     }
 
     /// <summary>The member of a client agent in the LAN pool.</summary>
@@ -99,7 +99,7 @@ public static class OwnMember
         Name = $"{agent.NodeName}.{agent.Datacenter}",
         Addr = server.WanAddress.Length > 0 ? server.WanAddress : agent.Address,
         Port = server.SerfWanPort,
-        Tags = WithIfRoom(WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release), DatacenterServer.ViewsTag, "1"),
+        Tags = WithFeatures(WithIfRoom(WanTags(agent, server), ReleaseTag, server.Release)),
         Status = MemberStatus.Alive,
     };
 
@@ -111,6 +111,9 @@ public static class OwnMember
         Tags = WithIfRoom(tags, ReleaseTag, facts.Release),
         Status = MemberStatus.Alive,
     };
+
+    private static SortedList<string, string> WithFeatures(SortedList<string, string> tags) =>
+        WithIfRoom(WithIfRoom(tags, DatacenterServer.ViewsTag, "1"), DatacenterServer.LeaderWatchTag, "1");
 
     /// <summary>Such a tag gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
     private static SortedList<string, string> WithIfRoom(SortedList<string, string> tags, string name, string value)

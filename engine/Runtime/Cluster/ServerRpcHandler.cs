@@ -65,8 +65,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        // The HTTP API counts its own requests.
-        if (method != ServerMethod.Http)
+        // The HTTP API counts its own requests, and the watch for a lost leader is no program's.
+        if (method is not (ServerMethod.Http or ServerMethod.Leader))
             _requests?.Add(1);
         if (method is ServerMethod.ReadNode or ServerMethod.Dns or ServerMethod.ReadIndex or ServerMethod.ResolveToken or ServerMethod.RunQuery)
             _queries?.Add(1);
@@ -94,8 +94,6 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     /// <summary>After a restart without a quorum. What an agent has kept is newer, and another server may be ready.</summary>
     private bool HasNoState => !server.HasHadLeader && server.LeaderId is null;
 
-    private static ServerErrorException NoLeader() => new((byte)ServerError.NotLeader, new NoLeaderException().Message);
-
     private ValueTask<ReadOnlyMemory<byte>> DispatchAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) => method switch
     {
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
@@ -104,12 +102,12 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
-        ServerMethod.Dns when HasNoState => throw NoLeader(),
+        ServerMethod.Dns when HasNoState => throw LeaderLoss.Refusal(),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.Views => Views?.AnswerAsync(from.Id, request, cancellation) ?? ForwardAsync(null, request, cancellation),
         ServerMethod.Doctor => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
-        ServerMethod.Backups => ForwardAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.Backups or ServerMethod.Leader => ForwardAsync(_served[(byte)method], request, cancellation),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
             ForwardAsync(_served[(byte)method], request, cancellation),
@@ -192,7 +190,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         if (AskPrimary is not null && elsewhere is null && !tokens.Has(secret))
             return (await AskPrimary(secret).ConfigureAwait(false)).Encode();
         if (HasNoState)
-            throw NoLeader();
+            throw LeaderLoss.Refusal();
         await server.ReadAsync(ReadConsistency.Stale, cancellation).ConfigureAwait(false);
         TokenAnswer answer = tokens.Find(secret, elsewhere);
         if (answer.Token is null)

@@ -38,6 +38,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
     /// <summary>Streams to one datacenter at a time; 0 for no limit. Each takes a connection, and the server there must have one left for all other requests.</summary>
     public int MaxStreams { get; init; }
 
+    /// <summary>Called once for the router of each datacenter that is used. Optional.</summary>
+    public Action<ServerRouter>? OnRouter { get; init; }
+
     /// <summary>Completes when a server joins the WAN pool, or returns to it: a failed request is worth another try.</summary>
     public Task NextJoin => _joined.Next;
 
@@ -129,7 +132,9 @@ public sealed class Federation(string own, WanView wan, IRpcClient calls, TimeSp
         if (servers.All.Count == 0)
             return null;
         var router = new ServerRouter(servers, calls, holdTime, seed, time) { RoundTrips = wan.RoundTrips, Log = log };
-        return _remotes.GetOrAdd(datacenter, new Remote(servers, router));
+        if (_remotes.TryAdd(datacenter, new Remote(servers, router)))
+            OnRouter?.Invoke(router);
+        return _remotes[datacenter];
     }
 
     private sealed record Remote(ServerDirectory Servers, ServerRouter Router)

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
+using Praetor.Core.Views;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Views;
 
@@ -32,6 +33,11 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly Random _random = new(seed);
     private readonly List<string> _order = [];
     private readonly Dictionary<string, CancellationTokenSource> _alive = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CancellationTokenSource> _notLeft = new(StringComparer.Ordinal);
+    private readonly ChangeSignal _changed = new();
+    private volatile string? _usedId;
+    private string? _proposedId;
+    private int _writes;
     private long _balancedAt;
     private string _clusterId = "";
     private volatile string? _feedingId;
@@ -42,6 +48,15 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
     /// <summary>Round-trip times in seconds by member name. If set, near servers come first.</summary>
     public Func<IReadOnlyDictionary<string, double>>? RoundTrips { get; init; }
+
+    /// <summary>True if a <see cref="LeaderWatch"/> runs. A shuffle then only proposes a server, which may be without a leader.</summary>
+    internal bool IsWatched { get; set; }
+
+    /// <summary>Completes when another server is used or proposed. Get it before <see cref="Living"/>.</summary>
+    internal Task NextChange => _changed.Next;
+
+    /// <summary>True while a request is under way that must not be repeated.</summary>
+    internal bool HasWrites => Volatile.Read(ref _writes) > 0;
 
     /// <summary>
     /// Calls servers until one answers, or until <paramref name="wait"/> and the hold time have passed. A request that may have been
@@ -64,9 +79,12 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         Count();
         for (int attempt = 1; ; attempt++)
         {
+            using var counted = new CountedWrite(isRead ? null : this);
             ServerAddress server = Choose() ?? throw new NoServersException();
             string failure;
-            CancellationToken answers = WhileAlive(server.Id);
+            long sent = attempt == 1 ? start : time.GetTimestamp();
+            // Only its server knows whether a write may be repeated, so a write stays there until that answers or dies.
+            CancellationToken answers = TokenOf(isRead ? _notLeft : _alive, server.Id);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -94,8 +112,10 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             }
             catch (ServerErrorException refused) when (refused.Code == (byte)ServerError.NotLeader)
             {
+                // The server in use has held the request for the whole time, and no other has had a leader meanwhile.
+                bool isOver = server.Id == _usedId && time.GetElapsedTime(sent) >= holdTime;
                 Failed(server.Id);
-                failure = refused.Message;
+                failure = isOver ? throw new IOException(refused.Message, refused) : refused.Message;
             }
             catch (ServerErrorException refused)
             {
@@ -127,7 +147,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         for (int left = directory.All.Count; ; left--)
         {
             ServerAddress server = Choose() ?? throw new NoServersException();
-            CancellationToken answers = WhileAlive(server.Id);
+            CancellationToken answers = TokenOf(_notLeft, server.Id);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -164,10 +184,15 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         if (!FeedsViews(server))
             throw new NotSupportedException("the server has no views");
         _feedingId = server.Datacenter.Length > 0 ? server.Id : null;
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(WhileAlive(server.Id), cancellation);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(TokenOf(_notLeft, server.Id), cancellation);
         try
         {
-            return await calls.CallAsync(server, ServerMethod.Views, request, timeout, either.Token).ConfigureAwait(false);
+            ReadOnlyMemory<byte> answer =
+                await calls.CallAsync(server, ServerMethod.Views, request, timeout, either.Token).ConfigureAwait(false);
+            // A relay goes back to the server in use, which is watched.
+            if (_feedingId is not null && !answer.IsEmpty && LeaderContact.OfDelivery(answer.Span).IsLost)
+                _feedingId = null;
+            return answer;
         }
         catch (Exception lost) when (lost is ServerCallException or ServerErrorException or OperationCanceledException)
         {
@@ -187,16 +212,53 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     {
         if (change.Kind is not (MemberChangeKind.Failed or MemberChangeKind.Left or MemberChangeKind.Reaped) || DatacenterServer.Of(change.Member) is not { } gone)
             return;
-        CancellationTokenSource? ended;
-        lock (_gate)
-            _alive.Remove(gone.Id, out ended);
-        ended?.Cancel();
+        Cancel(_alive, gone.Id);
+        Cancel(_notLeft, gone.Id);
+        _changed.Raise();
     }
 
     /// <summary>Changes the limit of the call rate.</summary>
     /// <param name="perSecond">Calls per second; negative for no limit.</param>
     /// <param name="burst">Number of calls allowed at once after a pause.</param>
     public void ConfigureRate(double perSecond, int burst) => _rate.Configure(perSecond, burst);
+
+    /// <summary>Returns the servers that are alive in gossip, in their order. The first is in use.</summary>
+    internal List<DatacenterServer> Living()
+    {
+        IReadOnlyList<DatacenterServer> known = directory.All;
+        lock (_gate)
+        {
+            Choose(known);
+            List<DatacenterServer> living = [];
+            foreach (string id in _order)
+            {
+                if (FindUsable(known, id) is { Status: MemberStatus.Alive } server)
+                    living.Add(server);
+            }
+
+            return living;
+        }
+    }
+
+    /// <summary>Returns the server that the last shuffle has proposed, once; otherwise null.</summary>
+    internal string? TakeProposed() => Interlocked.Exchange(ref _proposedId, null);
+
+    /// <summary>Sends further calls to this server.</summary>
+    internal void Use(string id)
+    {
+        lock (_gate)
+        {
+            if (_order.Remove(id))
+                _order.Insert(0, id);
+        }
+    }
+
+    /// <summary>Puts a server last. Its reads are repeated at the next one, and its streams end.</summary>
+    internal void Leave(string id)
+    {
+        Failed(id);
+        Cancel(_notLeft, id);
+    }
 
     private void Count()
     {
@@ -223,40 +285,64 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         return false;
     }
 
-    private CancellationToken WhileAlive(string id)
+    private CancellationToken TokenOf(Dictionary<string, CancellationTokenSource> sources, string id)
     {
         lock (_gate)
         {
-            if (!_alive.TryGetValue(id, out CancellationTokenSource? alive))
-                _alive[id] = alive = new CancellationTokenSource();
-            return alive.Token;
+            if (!sources.TryGetValue(id, out CancellationTokenSource? source))
+                sources[id] = source = new CancellationTokenSource();
+            return source.Token;
         }
+    }
+
+    private void Cancel(Dictionary<string, CancellationTokenSource> sources, string id)
+    {
+        CancellationTokenSource? ended;
+        lock (_gate)
+            sources.Remove(id, out ended);
+        ended?.Cancel();
+    }
+
+    private ServerAddress? Choose()
+    {
+        IReadOnlyList<DatacenterServer> known = directory.All;
+        lock (_gate)
+            return Choose(known)?.Target;
     }
 
     /// <summary>
     /// Returns the first server in the order that is alive in gossip; otherwise the first failed one, because gossip may be outdated.
     /// </summary>
-    private ServerAddress? Choose()
+    private DatacenterServer? Choose(IReadOnlyList<DatacenterServer> known)
     {
-        IReadOnlyList<DatacenterServer> known = directory.All;
-        lock (_gate)
+        bool isShuffled = Arrange(known);
+        KeepToOneCluster(known);
+        DatacenterServer? best = null;
+        foreach (string id in _order)
         {
-            Arrange(known);
-            KeepToOneCluster(known);
-            DatacenterServer? best = null;
-            foreach (string id in _order)
-            {
-                DatacenterServer? server = known.FirstOrDefault(each => each.Id == id);
-                if (server is null || (_clusterId.Length > 0 && server.IsForeignTo(_clusterId)))
-                    continue;
-                if (server.Status == MemberStatus.Alive)
-                    return server.Target;
-                best ??= server;
-            }
-
-            return best?.Target;
+            DatacenterServer? server = FindUsable(known, id);
+            best = server is { Status: MemberStatus.Alive } ? server : best ?? server;
+            if (best is { Status: MemberStatus.Alive })
+                break;
         }
+
+        if (best?.Id == _usedId)
+            return best;
+        if (isShuffled && IsWatched && _usedId is { } usedId && FindUsable(known, usedId) is { Status: MemberStatus.Alive } used)
+        {
+            (_proposedId, best) = (best?.Id, used);
+            Use(usedId);
+        }
+
+        _usedId = best?.Id;
+        _changed.Raise();
+        return best;
     }
+
+    private DatacenterServer? FindUsable(IReadOnlyList<DatacenterServer> known, string id) =>
+        known.FirstOrDefault(each => each.Id == id) is { } server && !(_clusterId.Length > 0 && server.IsForeignTo(_clusterId))
+            ? server
+            : null;
 
     /// <summary>
     /// After a mistaken join, gossip may contain servers of several clusters. This agent then stays with the cluster it has used, even
@@ -286,9 +372,10 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     /// <summary>
-    /// Inserts new servers at a random position. Sometimes shuffles all, so that returning servers get their share again.
+    /// Inserts new servers at a random position. Sometimes shuffles all, so that returning servers get their share again, and then
+    /// returns true.
     /// </summary>
-    private void Arrange(IReadOnlyList<DatacenterServer> known)
+    private bool Arrange(IReadOnlyList<DatacenterServer> known)
     {
         _order.RemoveAll(id => !known.Any(server => server.Id == id));
         foreach (DatacenterServer server in known)
@@ -298,13 +385,32 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         }
 
         if (time.GetElapsedTime(_balancedAt) < s_rebalancePeriod)
-            return;
+            return false;
         _balancedAt = time.GetTimestamp();
         _random.Shuffle(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_order));
         if (RoundTrips?.Invoke() is not { } roundTrips)
-            return;
+            return true;
         double DistanceTo(string id) => roundTrips.GetValueOrDefault(known.First(server => server.Id == id).Name, double.PositiveInfinity);
         _order.Sort((one, other) => DistanceTo(one).CompareTo(DistanceTo(other)));
+        return true;
+    }
+
+    /// <summary>Counts for <see cref="HasWrites"/> until it is disposed, unless it has no router.</summary>
+    private readonly struct CountedWrite : IDisposable
+    {
+        private readonly ServerRouter? _router;
+
+        public CountedWrite(ServerRouter? router)
+        {
+            if ((_router = router) is not null)
+                Interlocked.Increment(ref _router._writes);
+        }
+
+        public void Dispose()
+        {
+            if (_router is not null)
+                Interlocked.Decrement(ref _router._writes);
+        }
     }
 }
 
@@ -313,4 +419,8 @@ internal static partial class RouterLog
     [LoggerMessage(Level = LogLevel.Information,
         Message = "a server's release has no views, so reads are forwarded to it until it is upgraded: server={Server}")]
     public static partial void NoViews(ILogger log, string server);
+
+    [LoggerMessage(Level = LogLevel.Warning,
+        Message = "a server has no leader while another has one, so requests go there: server={Server} next={Next}")]
+    public static partial void Left(ILogger log, string server, string next);
 }

@@ -15,6 +15,10 @@ internal sealed class LeaderClient(ConsensusView consensus, IRpcClient? calls, S
     private static readonly TimeSpan s_sharedCallTimeout = TimeSpan.FromSeconds(5);
 
     private CancellationTokenSource _calls = new();
+    private long _holdsEndedAt;
+
+    /// <summary>Called by <see cref="EndHolds"/>, for requests that wait elsewhere. Optional.</summary>
+    public Action? HoldsEnded { get; init; }
 
     /// <summary>True for a server that cannot call other servers.</summary>
     public bool IsAlone => calls is null;
@@ -77,11 +81,20 @@ internal sealed class LeaderClient(ConsensusView consensus, IRpcClient? calls, S
         ThreadPool.UnsafeQueueUserWorkItem(static calls => calls.Cancel(), ended, preferLocal: false);
     }
 
+    /// <summary>Ends the hold time of the requests that wait for a leader now. Later ones have all of theirs.</summary>
+    public void EndHolds()
+    {
+        Volatile.Write(ref _holdsEndedAt, time.GetTimestamp());
+        AbandonCalls();
+        HoldsEnded?.Invoke();
+    }
+
     /// <summary>Waits until leadership may have changed; false when the hold time is over.</summary>
     public async Task<bool> WaitForChangeAsync(HoldTime hold, CancellationToken cancellation)
     {
         TimeSpan left = hold.Left;
-        if (left <= TimeSpan.Zero)
+        long endedAt = Volatile.Read(ref _holdsEndedAt);
+        if (left <= TimeSpan.Zero || (endedAt != 0 && time.GetElapsedTime(endedAt) < options.RpcHoldTime - left))
             return false;
         TimeSpan pause = IsAlone ? left : RetryPause;
         using var timer = new CancellationTokenSource(pause < left ? pause : left, time);

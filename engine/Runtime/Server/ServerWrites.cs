@@ -24,6 +24,10 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     private static readonly TimeSpan s_levelHold = TimeSpan.FromSeconds(5);
 
     private readonly RequestIds _writeNumbers = new();
+    private long _results;
+
+    /// <summary>Grows with each write of this server that gets a result, here or at the leader.</summary>
+    public long Mark => consensus.Root.Index + Volatile.Read(ref _results);
 
     /// <summary>Switches the history on. While it is off, the writes of this leader wait for the returned task. Optional.</summary>
     public Func<Task>? StartHistory { get; set; }
@@ -78,6 +82,9 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
         await LevelRefusalAsync(UploadPiece.Level).ConfigureAwait(false) is { } refusal
             ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)
             : await ProposeAnywhereAsync(command, cancellation).ConfigureAwait(false);
+
+    /// <inheritdoc cref="LeaderClient.EndHolds"/>
+    public void EndHolds() => leader.EndHolds();
 
     private int LevelOf(CommandBuffer command) => options.LevelOf(CommandTable.KindOf(command.Span));
 
@@ -171,6 +178,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                     // A limit is checked before the log, so its refusal says nothing about an earlier attempt.
                     if (mayBeWritten && WriteAdmission.HasRefused(result))
                         break;
+                    Interlocked.Increment(ref _results);
                     return result;
                 }
                 catch (ServerErrorException refused) when (refused.Code is (byte)ServerError.Overloaded)

@@ -203,7 +203,7 @@ public sealed class ViewPublisher
 
     private ServerNow Now()
     {
-        var leader = new LeaderContact(_server.LeaderId is not null, (long)_server.SinceLeaderContact.TotalMilliseconds);
+        LeaderContact leader = LeaderContact.Of(_server.LeaderId, _server.SinceLeaderContact);
         return new ServerNow(_server.Root, _server.ClusterId, leader, ViewMeters.NowMs(_time), _time.GetUtcNow());
     }
 

@@ -15,6 +15,9 @@ public enum WakeReason : byte
 
     /// <summary>The hub wakes all waits (snapshot restored, shutdown).</summary>
     Released,
+
+    /// <summary>The server has had no leader for the hold time. Waits that need one should fail.</summary>
+    Leaderless,
 }
 
 /// <summary>
@@ -89,11 +92,11 @@ public sealed class WatchHub : IDisposable
     /// <summary>Wakes the waits of exactly this topic.</summary>
     public void Wake(WatchTopic topic) => Wake(topic.Kind, topic.Key);
 
-    /// <summary>Wakes all waits with <see cref="WakeReason.Released"/>.</summary>
-    public void ReleaseAll()
+    /// <summary>Wakes all waits.</summary>
+    public void ReleaseAll(WakeReason reason = WakeReason.Released)
     {
         foreach (Stripe stripe in _stripes)
-            stripe.ReleaseAll();
+            stripe.ReleaseAll(reason);
     }
 
     /// <summary>Wakes all waits and stops the timer.</summary>
@@ -199,14 +202,14 @@ public sealed class WatchHub : IDisposable
             }
         }
 
-        public void ReleaseAll()
+        public void ReleaseAll(WakeReason reason)
         {
             lock (_gate)
             {
                 foreach (WatchTicket head in _heads.Values)
                 {
                     for (WatchTicket? ticket = head; ticket is not null; ticket = ticket.NextOnTopic)
-                        ticket.Complete(WakeReason.Released);
+                        ticket.Complete(reason);
                 }
             }
         }

@@ -5,7 +5,7 @@ using Praetor.Runtime.Views;
 
 namespace Praetor.Tests.Simulation.Views;
 
-/// <summary>An agent that drives a real <see cref="Follower"/> as its shell does, over a network that delays and loses.</summary>
+/// <summary>An agent with a real <see cref="Follower"/> and <see cref="LeaderSearch"/>, on a network that delays and loses.</summary>
 internal sealed class FollowingAgent
 {
     private const int MaxViews = 8;
@@ -14,6 +14,8 @@ internal sealed class FollowingAgent
     private readonly string _name;
     private readonly Follower _follower;
     private readonly ViewInvariants _invariants;
+    private readonly List<Action<byte[]?>> _calls = [];
+    private LeaderSearch _search = new();
     private int _server;
     private long _retryAtMs;
 
@@ -22,7 +24,11 @@ internal sealed class FollowingAgent
         (_world, _name, _server) = (world, name, world.Random.Next(world.Servers.Count));
         _follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => (ulong)world.Random.NextInt64());
         _invariants = new ViewInvariants(world, _follower, maxBytes);
+        Search(_search);
     }
+
+    /// <summary>Number of times that it has left a server for one with a leader.</summary>
+    public int Moves { get; private set; }
 
     /// <summary>Until then it reaches no server.</summary>
     public long CutUntilMs { get; set; }
@@ -47,7 +53,7 @@ internal sealed class FollowingAgent
 
     public void Stop() => Run(() => _follower.EndAll(ViewEnd.Idle));
 
-    public void CheckConvergence() => _invariants.CheckConvergence();
+    public void CheckConvergence(string violation) => _invariants.CheckConvergence(violation);
 
     private void Run(Action step)
     {
@@ -60,34 +66,64 @@ internal sealed class FollowingAgent
         _invariants.Check(_world.Strikes(ViewSabotage.ChangeNotReported) ? [] : changed);
     }
 
+    private void Use(int server)
+    {
+        _server = server;
+        Search(_search = new LeaderSearch());
+    }
+
+    private void Search(LeaderSearch search) => _world.After(search.PauseMs, () =>
+    {
+        int asked = (_server + search.Place) % _world.Servers.Count;
+        Travel(() => _world.Servers[asked].Ask(search.Question, contact => Travel(() => End(contact), () => End(null))), () => End(null));
+
+        void End(LeaderContact? contact)
+        {
+            if (search != _search)
+                return;
+            if (!search.OnAnswer(contact, _world.Servers.Count))
+                Search(search);
+            else if (_world.Sabotage != ViewSabotage.CutServerKept)
+                Leave(asked);
+        }
+    });
+
+    private void Leave(int next)
+    {
+        Moves++;
+        _world.Count("left");
+        Use(next);
+        foreach (Action<byte[]?> end in _calls.ToArray())
+            end(null);
+    }
+
+    private void Travel(Action arrive, Action lose)
+    {
+        if (!_world.HasFaults)
+            _world.After(_world.Random.Next(5), arrive);
+        else if (_world.NowMs < CutUntilMs || _world.Random.Next(50) == 0)
+            _world.After(_world.Random.Next(400), lose);
+        else
+            _world.After(_world.Random.Next(_world.Random.Next(10) == 0 ? 300 : 20), arrive);
+    }
+
     private void Send(ViewCall call)
     {
         int server = _server;
-        bool isOver = false;
+        _calls.Add(End);
         _world.After(2 * Publisher.PulseMs, () => End(null));
         Travel(() => _world.Servers[server].Take(_name, call.Encode(), answer =>
         {
             byte[] sent = answer.Length > 0 ? Inspected(answer) : answer;
-            Travel(() => End(sent));
-        }));
-
-        void Travel(Action arrive)
-        {
-            if (!_world.HasFaults)
-                _world.After(_world.Random.Next(5), arrive);
-            else if (_world.NowMs < CutUntilMs || _world.Random.Next(50) == 0)
-                _world.After(_world.Random.Next(400), () => End(null));
-            else
-                _world.After(_world.Random.Next(_world.Random.Next(10) == 0 ? 300 : 20), arrive);
-        }
+            Travel(() => End(sent), () => End(null));
+        }), () => End(null));
 
         void End(byte[]? answer)
         {
-            if (isOver)
+            if (!_calls.Remove(End))
                 return;
-            isOver = true;
             if (answer is not { Length: > 0 } && _server == server)
-                _server = _world.Random.Next(_world.Servers.Count);
+                Use(_world.Random.Next(_world.Servers.Count));
             Run(answer is null ? () => _follower.OnFailure(call, _world.NowMs) : () => _follower.OnAnswer(call, answer, _world.NowMs));
         }
     }

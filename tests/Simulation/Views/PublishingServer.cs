@@ -2,6 +2,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Publishing;
 using Praetor.Runtime.Views;
 using Praetor.Storage.Heap;
@@ -14,7 +15,10 @@ internal sealed class PublishingServer
     private readonly ViewScenario _world;
     private readonly TokenRights _rights;
     private readonly Dictionary<string, ViewRights?> _kept = [];
+    private readonly List<Action<LeaderContact?>> _watches = [];
     private readonly int _lagMs;
+    private long _cutAtMs;
+    private long _cutUntilMs;
     private MemoryRecordHeap _heap = null!;
     private StateMachine _machine = null!;
 
@@ -27,12 +31,27 @@ internal sealed class PublishingServer
 
     public Publisher Publisher { get; private set; } = null!;
 
-    /// <summary>Until then it has no leader: it applies nothing, and confirms no barrier.</summary>
-    public long CutUntilMs { get; set; }
+    /// <summary>Its release cannot hold a question until the leader is lost.</summary>
+    public bool IsOlder { get; init; }
 
-    private bool IsCut => _world.HasFaults && _world.NowMs < CutUntilMs;
+    private bool IsCut => _world.NowMs < _cutUntilMs;
+
+    private LeaderContact Contact => LeaderContact.Of("leader", TimeSpan.FromMilliseconds(IsCut ? _world.NowMs - _cutAtMs : 0));
 
     private int Applied => (int)_machine.Root.Index;
+
+    /// <summary>Takes its leader away. It applies nothing and confirms no barrier, but agents reach it.</summary>
+    public void Cut(long untilMs) => (_cutAtMs, _cutUntilMs) = (IsCut ? _cutAtMs : _world.NowMs, untilMs);
+
+    public void Ask(LeaderQuestion question, Action<LeaderContact?> answer)
+    {
+        if (question == LeaderQuestion.Watch && !IsOlder && !Contact.IsLost)
+            _watches.Add(answer);
+        else if (question == LeaderQuestion.Now && _world.Sabotage == ViewSabotage.SilenceIgnored)
+            answer(Contact with { AgeMs = 0 });
+        else
+            answer(Contact);
+    }
 
     /// <summary>Learns of the log's present end after its delay.</summary>
     public void OnCommit()
@@ -47,6 +66,8 @@ internal sealed class PublishingServer
 
     public void Tick()
     {
+        if (Contact.IsLost)
+            EndWatches(Contact);
         if (_world.Sabotage == ViewSabotage.WritesWakeNobody && Publisher.Views > 0)
             return;
         Advance();
@@ -64,6 +85,7 @@ internal sealed class PublishingServer
     public void Restart()
     {
         Publisher.CloseAll();
+        EndWatches(null);
         Start(Applied - _world.Random.Next(Math.Min(Applied, 20)));
     }
 
@@ -83,6 +105,12 @@ internal sealed class PublishingServer
             if (isOvertaken)
                 _world.After(1, () => Advance());
         });
+    }
+
+    private void EndWatches(LeaderContact? contact)
+    {
+        _watches.ForEach(answer => answer(contact));
+        _watches.Clear();
     }
 
     private void Start(int index)

@@ -59,19 +59,19 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
     }
 
     /// <summary>All has worked for a while, and the last write is a moment ago.</summary>
-    public void CheckConvergence()
+    public void CheckConvergence(string violation)
     {
         if (follower.Resets > 0)
             world.Count("reset");
         if (_reads.Count > 0)
-            Fail($"no convergence: barrier {_reads[0].Barrier} has no answer");
+            Fail($"{violation}: barrier {_reads[0].Barrier} has no answer");
         foreach (Reader reader in _readers)
         {
             View view = reader.View;
             ViewRights? rights = world.States.RightsOf(view.Token, world.Log.Root);
             if (follower.Read(view) is not { IsCurrent: true } content || content.Rights.Hash != rights?.Hash
                 || !ViewAnswer.Of(world.Log.Root, world.Log.Heap, view.Topic, content.Rights.Caller.Authorizer).HasRowsOf(reader.Answer!))
-                Fail($"no convergence: {view.Topic} has {reader.Answer}");
+                Fail($"{violation}: {view.Topic} has {reader.Answer}");
             world.Count("converged");
         }
     }

@@ -31,4 +31,10 @@ public enum ViewSabotage
 
     /// <summary>A server looks at its state only when a call arrives.</summary>
     WritesWakeNobody,
+
+    /// <summary>An agent stays with a server that has lost its leader.</summary>
+    CutServerKept,
+
+    /// <summary>An agent takes the follower of a dead leader for a server that has one.</summary>
+    SilenceIgnored,
 }

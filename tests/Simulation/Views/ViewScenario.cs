@@ -2,7 +2,7 @@ using Praetor.Core.Views.Publishing;
 
 namespace Praetor.Tests.Simulation.Views;
 
-/// <summary>One seeded run: three servers and four agents with faults, then without, until all views must have converged.</summary>
+/// <summary>One seeded run: three servers and four agents with faults, then without, then with an election and a cut server.</summary>
 internal sealed class ViewScenario
 {
     private const int FaultsMs = 5000;
@@ -11,6 +11,9 @@ internal sealed class ViewScenario
 
     /// <summary>Longer than a call without an answer lasts, and the pause after it.</summary>
     private const int CalmMs = 3 * Publisher.PulseMs;
+
+    /// <summary>So long after a server has lost its leader, its agents must have current answers from another.</summary>
+    private const int OldAnswerMs = 3000;
 
     private readonly PriorityQueue<Action, (long AtMs, long Number)> _events = new();
     private readonly Dictionary<string, int> _counts;
@@ -24,7 +27,7 @@ internal sealed class ViewScenario
         (_seed, Sabotage, _counts, Random) = (seed, sabotage, counts, new Random(seed));
         Log = new RandomLog(Random);
         foreach (int lagMs in (int[])[5, 60, 600])
-            Servers.Add(new PublishingServer(this, lagMs));
+            Servers.Add(new PublishingServer(this, lagMs) { IsOlder = Random.Next(4) == 0 });
         foreach (int maxBytes in (int[])[12_000, 40_000, 1 << 20, 64 << 20])
             _agents.Add(new FollowingAgent(this, $"agent-{_agents.Count}", maxBytes));
     }
@@ -65,7 +68,10 @@ internal sealed class ViewScenario
 
             Servers.ForEach(static server => server.OnCommit());
             Pass(CalmMs);
-            Converge();
+            Converge("no convergence");
+            Elect();
+            CutServer();
+            End();
         }
         catch (Exception failure)
         {
@@ -73,14 +79,47 @@ internal sealed class ViewScenario
         }
     }
 
-    /// <summary>The last writes must arrive long before a pulse, and nothing may stay at the servers after the agents have gone.</summary>
-    private void Converge()
+    /// <summary>The last writes must arrive long before a pulse.</summary>
+    private void Converge(string violation)
     {
         for (int i = 0; i < 10; i++)
             Log.Write();
         Servers.ForEach(static server => server.OnCommit());
         Pass(TickMs / 2);
-        _agents.ForEach(static agent => agent.CheckConvergence());
+        _agents.ForEach(agent => agent.CheckConvergence(violation));
+    }
+
+    /// <summary>The leader dies, and the servers have had their last contact at different times. No agent has a reason to move.</summary>
+    private void Elect()
+    {
+        int moves = _agents.Sum(static agent => agent.Moves);
+        long untilMs = NowMs + Random.Next(4000);
+        foreach (PublishingServer server in Servers)
+            After(Random.Next(TickMs * 2), () => server.Cut(untilMs));
+        Pass((int)Math.Max(untilMs - NowMs - 1, 0));
+        if (_agents.Sum(static agent => agent.Moves) != moves)
+            throw new InvalidOperationException("an agent has moved in an election");
+        Pass(Publisher.PulseMs);
+    }
+
+    /// <summary>One server is cut from the others, but not from its agents.</summary>
+    private void CutServer()
+    {
+        AnyOf(Servers).Cut(long.MaxValue);
+        for (long endMs = NowMs + OldAnswerMs - (TickMs / 2); NowMs < endMs; Pass(TickMs / 2))
+        {
+            if (Random.Next(4) == 0)
+                Log.Write();
+            Servers.ForEach(static server => server.OnCommit());
+            AnyOf(_agents).Read();
+        }
+
+        Converge("old answer while a leader is in reach");
+    }
+
+    /// <summary>Nothing may stay at the servers after the agents have gone.</summary>
+    private void End()
+    {
         _agents.ForEach(static agent => agent.Stop());
         Pass(Publisher.SilenceMs + (2 * TickMs));
         if (Servers.Exists(static server => server.Publisher is not { Agents: 0, Views: 0, Feeds: 0 }))
@@ -115,7 +154,7 @@ internal sealed class ViewScenario
                 AnyOf(Servers).Reload();
                 break;
             case 3 or 4:
-                AnyOf(Servers).CutUntilMs = NowMs + Random.Next(1000);
+                AnyOf(Servers).Cut(Math.Min(NowMs + Random.Next(Random.Next(4) == 0 ? 3000 : 1000), FaultsMs));
                 break;
             case 5 or 6:
                 AnyOf(_agents).CutUntilMs = NowMs + Random.Next(800);

@@ -21,6 +21,7 @@ public sealed class ViewSimulationTests
         if (seeds < UsualSeeds)
             return;
         Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
+        Assert.True(counts.GetValueOrDefault("left") > seeds / 2, "too few agents have left a server");
         Assert.All(Enum.GetValues<ViewKind>(), kind =>
             Assert.True(counts.GetValueOrDefault($"changed {kind}") > seeds / 4, $"too few changes of views of the kind {kind}"));
     }
@@ -35,6 +36,8 @@ public sealed class ViewSimulationTests
     [InlineData(ViewSabotage.RowsUnfiltered, "hidden row")]
     [InlineData(ViewSabotage.ChangeNotReported, "unreported change")]
     [InlineData(ViewSabotage.WritesWakeNobody, "no convergence")]
+    [InlineData(ViewSabotage.CutServerKept, "old answer")]
+    [InlineData(ViewSabotage.SilenceIgnored, "moved in an election")]
     public void Every_sabotage_is_found(ViewSabotage sabotage, string violation)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>

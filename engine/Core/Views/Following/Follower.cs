@@ -255,6 +255,9 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         _views.Progress = new Progress(delivery.Index, barrier, nowMs, delivery.Leader) { Tables = delivery.Tables.After(before.Tables) };
         while (!reader.AtEnd)
             _views.Apply(ref reader, before);
+        // Default waits must not sleep in a view that no leader stands behind.
+        if (delivery.Leader.IsLost && !before.Leader.IsLost && !IsRelay)
+            _views.Changed.AddRange(_views.All);
     }
 
     /// <summary>Returns false if the server has another history than the views. They end, and their indexes with them.</summary>

@@ -1,0 +1,87 @@
+using System.Buffers;
+using Praetor.Core.Codec;
+using Praetor.Core.Ports;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Watches;
+
+namespace Praetor.Runtime.Cluster;
+
+/// <summary>
+/// What a server does when it has lost its leader: it tells the agents that use it, gives them their requests back, and ends its blocking
+/// queries (gossip-raft 8). Thread-safe.
+/// </summary>
+/// <param name="server">The server.</param>
+/// <param name="holdTime">How long blocking queries go on waiting without a leader.</param>
+/// <param name="time">Clock.</param>
+public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProvider time)
+{
+    private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A new leader reaches its followers one after the other, so another server may know it first.</summary>
+    private static readonly TimeSpan s_releaseDelay = TimeSpan.FromMilliseconds(300);
+
+    private readonly ChangeSignal _lost = new();
+
+    /// <summary>While this number stays the same, no write of this server has got a result.</summary>
+    public long WriteMark => server.Writes.Mark;
+
+    private LeaderContact Contact => LeaderContact.Of(server.LeaderId, server.SinceLeaderContact);
+
+    /// <summary>The error for a request that found no leader and has changed nothing. Its sender repeats it at another server.</summary>
+    public static ServerErrorException Refusal() => new((byte)ServerError.NotLeader, new NoLeaderException().Message);
+
+    /// <summary>Answers a <see cref="LeaderQuestion"/>.</summary>
+    /// <exception cref="InvalidDataException">Malformed.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    {
+        var question = (LeaderQuestion)new FieldReader(request.Span).Byte();
+        Task lost = _lost.Next;
+        if (question == LeaderQuestion.Watch && !Contact.IsLost)
+        {
+            await lost.WaitAsync(TimeSpan.FromMilliseconds(LeaderSearch.WatchMs), time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else if (question == LeaderQuestion.Release && !await FindsLeaderAsync(s_releaseDelay, cancellation).ConfigureAwait(false))
+        {
+            server.Writes.EndHolds();
+        }
+
+        var answer = new ArrayBufferWriter<byte>(16);
+        Contact.Write(new FieldWriter(answer));
+        return answer.WrittenMemory;
+    }
+
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            while (Contact is { IsLost: false } contact)
+            {
+                TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(LeaderContact.LostMs - contact.AgeMs, 10, LeaderContact.LostMs));
+                await Task.Delay(left, time, cancellation).ConfigureAwait(false);
+            }
+
+            _lost.Raise();
+            // Blocking queries sleep through an election. Awake, each of them would ask for the leader again and again.
+            if (await FindsLeaderAsync(holdTime, cancellation).ConfigureAwait(false))
+                continue;
+            server.Watches.ReleaseAll(WakeReason.Leaderless);
+            await FindsLeaderAsync(TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> FindsLeaderAsync(TimeSpan limit, CancellationToken cancellation)
+    {
+        for (TimeSpan waited = TimeSpan.Zero; Contact.IsLost; waited += s_period)
+        {
+            if (waited >= limit)
+                return false;
+            await Task.Delay(s_period, time, cancellation).ConfigureAwait(false);
+        }
+
+        return true;
+    }
+}

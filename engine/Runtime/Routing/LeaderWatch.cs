@@ -1,0 +1,98 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Core.Codec;
+using Praetor.Core.Ports;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+
+namespace Praetor.Runtime.Routing;
+
+/// <summary>
+/// Moves a router away from a server that has lost its leader, as <see cref="LeaderSearch"/> decides (gossip-raft 8). One call waits at the
+/// server in use, so no kind of request has to notice the loss itself.
+/// </summary>
+/// <param name="router">The router.</param>
+/// <param name="calls">Sends the questions.</param>
+/// <param name="askOlder">Asks a server of a release without <see cref="ServerMethod.Leader"/> whether it knows a leader.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+public sealed class LeaderWatch(
+    ServerRouter router, IRpcClient calls, Func<ServerAddress, TimeSpan, CancellationToken, ValueTask<bool>> askOlder, TimeProvider time,
+    ILogger log)
+{
+    /// <summary>Runs until cancelled.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        router.IsWatched = true;
+        while (true)
+        {
+            // The first choice of a server counts as a change.
+            router.Living();
+            Task changed = router.NextChange;
+            if (router.TakeProposed() is { } id && router.Living().Find(server => server.Id == id) is { } proposed
+                && await AskAsync(proposed, LeaderQuestion.Now, stopping).ConfigureAwait(false) is { IsRecent: true })
+                router.Use(id);
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            Task<Move> search = SearchAsync(round.Token);
+            await Task.WhenAny(search, changed).ConfigureAwait(false);
+            await round.CancelAsync().ConfigureAwait(false);
+            await ((Task)search).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+            if (!search.IsCanceled)
+                await MoveAsync(await search.ConfigureAwait(false), stopping).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Move> SearchAsync(CancellationToken cancellation)
+    {
+        var search = new LeaderSearch();
+        DatacenterServer? used = null;
+        while (true)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(search.PauseMs), time, cancellation).ConfigureAwait(false);
+            List<DatacenterServer> living = router.Living();
+            DatacenterServer? asked = search.Place < living.Count ? living[search.Place] : null;
+            used = search.Place == 0 ? asked : used;
+            LeaderContact? contact = asked is null ? null : await AskAsync(asked, search.Question, cancellation).ConfigureAwait(false);
+            if (search.OnAnswer(contact, router.Living().Count))
+                return new Move(used!, asked!);
+        }
+    }
+
+    private async Task MoveAsync(Move move, CancellationToken cancellation)
+    {
+        RouterLog.Left(log, move.From.Name, move.To.Name);
+        router.Use(move.To.Id);
+        router.Leave(move.From.Id);
+        if (router.HasWrites && move.From.HasLeaderWatch)
+            await AskAsync(move.From, LeaderQuestion.Release, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns null without an answer. Failed calls are the router's matter.</summary>
+    private async Task<LeaderContact?> AskAsync(DatacenterServer server, LeaderQuestion question, CancellationToken cancellation)
+    {
+        bool waits = question == LeaderQuestion.Watch && server.HasLeaderWatch;
+        // Another datacenter may be far, and a new connection to it takes several round trips.
+        int answerMs = server.Datacenter.Length > 0 ? 3 * LeaderSearch.AnswerMs : LeaderSearch.AnswerMs;
+        TimeSpan timeout = TimeSpan.FromMilliseconds(answerMs + (waits ? LeaderSearch.WatchMs : 0));
+        try
+        {
+            if (!server.HasLeaderWatch)
+            {
+                bool isKnown = await askOlder(server.Target, timeout, cancellation).ConfigureAwait(false);
+                return new LeaderContact(isKnown, isKnown ? 0 : LeaderContact.LostMs);
+            }
+
+            byte[] request = [(byte)question];
+            ReadOnlyMemory<byte> answer =
+                await calls.CallAsync(server.Target, ServerMethod.Leader, request, timeout, cancellation).ConfigureAwait(false);
+            var reader = new FieldReader(answer.Span);
+            return LeaderContact.Read(ref reader);
+        }
+        catch (Exception lost) when (lost is ServerCallException or ServerErrorException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Move(DatacenterServer From, DatacenterServer To);
+}

@@ -1,0 +1,42 @@
+using Praetor.Core.State;
+using Praetor.Core.State.Kv;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Runtime;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Tests.Runtime.Cluster;
+
+/// <summary>A server gives its requests back when an agent has found a leader elsewhere (gossip-raft 8).</summary>
+public sealed class LeaderLossTests : IAsyncDisposable
+{
+    private readonly SteeredCluster _cluster = new();
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData(false, typeof(NoLeaderException))]
+    [InlineData(true, typeof(LeadershipLostException))]
+    public async Task A_released_write_says_whether_it_may_have_reached_the_leader(bool callsHang, Type failure)
+    {
+        await _cluster.StartAsync();
+        await WriteAsync(_cluster.Next);
+        _cluster.Network.CutCallsHang = callsHang;
+        _cluster.Network.Isolate("s2");
+        await _cluster.SkipAsync(0, 0);
+        await _cluster.SkipAsync(1, 0);
+        Task write = WriteAsync(_cluster.Next);
+        await _cluster.SkipAsync(1, LeaderContact.LostMs);
+
+        await ReleaseAsync(_cluster.Next);
+
+        await Assert.ThrowsAsync(failure, () => write);
+    }
+
+    private static Task<CommandResult> WriteAsync(ServerRuntime server) =>
+        server.ProposeAsync(new SetKey("a"u8, 0, null).Encode(), default).AsTask();
+
+    private static async Task ReleaseAsync(ServerRuntime server) =>
+        await new LeaderLoss(server, TimeSpan.Zero, TimeProvider.System).AnswerAsync(new[] { (byte)LeaderQuestion.Release }, default);
+}
