@@ -17,6 +17,13 @@ public class FrozenEnumTests
         Assert.StartsWith("Command=0 NoOp=1 Configuration=2", Values<LogEntryKind>());
 
     [Fact]
+    public void What_servers_say_of_their_disks_keeps_its_values()
+    {
+        Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4", Values<Core.Consensus.ServerFaults>());
+        Assert.Equal("Unknown=0 None=1 Lost=2 CaughtUp=3", Values<Core.Consensus.DiskVerdict>());
+    }
+
+    [Fact]
     public void Command_kinds_keep_their_values() => Assert.Equal(
         "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16"
         + " CatalogDeregister=17 VirtualIpsSet=18 VirtualRangesSet=19"
