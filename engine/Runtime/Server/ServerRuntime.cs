@@ -92,7 +92,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             ForeignServer = server => LogThrottled(() => RuntimeLog.ForeignServer(_logger, server)),
         };
         _raftLoop = raftLoop = new RaftLoop(raft, stores.Log, time, sinks, Fail);
-        _leader = new LeaderClient(_consensus, calls, options, time);
+        _leader = new LeaderClient(_consensus, calls, options, time) { HoldsEnded = AbandonUnlessLeader };
         _writes = new ServerWrites(_consensus, _leader, _raftLoop, options, time);
         _reads = new ServerReads(_consensus, _leader, _raftLoop, recovered.Start.Log.LastIndex);
         _membership = new ServerMembership(_consensus, _leader, _raftLoop);

@@ -5,6 +5,7 @@ using Praetor.Core.Views.Following;
 using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
 using Praetor.Runtime.Server;
+using Praetor.Tests.Agent;
 
 namespace Praetor.Tests.Runtime.Cluster;
 
@@ -32,6 +33,22 @@ public sealed class LeaderLossTests : IAsyncDisposable
         await ReleaseAsync(_cluster.Next);
 
         await Assert.ThrowsAsync(failure, () => write);
+    }
+
+    [Fact]
+    public async Task A_deposed_leader_gives_up_the_writes_in_its_log()
+    {
+        await _cluster.StartAsync();
+        await _cluster.CutAsync();
+        Task write = WriteAsync(_cluster.Old);
+        await AgentHarness.UntilAsync(() => _cluster.Old.Status.LastLogIndex > _cluster.Old.Root.Index, "the write is not in the log");
+        while (_cluster.Old.LeaderId is not null)
+            await _cluster.SkipAsync(0, 10_000_000);
+        await _cluster.SkipAsync(0, LeaderContact.LostMs);
+
+        await ReleaseAsync(_cluster.Old);
+
+        await Assert.ThrowsAsync<LeadershipLostException>(() => write);
     }
 
     private static Task<CommandResult> WriteAsync(ServerRuntime server) =>
