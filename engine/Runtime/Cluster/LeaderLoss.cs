@@ -68,7 +68,7 @@ public sealed class LeaderLoss(ServerRuntime server, TimeSpan holdTime, TimeProv
             // Blocking queries sleep through an election. Awake, each of them would ask for the leader again and again.
             if (await FindsLeaderAsync(holdTime, cancellation).ConfigureAwait(false))
                 continue;
-            server.Watches.ReleaseAll(WakeReason.Leaderless);
+            server.Watches.WakeAll(WakeReason.Leaderless);
             await FindsLeaderAsync(TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
         }
     }

@@ -92,8 +92,11 @@ public sealed class WatchHub : IDisposable
     /// <summary>Wakes the waits of exactly this topic.</summary>
     public void Wake(WatchTopic topic) => Wake(topic.Kind, topic.Key);
 
+    /// <summary>Wakes all waits with <see cref="WakeReason.Released"/>.</summary>
+    public void ReleaseAll() => WakeAll(WakeReason.Released);
+
     /// <summary>Wakes all waits.</summary>
-    public void ReleaseAll(WakeReason reason = WakeReason.Released)
+    public void WakeAll(WakeReason reason)
     {
         foreach (Stripe stripe in _stripes)
             stripe.ReleaseAll(reason);
