@@ -28,6 +28,7 @@ public sealed class ValidateCommandTests : IDisposable
     [InlineData("""tls { defaults { cert_file = "no.pem" } }""", "cert_file and key_file must be set together")]
     [InlineData("""telemetry { statsd_address = "x", retry_failed_connection = false }""", "x is not host:port")]
     [InlineData("""addresses { http = "unix://" }""", "is empty or too long")]
+    [InlineData("""addresses { http = "unix://a.sock" } unix_sockets { mode = "rw" }""", "invalid mode specified: rw")]
     [InlineData("""advertise_addr = "10.0.0.010" """, "10.0.0.010 has a number with a leading zero")]
     public async Task What_no_agent_could_start_with_is_refused(string settings, string error)
     {

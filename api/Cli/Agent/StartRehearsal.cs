@@ -8,6 +8,7 @@ using Praetor.Api.Logging;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Agent.Checks;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -30,6 +31,7 @@ internal static class StartRehearsal
             ?? Telemetry.Refusal(config.Telemetry)
             ?? GossipService.KeyRefusal(config)
             ?? DnsApi.Refusal(config)
+            ?? SocketRefusal(config.Addresses)
             ?? ConfiguredWatches.Read(config, out _)
             ?? await RegisterAsync(config, warnings).ConfigureAwait(false);
         if (refusal is not null)
@@ -38,6 +40,11 @@ internal static class StartRehearsal
         warnings.AddRange(Obstacles(config).OfType<string>().Distinct().Select(OnThisMachine));
         return null;
     }
+
+    private static string? SocketRefusal(AddressSettings addresses) =>
+        addresses.Http.Concat(addresses.Https).Any(static listener => listener.SocketPath is not null)
+            ? new UnixSocketFile(addresses.SocketUser, addresses.SocketGroup, addresses.SocketMode).SyntaxError()
+            : null;
 
     private static string OnThisMachine(string obstacle) => $"An agent would not start on this machine: {obstacle}";
 
