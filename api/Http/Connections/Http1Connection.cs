@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Http1;
 using Praetor.Transport.Sockets;
@@ -68,7 +69,7 @@ internal sealed class Http1Connection(
                     }
 
                     if (exchange.Request.Answer.Status == 429)
-                        _ = MakeRoom?.Invoke();
+                        MakeRoom?.Invoke()?.Detach("room for connections");
                     bool isWhole = EndHandler(exchange, handler);
                     await exchange.EndAsync(isBroken: !isWhole).ConfigureAwait(false);
                     if (!await ReleaseAsync(exchange).ConfigureAwait(false))
