@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -39,7 +40,8 @@ internal sealed class RpcServerConnection(ConnectionContext transport, IPAddress
             else if (accepted is not null)
                 await ServeFramesAsync(accepted).ConfigureAwait(false);
         }
-        catch (Exception broken) when (broken is IOException or OperationCanceledException or ObjectDisposedException or CryptographicException)
+        catch (Exception broken) when (broken
+            is IOException or SocketException or OperationCanceledException or ObjectDisposedException or CryptographicException)
         {
             // Either side closed the connection. Only the cleanup below remains.
         }
