@@ -67,16 +67,29 @@ public partial class RaftTests
         Assert.Equal(RaftRole.Candidate, raft.Role);
     }
 
-    [Fact]
-    public void An_older_release_reads_the_vote_of_a_recovering_server_as_a_refusal()
+    [Theory]
+    [InlineData(RaftMessageKind.VoteReply, 2)]
+    [InlineData(RaftMessageKind.PreVoteReply, 1)]
+    public void An_older_candidate_reads_the_vote_of_a_recovering_server_as_a_refusal_in_its_term(RaftMessageKind kind, byte itsTerm)
     {
         var bytes = new ArrayBufferWriter<byte>();
-        var vote = new RaftMessage(RaftMessageKind.VoteReply, "s2", "s1", 2) { IsGranted = true, Faults = ServerFaults.Recovering };
+        var vote = new RaftMessage(kind, "s2", "s1", 2) { IsGranted = true, Faults = ServerFaults.Recovering };
 
         RaftMessageCodec.Encode(bytes, vote, []);
 
         RaftMessage read = RaftMessageCodec.Decode(new Caller("s2", ""), "s1", bytes.WrittenMemory, new ReceivedEntries());
-        Assert.Equal((0, true, ServerFaults.Recovering), (bytes.WrittenSpan[2] & 1, read.IsGranted, read.Faults));
+        Assert.Equal((0, itsTerm), (bytes.WrittenSpan[2] & 1, bytes.WrittenSpan[3]));
+        Assert.Equal((true, 2, ServerFaults.Recovering), (read.IsGranted, read.Term, read.Faults));
+    }
+
+    [Fact]
+    public void A_leader_does_not_leave_a_recovering_server_alone()
+    {
+        Raft raft = Elected(Voters("s1", "s2"), 1, 1);
+        Persist(raft);
+        Receive(raft, Reply(raft, "s2", 3) with { Round = 1, Faults = ServerFaults.Recovering });
+
+        Assert.Contains("has lost data", Step(raft, RaftEvent.ChangeServers(10_000, Voters("s2"))).ChangeRefused);
     }
 
     [Fact]

@@ -47,6 +47,9 @@ public sealed partial class Raft
             return "a configuration change is under way";
         if (servers.VoterCount == 0)
             return "need at least one voter in configuration";
+        // It would have no leader to catch it up.
+        if (_peers.Exists(peer => peer.IsRecovering && servers.IsOnlyVoter(peer.Id)))
+            return "the only remaining voter has lost data, and is not caught up yet";
         return servers.IsOneStepFrom(Servers) ? null : "configuration changes go one voter at a time";
     }
 

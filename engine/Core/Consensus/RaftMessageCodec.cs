@@ -23,7 +23,10 @@ public static class RaftMessageCodec
     private const int FaultsShift = 2;
     private const int VerdictShift = 5;
 
-    /// <summary>The vote of a recovering server. A candidate of an older release would count it in full, so it sees a refusal.</summary>
+    /// <summary>
+    /// The vote of a recovering server. A candidate of an older release would count it in full, so it sees a refusal. Such a pre-vote has
+    /// the candidate's current term on the wire, because a refusal with the next term would end its campaign.
+    /// </summary>
     private const int GrantedIfAll = 128;
 
     /// <summary>Writes a message with its entries.</summary>
@@ -36,7 +39,7 @@ public static class RaftMessageCodec
         int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
         int disk = ((int)message.Faults << FaultsShift) | ((int)message.Verdict << VerdictShift);
         writer.Byte((byte)(granted | (message.IsTransfer ? Transfer : 0) | disk));
-        writer.UInt((ulong)message.Term);
+        writer.UInt((ulong)(message.Term - TermOffset(message.Kind, granted)));
         writer.UInt((ulong)message.Index);
         writer.UInt((ulong)message.LogTerm);
         writer.UInt((ulong)(message.Kind == RaftMessageKind.AppendReply ? message.PromiseMs : message.CommitIndex));
@@ -67,7 +70,7 @@ public static class RaftMessageCodec
         if (kind > RaftMessageKind.TimeoutNow)
             throw new InvalidDataException($"raft message kind {(byte)kind} is not known");
         int flags = reader.Byte();
-        long term = Number(ref reader);
+        long term = Math.Min(Number(ref reader), long.MaxValue - 1) + TermOffset(kind, flags);
         long index = Number(ref reader);
         long logTerm = Number(ref reader);
         // Answers have no commit index and use its position for the promise.
@@ -93,6 +96,9 @@ public static class RaftMessageCodec
         ReadEntries(ref reader, message.Index, bytes, entries);
         return message with { Count = entries.Count, Entries = entries.Shapes };
     }
+
+    private static int TermOffset(RaftMessageKind kind, int flags) =>
+        kind == RaftMessageKind.PreVoteReply && (flags & GrantedIfAll) != 0 ? 1 : 0;
 
     private static void ReadEntries(ref FieldReader reader, long previous, ReadOnlyMemory<byte> bytes, ReceivedEntries entries)
     {
