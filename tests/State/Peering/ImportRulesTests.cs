@@ -1,3 +1,4 @@
+using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Mesh;
@@ -106,6 +107,33 @@ public sealed class ImportRulesTests
 
         Assert.False(Claim("forged").OwnsTrustDomain);
         Assert.Equal([genuine], Claim("forged", genuine).Remote.Roots);
+    }
+
+    [Theory]
+    [InlineData("", "forged", "")]
+    [InlineData("id at the acceptor", "forged", "")]
+    [InlineData("id at the acceptor", "east root", "east.consul")]
+    public void Foreign_roots_are_stored_without_the_trust_domain_that_an_older_server_would_trust_them_for(
+        string peerId, string root, string storedDomain)
+    {
+        var facts = new PeerFacts { TrustDomain = "east.consul", Roots = ["east root"] };
+        _both.West.Apply(new SetPeering(ImportRules.WithFacts(_both.West.Root, _both.Peering, facts)).Encode());
+        facts = facts with { Roots = [root] };
+        PeeringRecord twin = ImportRules.WithFacts(_both.West.Root, new PeeringRecord { Id = "2", Name = "north", PeerId = peerId }, facts);
+        _both.West.Apply(new SetPeering(twin).Encode());
+        PeeringRecord applied = _both.West.Root.Peerings.Find("north")!;
+
+        Assert.True(facts.IsSameAs(applied.Remote));
+        Assert.Equal(storedDomain, StoredFactsOf(twin).TrustDomain);
+        Assert.Equal(storedDomain, StoredFactsOf(applied).TrustDomain);
+    }
+
+    /// <summary>Reads the fields as they are, as release 0.2 does.</summary>
+    private static PeerFacts StoredFactsOf(PeeringRecord peering)
+    {
+        var from = new FieldReader(FieldWriter.ToBytes(new SetPeering(peering).Write));
+        _ = (from.Byte(), from.Text(), from.Text(), from.Byte(), from.TextMap(), from.Text(), from.TextList());
+        return PeerFacts.Read(ref from);
     }
 
     private static SharedInstance On(string node, ServiceRecord service, SharedHealth health = SharedHealth.Passing) => new(new NodeRecord { Name = node }, service, health);

@@ -85,11 +85,17 @@ public static class ImportRules
             throw new InvalidDataException("the roots, addresses and names of the peer are too long");
         IEnumerable<string>? owners = RootsOfOwner(root, peering, facts.TrustDomain);
         // Without a common root the peer keeps its own. They secure the stream, and plans leave them out.
-        if (owners is not null && facts.Roots.Intersect(owners).ToArray() is { Length: > 0 } common)
+        string[] common = owners is null ? [] : [.. facts.Roots.Intersect(owners)];
+        if (common.Length > 0)
             facts = facts with { Roots = common };
         IReadOnlyList<string> addresses = !peering.IsDialer ? [] : facts.Addresses.Count > 0 ? facts.Addresses : peering.Remote.Addresses;
         facts = facts with { Addresses = addresses, Services = [.. facts.Services.Where(IsName)] };
-        return peering with { Remote = facts.IsSameAs(peering.Remote) ? peering.Remote : facts, OwnsTrustDomain = owners is null };
+        return peering with
+        {
+            Remote = facts.IsSameAs(peering.Remote) ? peering.Remote : facts,
+            OwnsTrustDomain = owners is null,
+            HasForeignRoots = owners is not null && common.Length == 0 && facts.Roots.Count > 0,
+        };
     }
 
     /// <summary>
@@ -115,7 +121,8 @@ public static class ImportRules
 
     internal static bool IsName(string name) => name.Length is > 0 and <= MaxNameLength && !name.Any(char.IsControl);
 
-    private static bool IsHostName(string name) => name.Length <= MaxNameLength && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
+    internal static bool IsHostName(string name) =>
+        name.Length <= MaxNameLength && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_' or '.');
 
     private sealed record NodeUse(NodeRecord Node, int Instances);
 }

@@ -47,6 +47,12 @@ public sealed record PeeringRecord
     /// <summary>True if the peer was the first to claim its trust domain. Later ones need its roots for mesh traffic.</summary>
     public bool OwnsTrustDomain { get; init; }
 
+    /// <summary>
+    /// True if its trust domain belongs to another cluster, which has none of its roots. Release 0.2 trusts all roots of a peer that has
+    /// a trust domain. So such a peer is stored without one: the name stands before its roots instead.
+    /// </summary>
+    public bool HasForeignRoots { get; init; }
+
     /// <summary>Never shown or logged.</summary>
     public PeeringSecrets Secrets { get; init; } = new();
 
@@ -78,6 +84,7 @@ public sealed record PeeringRecord
         Secrets = new(),
         Remote = Remote with { Roots = [], Services = [] },
         OwnsTrustDomain = false,
+        HasForeignRoots = false,
     };
 
     internal void Write(FieldWriter to)
@@ -89,7 +96,7 @@ public sealed record PeeringRecord
         to.TextMap(Meta);
         to.Text(PeerId);
         to.TextList(ManualAddresses);
-        Remote.Write(to);
+        (HasForeignRoots ? Remote with { TrustDomain = "", Roots = [Remote.TrustDomain, .. Remote.Roots] } : Remote).Write(to);
         to.Bool(OwnsTrustDomain);
         to.Text(Secrets.Establishment);
         to.Text(Secrets.Pending);
@@ -104,7 +111,7 @@ public sealed record PeeringRecord
     internal static PeeringRecord Read(ref FieldReader from)
     {
         from.Version(Format);
-        return new PeeringRecord
+        var stored = new PeeringRecord
         {
             Id = from.Text(),
             Name = from.Text(),
@@ -121,6 +128,10 @@ public sealed record PeeringRecord
             CreateIndex = from.Index(),
             ModifyIndex = from.Index(),
         };
+        // No certificate looks like a host name.
+        return stored.Remote is { TrustDomain: "", Roots: [string name, _, ..] roots } && ImportRules.IsHostName(name)
+            ? stored with { Remote = stored.Remote with { TrustDomain = name, Roots = [.. roots.Skip(1)] }, HasForeignRoots = true }
+            : stored;
     }
 
     /// <summary>Writes an optional time.</summary>
