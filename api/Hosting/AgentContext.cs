@@ -68,7 +68,7 @@ internal sealed class AgentContext(AgentSetup setup)
     /// <summary>Ends the agent, because an essential part has failed permanently.</summary>
     public void Fail(Exception cause) => _died.TrySetResult(cause);
 
-    /// <summary>Replaces the configuration of the start with one that has the settings of auto_config. Call it before the parts start.</summary>
+    /// <summary>Replaces the configuration of the start after auto_config or a copy of files. Call it before the parts start.</summary>
     public void StartWith(AgentConfig config)
     {
         string received = Tokens.Received;

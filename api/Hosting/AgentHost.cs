@@ -69,7 +69,9 @@ public sealed class AgentHost : IAsyncDisposable
             if (config.DataDirectory.Length > 0)
             {
                 context.Keep(await LockAsync(context, handover, inherited, cancellation).ConfigureAwait(false));
-                DataRights.Narrow(config.DataDirectory, context.Log);
+                if (ConsulFiles.FinishCopy(config))
+                    context.StartWith(setup.Load().Config ?? throw new AgentStartException("the configuration changed during the start"));
+                DataRights.Narrow(context.Config.DataDirectory, context.Log);
             }
 
             var autoReload = new AutoReload(context);
@@ -139,15 +141,17 @@ public sealed class AgentHost : IAsyncDisposable
     private static async Task<DataLock> LockAsync(
         AgentContext context, SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
     {
+        // Also for an agent with a folder of its own in there: every release locks this one.
+        string data = context.Config.Keys.Text("data_dir");
         if (handover is null || !context.Config.Mesh.RunsProxies)
-            return DataLock.Take(context.Config.DataDirectory);
+            return DataLock.Take(data);
         for (bool isLast = false; ; isLast = true)
         {
             inherited.AddRange(await handover.AskAsync(cancellation).ConfigureAwait(false));
             cancellation.ThrowIfCancellationRequested();
             try
             {
-                return DataLock.Take(context.Config.DataDirectory);
+                return DataLock.Take(data);
             }
             catch (AgentStartException) when (!isLast)
             {

@@ -50,17 +50,18 @@ internal sealed class AgentCommand : CliCommand
         if (!LogLevels.TryParse(config.Log.Level, out var level))
             return Fail(call, LogLevels.Refusal(config.Log.Level));
         List<string> warnings = [.. load.Warnings];
+        bool isOfConsul;
         try
         {
-            if (ConsulFiles.Protect(config, warnings))
-                config = Load().Config ?? throw new AgentStartException("the configuration has changed during the start");
+            isOfConsul = ConsulFiles.Protect(config, warnings);
         }
         catch (AgentStartException refused)
         {
             return Fail(call, refused.Message);
         }
 
-        if (NodeIdFile.Resolve(config.NodeId, config.DataDirectory, config.DisableHostNodeId ? Guid.NewGuid : HostIdentity.NodeId, out var nodeId) is { } nodeIdError)
+        Func<Guid> newId = config.DisableHostNodeId ? Guid.NewGuid : HostIdentity.NodeId;
+        if (NodeIdFile.Resolve(config.NodeId, config.DataDirectory, newId, out var nodeId, isReadOnly: isOfConsul) is { } nodeIdError)
             return Fail(call, nodeIdError);
         return AgentProcess.RunAsync(
             new AgentStart(config with { NodeId = nodeId }, level, warnings, Load, input.Paths), call.Io, cancellation);

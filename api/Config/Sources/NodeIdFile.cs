@@ -17,8 +17,9 @@ public static class NodeIdFile
     /// <param name="dataDirectory">Where the id is kept; empty makes a new one at every start.</param>
     /// <param name="newId">Makes an id.</param>
     /// <param name="nodeId">The id, lower case.</param>
+    /// <param name="isReadOnly">True if the caller stores the id.</param>
     /// <returns>Null, or the error that ends the start.</returns>
-    public static string? Resolve(string configured, string dataDirectory, Func<Guid> newId, out string nodeId)
+    public static string? Resolve(string configured, string dataDirectory, Func<Guid> newId, out string nodeId, bool isReadOnly = false)
     {
         nodeId = configured.ToLowerInvariant();
         if (nodeId.Length > 0 && NodeIds.Error(nodeId) is { } configuredError)
@@ -39,7 +40,8 @@ public static class NodeIdFile
             }
 
             nodeId = nodeId.Length > 0 ? nodeId : newId().ToString("D");
-            DurableFile.Replace(path, System.Text.Encoding.ASCII.GetBytes(nodeId));
+            if (!isReadOnly)
+                DurableFile.Replace(path, System.Text.Encoding.ASCII.GetBytes(nodeId));
             return null;
         }
         catch (UnauthorizedAccessException)

@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Runtime.Agent.Store;
@@ -13,11 +14,11 @@ internal static class ConsulFiles
 {
     private const string Guide = "the guide \"Move from Consul\" (moving.md)";
 
-    /// <summary>Call it before anything is written. After it, load the configuration again if the result is true.</summary>
+    /// <summary>Call it before anything is written. It copies nothing yet, because another agent may still use the directory.</summary>
     /// <param name="config">The agent's configuration.</param>
     /// <param name="warnings">Receives what the operator should know.</param>
-    /// <returns>True if the agent's own directory was created.</returns>
-    /// <exception cref="AgentStartException">A server would start empty, or the files cannot be copied.</exception>
+    /// <returns>True if <see cref="FinishCopy"/> will create the agent's own directory.</returns>
+    /// <exception cref="AgentStartException">A server would start empty, or the directory cannot be used.</exception>
     public static bool Protect(AgentConfig config, List<string> warnings)
     {
         string data = config.Keys.Text("data_dir");
@@ -40,9 +41,12 @@ internal static class ConsulFiles
 
             if (OwnDirectory.In(data) != data || (raft is null && !HasFilesOfAgent(data, config.NodeName)))
                 return false;
-            Copy(data, config);
-            warnings.Add($"Consul has used the data directory. Its files stay unchanged, and this agent uses {OwnDirectory.In(data)},"
-                + " with a copy of the node id, tokens, services and checks");
+            DurableFile.CreateDirectory(DraftIn(data));
+            // An empty lock file tells that an agent has worked in the directory itself.
+            if (Path.Join(data, DataLock.Name) is var lockFile && !File.Exists(lockFile))
+                File.AppendAllText(lockFile, OwnDirectory.BesideConsul);
+            warnings.Add($"Consul has used the data directory. Its files stay unchanged, and this agent uses"
+                + $" {Path.Join(data, OwnDirectory.BesideConsul)}, with a copy of the node id, tokens, services and checks");
             return true;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
@@ -50,6 +54,26 @@ internal static class ConsulFiles
             throw new AgentStartException($"cannot look for Consul's files in {data}, or copy them: {cause.Message}", cause);
         }
     }
+
+    /// <summary>Makes the copy that <see cref="Protect"/> has prepared, if any. Call it with the <see cref="DataLock"/>.</summary>
+    /// <returns>True if the agent's directory is no longer that of <paramref name="config"/>: load the configuration again.</returns>
+    /// <exception cref="AgentStartException">The files cannot be copied.</exception>
+    public static bool FinishCopy(AgentConfig config)
+    {
+        string data = config.Keys.Text("data_dir");
+        try
+        {
+            if (OwnDirectory.In(data) == data && Directory.Exists(DraftIn(data)))
+                Copy(data, config);
+            return OwnDirectory.In(data) != config.DataDirectory;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            throw new AgentStartException($"cannot copy Consul's files in {data}: {cause.Message}", cause);
+        }
+    }
+
+    private static string DraftIn(string data) => Path.Join(data, OwnDirectory.BesideConsul + ".new");
 
     private static bool HasFilesOfAgent(string data, string node) =>
         File.Exists(Path.Join(data, "checkpoint-signature"))
@@ -75,15 +99,17 @@ internal static class ConsulFiles
     /// <summary>The folder gets its name last, so an interrupted copy begins again.</summary>
     private static void Copy(string data, AgentConfig config)
     {
-        string own = Path.Join(data, OwnDirectory.BesideConsul), draft = own + ".new";
-        if (Directory.Exists(draft))
-            Directory.Delete(draft, recursive: true);
+        string own = Path.Join(data, OwnDirectory.BesideConsul), draft = DraftIn(data);
+        Directory.Delete(draft, recursive: true);
         DurableFile.CreateDirectory(draft);
-        List<string> names = ["node-id", "acl-tokens.json"];
+        DurableFile.Replace(Path.Join(draft, "node-id"), Encoding.ASCII.GetBytes(config.NodeId));
+        List<string> names = ["acl-tokens.json"];
         // An older release has run here, so these files belong to the present cluster.
-        bool wasUsed = File.Exists(Path.Join(data, DataLock.Name));
+        bool wasUsed = new FileInfo(Path.Join(data, DataLock.Name)).Length == 0;
         if (wasUsed)
             names.AddRange(["auto-config.json", "server_metadata.json", "serf/local.snapshot", "serf/remote.snapshot"]);
+        if (wasUsed && new DirectoryInfo(Path.Join(data, "proxies")) is { Exists: true } setups)
+            names.AddRange(Array.ConvertAll(setups.GetFiles("*.json"), static setup => $"proxies/{setup.Name}"));
         // A stored key would win over that of the new cluster.
         if (wasUsed || config.EncryptKey.Length == 0)
             names.AddRange(["serf/local.keyring", "serf/remote.keyring"]);

@@ -15,7 +15,7 @@ internal sealed partial class SocketHandover(AgentConfig config, Systemd systemd
     /// <summary>More than the last process may take to leave and to stop.</summary>
     private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(30);
 
-    private readonly byte[] _owner = OwnerOf(config.DataDirectory, $"{config.NodeId}");
+    private readonly byte[] _owner = OwnerOf(config.Keys.Text("data_dir"), $"{config.NodeId}");
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _closing = new();
     private Socket? _point;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Data;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Storage;
@@ -101,6 +102,48 @@ public sealed class ConsulFilesTests : IDisposable
         Assert.Equal(before, FilesOfConsul());
     }
 
+    [Fact]
+    public async Task The_files_of_an_older_release_are_copied_only_after_it_has_stopped()
+    {
+        WriteClient();
+        string own = Path.Join(_data.Path, OwnDirectory.BesideConsul);
+        using (DataLock.Take(_data.Path))
+        {
+            await Assert.ThrowsAsync<AgentStartException>(() => StartAsync(isServer: false));
+            Assert.False(Directory.Exists(own));
+            Write("proxies/late.json", "{}");
+        }
+
+        Assert.True(ConsulFiles.FinishCopy(Load(Settings)));
+
+        Assert.True(File.Exists(Path.Join(own, "proxies", "late.json")));
+        Assert.True(File.Exists(Path.Join(own, "serf", "local.keyring")));
+    }
+
+    [Fact]
+    public async Task An_agent_with_a_directory_of_its_own_keeps_an_older_release_out()
+    {
+        WriteClient();
+
+        await using HostedAgent client = await StartAsync(isServer: false);
+
+        Assert.Throws<AgentStartException>(() => DataLock.Take(_data.Path));
+    }
+
+    [Fact]
+    public async Task A_second_move_does_not_take_the_keys_of_Consul_for_those_of_an_older_release()
+    {
+        WriteClient();
+        string own = Path.Join(_data.Path, OwnDirectory.BesideConsul);
+        await (await StartAsync(isServer: false)).DisposeAsync();
+        Directory.Delete(own, recursive: true);
+
+        ConsulFiles.Protect(Load(Settings), []);
+
+        Assert.True(ConsulFiles.FinishCopy(Load(Settings)));
+        Assert.False(File.Exists(Path.Join(own, "serf", "local.keyring")));
+    }
+
     private static AgentConfig Load(params string[] settings) =>
         ConfigLoader.Load(new ConfigInput { Fragments = settings }, HostFacts.OfThisMachine()).Config!;
 
@@ -115,6 +158,7 @@ public sealed class ConsulFilesTests : IDisposable
     [
         .. Directory.GetFiles(_data.Path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
             .Where(static path => !path.Contains(OwnDirectory.BesideConsul, StringComparison.Ordinal))
+            .Where(static path => Path.GetFileName(path) != DataLock.Name)
             .Select(static path => $"{path} {File.GetLastWriteTimeUtc(path).Ticks} {File.ReadAllText(path)}"),
     ];
 
