@@ -12,7 +12,7 @@ public sealed class SecondaryCallers(StateCallers own, RemoteCallers primary) : 
 {
     /// <inheritdoc/>
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
-        own.Has(secret) && own.CallerOf(secret) is { } caller ? new ValueTask<Caller>(caller) : primary.ResolveAsync(secret, cancellation);
+        own.IsValid(secret) ? own.ResolveAsync(secret, cancellation) : primary.ResolveAsync(secret, cancellation);
 
     /// <summary>The caller with a token, without waiting; null if it is unknown, or not yet known here.</summary>
     public Caller? CallerOf(string secret) => own.Has(secret) ? own.CallerOf(secret) : primary.FindCached(secret);

@@ -27,15 +27,23 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     private const int BytesBetweenCollections = 8 * 1024 * 1024;
 
+    /// <summary>What a set of policies takes beside its key while it waits to be compiled.</summary>
+    private const int WaitingBytes = 2048;
+
     private readonly ConcurrentDictionary<string, Authorizer> _authorizers = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private readonly HashSet<object> _largeParts = [];
+    private readonly Dictionary<string, Task> _waiting = new(StringComparer.Ordinal);
     private long _largeBytes;
+    private long _waitingBytes;
     private Task _compiling = Task.CompletedTask;
     private volatile Resolved _resolved = new(AclTables.Empty);
 
     /// <summary>Memory for the rules of large tokens. Above it all tokens are forgotten, and compiled again at their next use.</summary>
     public long MaxBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>Memory for sets of policies that wait to be compiled. Above it, others get an <see cref="OverloadedException"/>.</summary>
+    public long MaxWaitingBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <inheritdoc/>
     /// <remarks>
@@ -67,6 +75,10 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
 
     /// <summary>True if the state has a token.</summary>
     public bool Has(string secret) => TokenOf(root().Acl, secret) is not null;
+
+    /// <summary>True if the state has a token, and it has not expired.</summary>
+    public bool IsValid(string secret) =>
+        TokenOf(root().Acl, secret) is { } token && (token.ExpirationTime is not { } end || end > time.GetUtcNow());
 
     /// <summary>True if a token is only valid in this datacenter.</summary>
     public bool IsLocal(string secret) => root().Acl.FindSecret(secret) is { IsLocal: true };
@@ -124,32 +136,60 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     private async ValueTask<Caller> ResolveLargeAsync(Resolved resolved, string secret, AclToken token, CancellationToken cancellation)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (!_authorizers.ContainsKey(KeyOf(PoliciesOf(resolved.Tables, token, datacenter))))
-            await CompileInTurnAsync(secret).WaitAsync(cancellation).ConfigureAwait(false);
+        await CompileInTurnAsync(PoliciesOf(resolved.Tables, token, datacenter)).WaitAsync(cancellation).ConfigureAwait(false);
         // The token may have changed during the wait.
         resolved = Current();
         return await Answer(Resolve(resolved, secret, TokenOf(resolved.Tables, secret))).ConfigureAwait(false);
     }
 
-    /// <summary>One token at a time, on a thread of its own: the pool stays free, and the next token finds the policies parsed.</summary>
-    private Task CompileInTurnAsync(string secret)
+    /// <summary>
+    /// One set of policies at a time, on a thread of its own: the pool stays free, and the next set finds the policies parsed. All who need
+    /// a set share its task.
+    /// </summary>
+    internal Task CompileInTurnAsync(AclPolicyRecord[] policies)
     {
         const TaskContinuationOptions OwnThread =
             TaskContinuationOptions.LongRunning | TaskContinuationOptions.RunContinuationsAsynchronously;
+        string key = KeyOf(policies);
+        long bytes = WaitingBytes + (sizeof(char) * key.Length);
         lock (_gate)
-            return _compiling = _compiling.ContinueWith(_ => Compile(secret), default, OwnThread, TaskScheduler.Default);
+        {
+            if (_authorizers.ContainsKey(key))
+                return Task.CompletedTask;
+            if (_waiting.TryGetValue(key, out Task? shared))
+                return shared;
+            if (_waitingBytes > MaxWaitingBytes)
+                return Task.FromException(new OverloadedException());
+            _waitingBytes += bytes;
+            return _waiting[key] = _compiling = _compiling.ContinueWith(_ => Run(), default, OwnThread, TaskScheduler.Default);
+        }
+
+        void Run()
+        {
+            try
+            {
+                Compile(policies, key);
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _waiting.Remove(key);
+                    _waitingBytes -= bytes;
+                }
+            }
+        }
     }
 
     /// <summary>
     /// A garbage collection stops all threads while it copies what is new. In the middle of a large policy that takes 40 ms. Between two
     /// policies the syntax tree is garbage, so collections there are short.
     /// </summary>
-    private void Compile(string secret)
+    private void Compile(AclPolicyRecord[] policies, string key)
     {
-        AclTables tables = root().Acl;
         List<AclPolicy> parsed = [];
         long collectedAt = GC.GetAllocatedBytesForCurrentThread();
-        foreach (AclPolicyRecord policy in TokenOf(tables, secret) is { } token ? PoliciesOf(tables, token, datacenter) : [])
+        foreach (AclPolicyRecord policy in policies)
         {
             parsed.Add(policy.Compile());
             if (GC.GetAllocatedBytesForCurrentThread() - collectedAt < BytesBetweenCollections)
@@ -158,7 +198,8 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
             collectedAt = GC.GetAllocatedBytesForCurrentThread();
         }
 
-        CallerOf(secret);
+        if (!_authorizers.ContainsKey(key))
+            Make(policies, key, isLarge: true);
         GC.KeepAlive(parsed);
     }
 
@@ -175,10 +216,13 @@ public sealed class StateCallers(Func<StateRoot> root, string datacenter, bool a
     {
         AclPolicyRecord[] policies = PoliciesOf(tables, token, datacenter);
         string key = KeyOf(policies);
-        if (_authorizers.TryGetValue(key, out Authorizer? known))
-            return known;
+        return _authorizers.TryGetValue(key, out Authorizer? known) ? known : Make(policies, key, IsLarge(tables, token));
+    }
+
+    private Authorizer Make(AclPolicyRecord[] policies, string key, bool isLarge)
+    {
         Authorizer made = AclPolicyRecord.RightsOf(policies, datacenter, allowsByDefault);
-        if (IsLarge(tables, token))
+        if (isLarge)
             MakeRoomFor(made, key);
         if (_authorizers.Count >= MaxAuthorizers)
             _authorizers.Clear();

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
+using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Views;
 using Praetor.Tests.State;
@@ -100,6 +102,29 @@ public class LargeTokenTests
 
         Assert.Equal(hasViews, new TokenRights(Callers(), allowsByDefault: false, needsListRight: false).Of("s") is not null);
     }
+
+    [Fact]
+    public async Task Requests_share_the_compiling_of_equal_policies_and_others_are_refused_while_the_queue_is_full()
+    {
+        var callers = new StateCallers(() => _state.Root, "dc1", allowsByDefault: false, TimeProvider.System) { MaxWaitingBytes = 0 };
+        AclPolicyRecord[] one = [new() { Id = "a", Rules = Rules("a") }], other = [new() { Id = "b", Rules = Rules("b") }];
+        Task first, second, refused;
+
+        // No compiling can end while the gate is held.
+        lock (GateOf(callers))
+        {
+            (first, second) = (callers.CompileInTurnAsync(one), callers.CompileInTurnAsync(one));
+            refused = callers.CompileInTurnAsync(other);
+        }
+
+        Assert.Same(first, second);
+        await Assert.ThrowsAsync<OverloadedException>(() => refused);
+        await first;
+        await callers.CompileInTurnAsync(other);
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_gate")]
+    private static extern ref Lock GateOf(StateCallers callers);
 
     private StateCallers Callers(long maxBytes = long.MaxValue) =>
         new(() => _state.Root, "dc1", allowsByDefault: false, TimeProvider.System) { MaxBytes = maxBytes };
