@@ -49,6 +49,21 @@ public sealed class TokenKeysTests
         Assert.Empty(hanging.Requests);
     }
 
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(10_000, false)]
+    public async Task Verified_tokens_are_forgotten_when_they_take_too_much_memory(int length, bool isKept)
+    {
+        await using var server = new CannedServer(CannedServer.Answer("200 OK", TestTokens.KeySet("1")));
+        TokenVerifier verifier = VerifierOf("idp", server);
+        string token = Token(new string('a', length));
+        VerifiedToken first = Assert.Single(await VerifyAsync(token, verifier));
+
+        Assert.Single(await VerifyAsync(Token(new string('b', length)), verifier));
+
+        Assert.Equal(isKept, ReferenceEquals(first, Assert.Single(await VerifyAsync(token, verifier))));
+    }
+
     private static string Token(string subject, Func<byte[], byte[]>? sign = null) =>
         TestTokens.Sign($$"""{"iss":"idp","sub":"{{subject}}"}""", sign: sign);
 
@@ -57,5 +72,6 @@ public sealed class TokenKeysTests
 
     private TokenVerifier VerifierOf(string issuer, CannedServer keys) => new(
         new JwtProvider { Name = issuer, Issuer = issuer, JsonWebKeySet = new() { Remote = new() { Uri = keys.Url } } },
-        _time, new RecordedLog());
+        _time, new RecordedLog())
+    { MaxBytes = 100_000 };
 }

@@ -17,6 +17,9 @@ public sealed class NodeAnswers
         Record = node;
         Name = WireName.TryCreate(node.Name, zone.Nodes, zone.LongestDomainBytes);
         Texts = NodeText.Encode(node.Meta);
+        // The record has each text once more, in UTF-16.
+        foreach (byte[] text in Texts)
+            Bytes += 3 * text.Length;
         string? Wan(string tag) => zone.HasWanAddresses ? Tagged(node, tag) : null;
         string? v4 = Wan("wan_ipv4") ?? Tagged(node, LanIpv4), v6 = Wan("wan_ipv6") ?? Tagged(node, LanIpv6);
         AddressChoice plain = Choose(Wan("wan") ?? node.Address, zone);
@@ -27,6 +30,9 @@ public sealed class NodeAnswers
             ? AddressChoice.OfHost(node.Address, null)
             : null;
     }
+
+    /// <summary>Estimated memory of this data and the node.</summary>
+    public long Bytes { get; } = 1024;
 
     /// <summary>The node.</summary>
     public NodeRecord Record { get; }

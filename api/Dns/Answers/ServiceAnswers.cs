@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Runtime.InteropServices;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
@@ -41,6 +42,7 @@ public sealed class ServiceAnswers
             node ??= new NodeAnswers(instances[i].Node, zone);
             InstanceAnswers instance = new(instances[i], node, targets, zone, ServicePort.Find(instances[i].Service.Ports, port));
             Instances[i] = instance;
+            Bytes += node.Bytes + BytesOf(instances[i]);
             _ipv4Ids[i] = Number(addresses, TextOf(instance.Ipv4));
             _ipv6Ids[i] = Number(addresses, TextOf(instance.Ipv6));
             _anyIds[i] = Number(addresses, TextOf(instance.Any));
@@ -50,6 +52,9 @@ public sealed class ServiceAnswers
         InstanceAnswers[] usable = Array.FindAll(Instances, static each => each.Instance.NotCritical);
         HasUnequalWeights = Array.Exists(usable, each => each.Weight != usable[0].Weight);
     }
+
+    /// <summary>Estimated memory of this data and the records that it keeps alive.</summary>
+    public long Bytes { get; }
 
     /// <summary>The instances.</summary>
     public InstanceAnswers[] Instances { get; }
@@ -111,6 +116,18 @@ public sealed class ServiceAnswers
         ServiceAnswers fresh = new(view.Instances, zone);
         ServiceAnswers shared = view.Derived.Keep(DerivedKey, fresh);
         return ReferenceEquals(shared.Zone, zone) ? shared : fresh;
+    }
+
+    private static long BytesOf(ServiceInstance instance)
+    {
+        long length = 0;
+        foreach (string tag in instance.Service.Tags ?? [])
+            length += tag.Length;
+        foreach (KeyValuePair<string, string> pair in instance.Service.Meta ?? ReadOnlyDictionary<string, string>.Empty)
+            length += pair.Key.Length + pair.Value.Length;
+        foreach (CheckRecord check in instance.Checks)
+            length += check.Output.Length + check.Notes.Length;
+        return 1024 + (sizeof(char) * length);
     }
 
     /// <summary>Compares a host name by the address that may replace it.</summary>

@@ -7,10 +7,14 @@ namespace Praetor.Api.Dns.Lookups;
 /// have changed. Keeps only one version of the tables. One per answering loop; not thread-safe.
 /// </summary>
 /// <param name="load">Returns the answers of a name, or null. Also receives the previous answers, to reuse unchanged parts.</param>
-public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load) where T : class
+/// <param name="bytesOf">Estimates the memory that answers keep alive.</param>
+public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load, Func<T, long> bytesOf) where T : class
 {
     /// <summary>Maximum number of names. If a loop uses more, the cache is cleared.</summary>
     public const int Capacity = 8192;
+
+    /// <summary>After so many bytes of new answers, those of older tables are dropped. The rest is in proportion to the catalog.</summary>
+    public const int MaxBytes = 16 * 1024 * 1024;
 
     private sealed class Entry
     {
@@ -21,6 +25,7 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load) wh
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private CatalogTables? _tables;
     private int _version;
+    private long _newBytes;
 
     /// <summary>Returns the answers of a name, or null. A missing name costs a string allocation and is not cached.</summary>
     public T? Find(CatalogTables tables, ReadOnlySpan<char> name)
@@ -36,10 +41,13 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load) wh
             return Remember(tables, name.ToString());
         if (entry.Version != _version)
         {
-            entry.Answers = load(tables, text, entry.Answers);
+            T? previous = entry.Answers;
+            entry.Answers = load(tables, text, previous);
             entry.Version = _version;
             if (entry.Answers is null)
                 _entries.Remove(text);
+            else if (!ReferenceEquals(previous, entry.Answers))
+                Count(entry.Answers);
         }
         return entry.Answers;
     }
@@ -51,6 +59,20 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load) wh
         if (_entries.Count >= Capacity)
             _entries.Clear();
         _entries.Add(name, new Entry { Answers = answers, Version = _version });
+        Count(answers);
         return answers;
+    }
+
+    private void Count(T answers)
+    {
+        _newBytes += bytesOf(answers);
+        if (_newBytes <= MaxBytes)
+            return;
+        _newBytes = 0;
+        foreach (KeyValuePair<string, Entry> each in _entries)
+        {
+            if (each.Value.Version != _version)
+                _entries.Remove(each.Key);
+        }
     }
 }

@@ -10,7 +10,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
     private readonly CatalogCache<NodeAnswers> _nodes = new((tables, name, previous) =>
         tables.FindNodeByNameOrId(name) is not { } record ? null
         : ReferenceEquals(previous?.Record, record) ? previous
-        : new NodeAnswers(record, zone));
+        : new NodeAnswers(record, zone), static node => node.Bytes);
 
     /// <summary>Adds the requested records.</summary>
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)

@@ -29,8 +29,8 @@ public sealed class ServiceLookup
         _zone = zone;
         _hosts = hosts;
         _shuffler = shuffler;
-        _services = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.Service(name), zone)));
-        _meshEndpoints = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.EndpointsOf(name), zone)));
+        _services = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.Service(name), zone)), BytesOf);
+        _meshEndpoints = new((tables, name, previous) => Load(previous, name, AnswersOf(tables.EndpointsOf(name), zone)), BytesOf);
     }
 
     /// <summary>Adds the requested records.</summary>
@@ -177,6 +177,8 @@ public sealed class ServiceLookup
     }
 
     private NamedAnswers? OfGateways(string lowerName, MeshView found) => Load(null, lowerName, AnswersOf(found.View, _zone));
+
+    private static long BytesOf(NamedAnswers named) => named.Answers.Bytes;
 
     private static ServiceAnswers? AnswersOf(ServiceView view, DnsZone zone) => view.Instances.Length == 0 ? null : ServiceAnswers.Of(view, zone);
 

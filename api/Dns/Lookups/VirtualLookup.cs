@@ -9,7 +9,7 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary><c>.virtual</c> names: the virtual address of a service in the mesh (dns 2, 5).</summary>
 public sealed class VirtualLookup
 {
-    private readonly CatalogCache<VirtualIp> _assigned = new(static (tables, name, _) => tables.VirtualIps.Find(name));
+    private readonly CatalogCache<VirtualIp> _assigned = new(static (tables, name, _) => tables.VirtualIps.Find(name), static _ => 256);
 
     // The buffers are only needed until the reply is written.
     private readonly byte[] _ipv4 = new byte[4];

@@ -18,12 +18,19 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
 {
     private const int DefaultCacheSize = 100;
 
+    /// <summary>A cached token keeps its text, its payload and its claims.</summary>
+    private const int BytesPerCharacter = 6;
+
     private readonly KeyCache _keys = ProviderKeys.Of(provider, time, log);
     private readonly ConcurrentDictionary<string, VerifiedToken> _known = new();
     private readonly string _payloadHeader = provider.Forwarding?.HeaderName ?? "";
     private readonly Place[] _places = provider.Locations is { Count: > 0 } locations
         ? [.. locations.Select(static each => new Place(each.Header?.Name, each.Header?.ValuePrefix ?? "", each.QueryParam?.Name, each.Cookie?.Name, each.Header?.Forward == true))]
         : [new Place(Header: "authorization", Prefix: "Bearer "), new Place(Parameter: "access_token")];
+    private long _knownBytes;
+
+    /// <summary>Memory for verified tokens, whatever number the provider allows. Above it the cache is cleared.</summary>
+    public long MaxBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Returns the valid tokens of a request. It takes them out of the request and puts their claims in, as the providers say.</summary>
     public static async Task<IReadOnlyList<VerifiedToken>> VerifyAsync(TokenVerifier[] verifiers, RequestHead request, CancellationToken cancellation)
@@ -80,8 +87,14 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
             JsonElement claims = SignedToken.Claims(token);
             if (!IsValid(claims) || await _keys.FindSignerAsync(token, cancellation).ConfigureAwait(false) is not { } signer)
                 return null;
-            if (_known.Count >= (provider.CacheConfig is { Size: > 0 } cache ? cache.Size : DefaultCacheSize))
+            long bytes = (long)BytesPerCharacter * text.Length;
+            if (Interlocked.Add(ref _knownBytes, bytes) > MaxBytes
+                || _known.Count >= (provider.CacheConfig is { Size: > 0 } cache ? cache.Size : DefaultCacheSize))
+            {
+                Interlocked.Exchange(ref _knownBytes, bytes);
                 _known.Clear();
+            }
+
             return _known[text] = new VerifiedToken(provider.Name, claims, token.EncodedPayload, signer);
         }
         catch (LoginRefusedException)

@@ -211,6 +211,25 @@ public sealed class LiveTests : IAsyncLifetime
         Assert.Same(StateRoot.Empty, cache.Find(topic, Authorizer.Everything, rows.Index)!.Root);
     }
 
+    [Theory]
+    [InlineData(100, false)]
+    [InlineData(100_000, true)]
+    public async Task Older_rows_and_those_of_other_readers_are_dropped_when_they_take_too_much_memory(long maxBytes, bool isKept)
+    {
+        var (cache, time) = (new LiveCache { MaxBytes = maxBytes }, new ManualTime());
+        var changes = new RecentChanges(_server.Runtime, time);
+        ServicesTopic topic = new() { Name = "services" }, other = new() { Name = "other" };
+        long IndexOf(LiveTopic read) => cache.Get(read, _server.Runtime.Root, Authorizer.Everything, changes, time).Index;
+        long ofOther = IndexOf(other), older = IndexOf(topic);
+        await RegisterAsync("web", "critical");
+
+        long newest = IndexOf(topic);
+
+        Assert.Equal(isKept, cache.Find(other, Authorizer.Everything, ofOther) is not null);
+        Assert.Equal(isKept, cache.Find(topic, Authorizer.Everything, older) is not null);
+        Assert.NotNull(cache.Find(topic, Authorizer.Everything, newest));
+    }
+
     [Fact]
     public async Task An_unknown_topic_is_refused() => await _server.AssertAllAsync("""
         GET /v1/internal/ui/live?topic=nonsense||400|=Unknown topic: nonsense

@@ -1,5 +1,6 @@
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Runtime.Changes;
 
@@ -16,13 +17,20 @@ internal sealed class LiveCache
 
     private const int MaxOlder = 16;
 
+    /// <summary>What a row takes beside its bytes.</summary>
+    private const int RowBytes = 128;
+
     /// <summary>Time between sweeps. A sweep drops rows unread since the last one, because they keep a state root alive.</summary>
     private static readonly TimeSpan s_sweep = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Topic, Authorizer Rights), Entry> _entries = [];
     private long _uses;
+    private long _bytes;
     private bool _isSweeping;
+
+    /// <summary>Memory for all rows. Above it the least recently read are dropped, but never those that were just rendered.</summary>
+    public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>Returns the rows of a state.</summary>
     /// <param name="topic">The topic.</param>
@@ -33,12 +41,14 @@ internal sealed class LiveCache
     public LiveRows Get(LiveTopic topic, StateRoot root, Authorizer rights, RecentChanges changes, TimeProvider time)
     {
         LiveRows? before;
+        long bytes;
         // Elections and removals of servers are noted beside the state, so its index does not tell of them.
         long lastChange = topic is ChangesTopic ? changes.LastId : 0;
         lock (_gate)
         {
             Entry? known = _entries.GetValueOrDefault((topic.Name, rights));
             before = known?.Newest;
+            bytes = known?.NewestBytes ?? 0;
             known?.LastUse = ++_uses;
             if (before?.Root.Index >= root.Index && known!.LastChange >= lastChange)
                 return before;
@@ -48,18 +58,20 @@ internal sealed class LiveCache
         StateRoot visible = root.VisibleTo(rights);
         // A restore replaces the tables: what they share with the old ones says nothing.
         var rows = new LiveRows(topic.IndexOf(root), visible, topic.Render(visible, before?.Root.LastRestore == root.LastRestore ? before : null, changes));
+        long added = 0, removed = 0;
+        foreach (IndexDifference<LiveRow> row in OrderedIndexDifference.Between(before?.Rows ?? OrderedIndex<LiveRow>.Empty, rows.Rows))
+            (added, removed) = (added + BytesOf(row.After), removed + BytesOf(row.Before));
         lock (_gate)
         {
             if (!_entries.TryGetValue((topic.Name, rights), out Entry? entry))
-            {
-                if (_entries.Count >= MaxEntries)
-                    _entries.Remove(_entries.MinBy(static each => each.Value.LastUse).Key);
                 _entries[(topic.Name, rights)] = entry = new Entry();
-            }
-
             entry.LastUse = ++_uses;
             entry.LastChange = lastChange;
-            entry.Add(rows);
+            _bytes -= entry.Bytes;
+            entry.Add(rows, bytes + added - removed, added, MaxBytes / 2);
+            _bytes += entry.Bytes;
+            while (_entries.Count > MaxEntries || (_bytes > MaxBytes && _entries.Count > 1))
+                Remove(_entries.MinBy(static each => each.Value.LastUse));
             if (!_isSweeping)
             {
                 _isSweeping = true;
@@ -77,6 +89,14 @@ internal sealed class LiveCache
             return _entries.GetValueOrDefault((topic.Name, rights))?.Find(index);
     }
 
+    private static long BytesOf(LiveRow? row) => row is null ? 0 : RowBytes + row.Key.Length + row.Json.Length;
+
+    private void Remove(KeyValuePair<(string Topic, Authorizer Rights), Entry> entry)
+    {
+        _entries.Remove(entry.Key);
+        _bytes -= entry.Value.Bytes;
+    }
+
     /// <summary>Runs until the cache is empty.</summary>
     private async Task SweepAsync(TimeProvider time)
     {
@@ -88,7 +108,7 @@ internal sealed class LiveCache
                 foreach (KeyValuePair<(string Topic, Authorizer Rights), Entry> each in _entries)
                 {
                     if (each.Value.LastUse <= usesBefore)
-                        _entries.Remove(each.Key);
+                        Remove(each);
                 }
 
                 usesBefore = _uses;
@@ -99,9 +119,17 @@ internal sealed class LiveCache
         }
     }
 
+    /// <summary>Rows with their size, and the part of it that they do not share with the rows before them.</summary>
+    private sealed record SizedRows(LiveRows Rows, long Bytes, long Added);
+
     private sealed class Entry
     {
-        private readonly Queue<LiveRows> _rows = new();
+        private readonly Queue<SizedRows> _rows = new();
+        private long _added;
+
+        public long Bytes => _rows.TryPeek(out SizedRows? oldest) ? oldest.Bytes - oldest.Added + _added : 0;
+
+        public long NewestBytes { get; private set; }
 
         public long LastUse { get; set; }
 
@@ -109,7 +137,7 @@ internal sealed class LiveCache
 
         public LiveRows? Newest { get; private set; }
 
-        public void Add(LiveRows rows)
+        public void Add(LiveRows rows, long bytes, long added, long maxBytes)
         {
             if (Newest?.Index == rows.Index && ReferenceEquals(Newest.Rows, rows.Rows))
             {
@@ -117,13 +145,14 @@ internal sealed class LiveCache
                 return;
             }
 
-            Newest = rows;
+            (Newest, NewestBytes) = (rows, bytes);
+            _added += added;
             // Only the newest rows are compared with a later state.
-            _rows.Enqueue(rows with { Root = StateRoot.Empty });
-            if (_rows.Count > MaxOlder)
-                _rows.Dequeue();
+            _rows.Enqueue(new SizedRows(rows with { Root = StateRoot.Empty }, bytes, added));
+            while (_rows.Count > MaxOlder || (Bytes > maxBytes && _rows.Count > 1))
+                _added -= _rows.Dequeue().Added;
         }
 
-        public LiveRows? Find(long index) => _rows.LastOrDefault(rows => rows.Index == index);
+        public LiveRows? Find(long index) => _rows.LastOrDefault(each => each.Rows.Index == index)?.Rows;
     }
 }
