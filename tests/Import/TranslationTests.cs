@@ -244,6 +244,19 @@ public sealed class TranslationTests
     public void A_peering_with_a_time_of_deletion_is_left_out(int seconds, int peerings) =>
         Assert.Equal(peerings, Import(Record(35, Proto((1, Id), (2, "east"), (4, Proto((1, seconds))), (6, 3)))).Peerings.Count);
 
+    [Theory]
+    [InlineData("east root", false)]
+    [InlineData("other root", true)]
+    public void Other_roots_for_the_trust_domain_of_an_earlier_peer_are_foreign(string root, bool isForeign)
+    {
+        StateRoot state = Import(
+            Record(35, Proto((1, Id), (2, "east"), (6, 3))), Record(38, Proto((1, "td.consul"), (2, "east"), (4, "east root"))),
+            Record(35, Proto((1, "2"), (2, "twin"), (6, 3))), Record(38, Proto((1, "td.consul"), (2, "twin"), (4, root))));
+
+        Assert.False(state.Peerings.Find("east")!.HasForeignRoots);
+        Assert.Equal(isForeign, state.Peerings.Find("twin")!.HasForeignRoots);
+    }
+
     [Fact]
     public void Service_names_survive_a_restore_in_the_smallest_parts()
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Mesh;
 using Praetor.Core.State.Peering;
 
 namespace Praetor.Core.Import;
@@ -67,6 +68,11 @@ internal sealed class PeeringImport(ImportContext context)
     public void Finish()
     {
         HashSet<string> trustDomains = [""];
+        CertificateAuthority own = context.State.Root.CertificateAuthority;
+        var rootsOfOwner = new Dictionary<string, IEnumerable<string>>
+        {
+            [own.TrustDomain] = own.Roots.Select(static each => each.Certificate),
+        };
         foreach (PeeringRecord peering in _peerings)
         {
             context.Raise("peering", peering.ModifyIndex);
@@ -77,10 +83,12 @@ internal sealed class PeeringImport(ImportContext context)
             }
 
             PeerFacts trust = _trustByName.GetValueOrDefault(peering.Name, peering.Remote);
+            rootsOfOwner.TryAdd(trust.TrustDomain, trust.Roots);
             context.State.Peerings.Add(peering with
             {
                 Remote = peering.Remote with { TrustDomain = trust.TrustDomain, Roots = trust.Roots },
                 OwnsTrustDomain = trustDomains.Add(trust.TrustDomain),
+                HasForeignRoots = ImportRules.IsHostName(trust.TrustDomain) && !trust.Roots.All(rootsOfOwner[trust.TrustDomain].Contains),
                 Secrets = _secretsById.GetValueOrDefault(peering.Id, peering.Secrets),
             });
             context.Report.Attention.Add("peerings that connect only when both sides run Praetor; with other server addresses they need a new token", peering.Name);

@@ -48,7 +48,7 @@ public sealed record PeeringRecord
     public bool OwnsTrustDomain { get; init; }
 
     /// <summary>
-    /// True if its trust domain belongs to another cluster, which has none of its roots. Release 0.2 trusts all roots of a peer that has
+    /// True if its trust domain belongs to another cluster, which lacks one of these roots. Release 0.2 trusts all roots of a peer with
     /// a trust domain. So such a peer is stored without one: the name stands before its roots instead.
     /// </summary>
     public bool HasForeignRoots { get; init; }
