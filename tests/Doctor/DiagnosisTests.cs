@@ -167,8 +167,7 @@ public sealed class DiagnosisTests
         agent => agent.Report is null ? agent : agent with { Report = change(agent.Report) };
 
     private static Func<SeenAgent, SeenAgent?> Faulty(string reporter, string id, ServerFaults faults) =>
-        Only(reporter, Reporting(report => ServerReport.Decode(
-            (report with { Faults = new Dictionary<string, ServerFaults> { [id] = faults } }).Encode())));
+        Only(reporter, Reporting(report => ServerReport.Decode((report with { Faults = [new(id, faults)] }).Encode())));
 
     private static Func<SeenAgent, SeenAgent?> Gone(string names) =>
         agent => Only(names, Silent)(Reporting(report => report with { Unheard = names.Split(' ') })(agent)!);

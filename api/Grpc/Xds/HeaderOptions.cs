@@ -30,7 +30,7 @@ internal static class HeaderOptions
             return !isWhole;
         }
 
-        IEnumerable<string> cut = (changes?.Set?.Keys ?? []).Where(IsCut).Order(StringComparer.Ordinal);
+        IEnumerable<string> cut = (changes?.Set?.Select(static set => set.Key) ?? []).Where(IsCut).Order(StringComparer.Ordinal);
         return Strings((changes?.Remove ?? []).Concat(cut).Where(name => IsAllowed(work, name, "")));
     }
 

@@ -17,6 +17,9 @@ public enum ServerFaults : byte
     SnapshotsFail = 4,
 }
 
+/// <summary>The faults of the server with this id.</summary>
+public sealed record FaultReport(string Id, ServerFaults Faults);
+
 /// <summary>What a leader tells a follower about its disk. Wire format: existing values never change.</summary>
 public enum DiskVerdict : byte
 {

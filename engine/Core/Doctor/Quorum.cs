@@ -8,13 +8,13 @@ internal sealed class Quorum
     private const string Recovery = "If they are lost for good, stop the others, list those in raft/peers.json of their data directories, "
         + "and start them again; or restore a backup into a new cluster.";
 
-    private static readonly (ServerFaults Fault, string Text, string Remedy)[] s_faults =
+    private static readonly FaultText[] s_faults =
     [
-        (ServerFaults.Recovering, "Lost data, and not yet caught up by the leader",
+        new(ServerFaults.Recovering, "Lost data, and not yet caught up by the leader",
             "This ends by itself while the other servers run, so restart none of them. Find out what happened to the disk."),
-        (ServerFaults.NotAdvancing, "Running, but not storing or applying the log",
+        new(ServerFaults.NotAdvancing, "Running, but not storing or applying the log",
             "Wait if it is loading a large snapshot. Otherwise check its disk, and read its log and that of the leader."),
-        (ServerFaults.SnapshotsFail, "Unable to write snapshots, so that the log grows",
+        new(ServerFaults.SnapshotsFail, "Unable to write snapshots, so that the log grows",
             "Its log names the cause. Free space or repair the disk; the server tries again every 30 seconds."),
     ];
 
@@ -22,6 +22,8 @@ internal sealed class Quorum
     private readonly List<SeenAgent> _voters = [];
     private readonly List<SeenAgent> _missing = [];
     private readonly bool _hasLeader;
+
+    private sealed record FaultText(ServerFaults Fault, string Text, string Remedy);
 
     public Quorum(IReadOnlyList<SeenAgent> agents)
     {
@@ -91,7 +93,7 @@ internal sealed class Quorum
     private bool IsUnheard(SeenAgent server) => Newest!.Report!.Unheard.Contains(server.Id);
 
     private bool Has(SeenAgent server, ServerFaults faults) =>
-        (((server.Report?.Faults.GetValueOrDefault(server.Id) ?? 0) | Newest!.Report!.Faults.GetValueOrDefault(server.Id)) & faults) != 0;
+        Newest!.Report!.Faults.Concat(server.Report?.Faults ?? []).Any(report => report.Id == server.Id && (report.Faults & faults) != 0);
 
     private int Expected()
     {

@@ -18,8 +18,8 @@ public sealed record ServerReport(
     /// <summary>Null unless it has accepted the token.</summary>
     public AgentFacts? Facts { get; init; }
 
-    /// <summary>Its faults by its id, and on a leader those of the followers. Older releases report none.</summary>
-    public IReadOnlyDictionary<string, ServerFaults> Faults { get; init; } = new Dictionary<string, ServerFaults>();
+    /// <summary>Its faults, and on a leader those of the followers. Older releases report none.</summary>
+    public IReadOnlyList<FaultReport> Faults { get; init; } = [];
 
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
@@ -37,12 +37,11 @@ public sealed record ServerReport(
         writer.Text(Refusal);
         writer.Bool(Facts is not null);
         Facts?.Write(writer);
-        writer.UInt((ulong)Faults.Count);
-        foreach ((string id, ServerFaults faults) in Faults)
+        writer.List(Faults, static (to, report) =>
         {
-            writer.Text(id);
-            writer.Byte((byte)faults);
-        }
+            to.Text(report.Id);
+            to.Byte((byte)report.Faults);
+        });
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -54,17 +53,11 @@ public sealed record ServerReport(
         {
             Refusal = reader.Text(),
             Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
-            Faults = ReadFaults(ref reader),
+            Faults = reader.AtEnd ? [] : reader.List(2, ReadFaults) ?? [],
         };
     }
 
-    private static Dictionary<string, ServerFaults> ReadFaults(ref FieldReader reader)
-    {
-        Dictionary<string, ServerFaults> faults = [];
-        for (ulong left = reader.AtEnd ? 0 : reader.UInt(); left > 0; left--)
-            faults[reader.Text()] = (ServerFaults)reader.Byte();
-        return faults;
-    }
+    private static FaultReport ReadFaults(ref FieldReader reader) => new(reader.Text(), (ServerFaults)reader.Byte());
 
     private static ServerMember ReadPeer(ref FieldReader reader) => new(reader.Text(), reader.Text(), reader.Bool());
 }

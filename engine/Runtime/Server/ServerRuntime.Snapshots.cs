@@ -27,12 +27,12 @@ public sealed partial class ServerRuntime
         _apply.Report();
     }
 
-    /// <summary>The faults of this server by its id, and on a leader those of its followers.</summary>
-    public Task<Dictionary<string, ServerFaults>> FaultsAsync() => _raftLoop.InspectAsync(static raft =>
+    /// <summary>The faults of this server, and on a leader those of its followers.</summary>
+    public Task<List<FaultReport>> FaultsAsync() => _raftLoop.InspectAsync(static raft =>
     {
-        var faults = new Dictionary<string, ServerFaults> { [raft.Id] = raft.Faults };
+        List<FaultReport> faults = [new(raft.Id, raft.Faults)];
         foreach (PeerView peer in raft.Peers)
-            faults[peer.Id] = peer.Faults;
+            faults.Add(new FaultReport(peer.Id, peer.Faults));
         return faults;
     });
 

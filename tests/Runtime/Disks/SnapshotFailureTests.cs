@@ -60,7 +60,7 @@ public sealed class SnapshotFailureTests
         _store.IsFull = false;
         await AdvanceUntilAsync(time, log, "snapshot complete");
 
-        Assert.Equal(ServerFaults.None, (await server.FaultsAsync())["s1"]);
+        Assert.Equal(ServerFaults.None, (await server.FaultsAsync())[0].Faults);
     }
 
     [Fact]

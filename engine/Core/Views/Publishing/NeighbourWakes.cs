@@ -30,16 +30,16 @@ internal sealed class NeighbourWakes
             return;
         KvTable before = _seen;
         _seen = now;
-        List<string>? changed = null;
+        string[]? changed = null;
         foreach (StateFeed feed in prefixes?.All ?? [])
         {
             if (feed.Head.Index > 0)
                 continue;
             _nextMs = nowMs + PeriodMs;
-            changed ??= ChangedKeys(before, now);
+            changed ??= [.. ChangedKeys(before, now)];
             string neighbours = Encoding.Latin1.GetString(KvNeighbours.PrefixOf(before, Encoding.Latin1.GetBytes(feed.Topic.Name)));
-            int first = changed.BinarySearch(neighbours, StringComparer.Ordinal);
-            if (first >= 0 || (~first < changed.Count && changed[~first].StartsWith(neighbours, StringComparison.Ordinal)))
+            int first = Array.BinarySearch(changed, neighbours, StringComparer.Ordinal);
+            if (first >= 0 || (~first < changed.Length && changed[~first].StartsWith(neighbours, StringComparison.Ordinal)))
                 subscriptions.Announce(feed, ViewEnd.None);
         }
     }

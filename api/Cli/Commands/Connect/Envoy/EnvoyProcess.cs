@@ -86,10 +86,17 @@ internal static class EnvoyProcess
     }
 
     /// <summary>Envoy can copy its environment into logs and requests. It keeps other credentials, since it needs those of AWS.</summary>
-    private static IEnumerable<string> SecretVariables(string token) =>
-        from string name in Environment.GetEnvironmentVariables().Keys
-        where name == "CONSUL_HTTP_AUTH"
-            || (name.Contains("TOKEN", StringComparison.Ordinal) && s_products.Any(each => name.StartsWith(each, StringComparison.Ordinal)))
-            || (token.Length >= MinDistinctiveLength && Environment.GetEnvironmentVariable(name)!.Contains(token, StringComparison.Ordinal))
-        select name;
+    private static IEnumerable<string> SecretVariables(string token)
+    {
+        foreach (System.Collections.DictionaryEntry variable in Environment.GetEnvironmentVariables())
+        {
+            string name = (string)variable.Key;
+            bool isOfProduct = s_products.Any(each => name.StartsWith(each, StringComparison.Ordinal));
+            if (name == "CONSUL_HTTP_AUTH" || (isOfProduct && name.Contains("TOKEN", StringComparison.Ordinal))
+                || (token.Length >= MinDistinctiveLength && ((string)variable.Value!).Contains(token, StringComparison.Ordinal)))
+            {
+                yield return name;
+            }
+        }
+    }
 }
