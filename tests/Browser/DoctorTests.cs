@@ -84,13 +84,15 @@ public sealed class DoctorTests(Chromium chromium, DevAgent agent) : IClassFixtu
     {
         await using DevAgent guarded = await DevAgent.StartAsync(
             """acl { enabled = true default_policy = "deny" tokens { initial_management = "root" } }""");
-        await chromium.WalkAsync(guarded.Ui, static async person =>
+        await chromium.WalkAsync(guarded.Ui, async person =>
         {
             await person.Page.EvaluateFunctionOnNewDocumentAsync(Watch, "");
             await person.OpenAsync("dc1");
             await person.SeeAsync("leads.");
             Assert.Equal(0, await person.Page.EvaluateExpressionAsync<int>("asked"));
 
+            // The leader may create the token a second after its election.
+            await person.WaitAsync(async () => await guarded.StatusOfAsync("/v1/acl/token/self?token=root") == HttpStatusCode.OK, "root");
             await person.SignInAsync("root");
 
             await person.SeeAsync("about the cluster");
