@@ -168,8 +168,8 @@ public sealed class CatalogTables
     public IEnumerable<CheckRecord> ChecksOfService(string service) => Visible(Values(ChecksByService.Scan(CatalogKey.Below(service))));
 
     /// <summary>
-    /// True if each service check with this name belongs to one of its instances, and spells both names as that does. Only then a caller
-    /// who sees the instances sees the checks, too. A check keeps its names when its instance or its node gets another.
+    /// True if each check of this service belongs to one of its instances, and has the same service name and node name. Only then may a
+    /// token that can read all instances also read all checks. Renaming an instance or a node does not rename its checks.
     /// </summary>
     public bool InstancesOwnAllChecks(string service)
     {

@@ -8,7 +8,7 @@ namespace Praetor.Runtime.Agent.Store;
 /// </summary>
 internal static class DamagedCheck
 {
-    /// <summary>The type of such a check. It is never stored: the damaged file brings it back at each start.</summary>
+    /// <summary>The type of such a check. The check is not stored; each start creates it again from the damaged file.</summary>
     public const string Type = "damaged";
 
     /// <summary>Checks without an id of their own are numbered within their service. Higher numbers are not tried.</summary>
