@@ -13,18 +13,23 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load, Fu
     /// <summary>Maximum number of names. If a loop uses more, the cache is cleared.</summary>
     public const int Capacity = 8192;
 
-    /// <summary>After so many bytes of new answers, those of older tables are dropped. The rest is in proportion to the catalog.</summary>
-    public const int MaxBytes = 16 * 1024 * 1024;
+    /// <summary>The same for the memory of all answers. One name counts for at most half, or each use would clear the cache.</summary>
+    public const int MaxBytes = 128 * 1024 * 1024;
 
-    private sealed class Entry
+    /// <summary>After so many bytes of new answers, those of older tables are dropped.</summary>
+    public const int BytesBetweenSweeps = 16 * 1024 * 1024;
+
+    private sealed class Entry(T answers, long bytes)
     {
-        public T? Answers;
+        public readonly T Answers = answers;
+        public readonly long Bytes = bytes;
         public int Version;
     }
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private CatalogTables? _tables;
     private int _version;
+    private long _bytes;
     private long _newBytes;
 
     /// <summary>Returns the answers of a name, or null. A missing name costs a string allocation and is not cached.</summary>
@@ -38,41 +43,53 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load, Fu
 
         Dictionary<string, Entry>.AlternateLookup<ReadOnlySpan<char>> byName = _entries.GetAlternateLookup<ReadOnlySpan<char>>();
         if (!byName.TryGetValue(name, out string? text, out Entry? entry))
-            return Remember(tables, name.ToString());
-        if (entry.Version != _version)
         {
-            T? previous = entry.Answers;
-            entry.Answers = load(tables, text, previous);
-            entry.Version = _version;
-            if (entry.Answers is null)
-                _entries.Remove(text);
-            else if (!ReferenceEquals(previous, entry.Answers))
-                Count(entry.Answers);
+            text = name.ToString();
+            return Keep(text, load(tables, text, null));
         }
-        return entry.Answers;
+
+        if (entry.Version == _version)
+            return entry.Answers;
+        T? answers = load(tables, text, entry.Answers);
+        entry.Version = _version;
+        if (ReferenceEquals(answers, entry.Answers))
+            return answers;
+        Remove(text, entry);
+        return Keep(text, answers);
     }
 
-    private T? Remember(CatalogTables tables, string name)
+    private T? Keep(string name, T? answers)
     {
-        if (load(tables, name, null) is not { } answers)
+        if (answers is null)
             return null;
-        if (_entries.Count >= Capacity)
+        long bytes = Math.Min(bytesOf(answers), MaxBytes / 2);
+        _newBytes += bytes;
+        if (_newBytes > BytesBetweenSweeps)
+            Sweep();
+        if (_entries.Count >= Capacity || _bytes + bytes > MaxBytes)
+        {
             _entries.Clear();
-        _entries.Add(name, new Entry { Answers = answers, Version = _version });
-        Count(answers);
+            _bytes = 0;
+        }
+
+        _entries.Add(name, new Entry(answers, bytes) { Version = _version });
+        _bytes += bytes;
         return answers;
     }
 
-    private void Count(T answers)
+    private void Sweep()
     {
-        _newBytes += bytesOf(answers);
-        if (_newBytes <= MaxBytes)
-            return;
         _newBytes = 0;
         foreach (KeyValuePair<string, Entry> each in _entries)
         {
             if (each.Value.Version != _version)
-                _entries.Remove(each.Key);
+                Remove(each.Key, each.Value);
         }
+    }
+
+    private void Remove(string name, Entry entry)
+    {
+        _entries.Remove(name);
+        _bytes -= entry.Bytes;
     }
 }
