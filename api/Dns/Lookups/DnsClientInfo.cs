@@ -51,8 +51,23 @@ internal readonly record struct LateAsker(
 /// <param name="Elsewhere">Result of a prepared query in other datacenters; null if they were not asked.</param>
 /// <param name="IsLeaderSilent">True if the leader was asked, and did not answer in time.</param>
 /// <param name="View">All that a client agent has for the answer; null on a server.</param>
+/// <param name="Tokens">The large tokens that were compiled for the answer; null if there are none.</param>
 public readonly record struct ResolvedInputs(
-    ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null);
+    ResolvedHosts? Hosts, StateRoot? Fresh, QueryResult? Elsewhere = null, bool IsLeaderSilent = false, ViewedState? View = null,
+    CompiledToken? Tokens = null);
+
+/// <summary>A large token that an answer has waited for. It is kept here, so that a busy writer of tokens cannot delay it again.</summary>
+/// <param name="secret">The token's secret.</param>
+/// <param name="caller">Its caller; null if the token no longer exists.</param>
+/// <param name="earlier">The one that the answer had waited for before. Optional.</param>
+public sealed class CompiledToken(string secret, Caller? caller, CompiledToken? earlier)
+{
+    /// <summary>The caller; null if the token no longer exists.</summary>
+    public Caller? Caller { get; } = caller;
+
+    /// <summary>Returns this or an earlier token by its secret, or null.</summary>
+    public CompiledToken? Find(string wanted) => wanted == secret ? this : earlier?.Find(wanted);
+}
 
 /// <summary>A client agent's view of the service or node in a question.</summary>
 /// <param name="Root">A state with only the rows of that view.</param>

@@ -1,5 +1,6 @@
 using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -17,6 +18,9 @@ public sealed class DnsState(Func<StateRoot> root, Func<bool> knowsLeader)
 
     /// <summary>Finds the caller with a token, or returns null. Not set while access control is off.</summary>
     public Func<string, Caller?>? CallerOf { get; init; }
+
+    /// <summary>Resolves the tokens for which <see cref="CallerOf"/> returns <see cref="StateCallers.Uncompiled"/>.</summary>
+    public StateCallers? LargeTokens { get; init; }
 
     /// <summary>Time since the last contact with a leader.</summary>
     public Func<TimeSpan> SinceLeader { get; init; } = static () => TimeSpan.Zero;

@@ -6,6 +6,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Dns.Lookups;
 
@@ -77,6 +78,12 @@ public sealed class LookupScope
     /// <summary>What other datacenters found for it; null if they were not asked.</summary>
     public QueryResult? FoundElsewhere { get; set; }
 
+    /// <summary>A large token that must be compiled before answering; null if there is none. Secret.</summary>
+    public string? WantedToken { get; set; }
+
+    /// <summary>The large tokens that were compiled for this query.</summary>
+    public CompiledToken? Tokens { get; set; }
+
     /// <summary>Node name of the agent that received the request.</summary>
     public string Agent { get; set; } = "";
 
@@ -96,6 +103,18 @@ public sealed class LookupScope
         if (ReferenceEquals(root.Catalog, _complete.Catalog) && ReferenceEquals(rights, Rights))
             visible = visible with { Catalog = Root.Catalog };
         (_complete, Root, Rights) = (root, visible, rights);
+    }
+
+    /// <summary>The caller with a token; null if the token is unknown, or has become <see cref="WantedToken"/>.</summary>
+    public Caller? CallerOf(string secret, Func<string, Caller?> find)
+    {
+        Caller? caller = find(secret);
+        if (!ReferenceEquals(caller, StateCallers.Uncompiled))
+            return caller;
+        if (Tokens?.Find(secret) is { } compiled)
+            return compiled.Caller;
+        WantedToken = secret;
+        return null;
     }
 
     /// <summary>The root as a caller other than the DNS token may read it.</summary>

@@ -25,7 +25,7 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         StateRoot root = scope.Root;
         if (query.Token.Length > 0 && backend.State.CallerOf is { } callerOf)
         {
-            if (callerOf(query.Token) is not { } owner)
+            if (scope.CallerOf(query.Token, callerOf) is not { } owner)
                 return LookupOutcome.Denied;
             root = scope.VisibleTo(owner.Authorizer);
         }

@@ -36,6 +36,9 @@ public sealed class Responder
     /// <summary>Result of <see cref="Answer"/>: the answer needs more than <see cref="ResolvedInputs.View"/>.</summary>
     public const int NeedsServer = -6;
 
+    /// <summary>Result of <see cref="Answer"/>: compile <see cref="WantedToken"/> first.</summary>
+    public const int NeedsToken = -7;
+
     /// <summary>Answers from an older state count as stale in the metrics (dns 10).</summary>
     private static readonly TimeSpan s_staleAge = TimeSpan.FromSeconds(5);
 
@@ -87,6 +90,9 @@ public sealed class Responder
     /// <summary>The prepared query that found nothing here.</summary>
     public PreparedQuery? WantedQuery => _scope?.FailedQuery;
 
+    /// <summary>The large token that the last answer needed. Secret.</summary>
+    internal string? WantedToken => _scope?.WantedToken;
+
     /// <summary>Zone and type of the last question.</summary>
     internal (ZoneKind Zone, RecordType Type) Asked => (_question.Parts.Zone, _question.Type);
 
@@ -109,7 +115,7 @@ public sealed class Responder
     /// <param name="reply">Receives the reply. At least <see cref="DnsLimits.MessageBytes"/> long; must not overlap the packet.</param>
     /// <param name="gathered">Inputs that an earlier attempt needed.</param>
     /// <returns>Length of the reply; 0 to send none; or <see cref="Recurse"/>, <see cref="NeedsHosts"/>, <see cref="NeedsFresh"/>,
-    /// <see cref="AskDatacenter"/>, <see cref="NeedsFailover"/> or <see cref="NeedsServer"/>.</returns>
+    /// <see cref="AskDatacenter"/>, <see cref="NeedsFailover"/>, <see cref="NeedsServer"/> or <see cref="NeedsToken"/>.</returns>
     public int Answer(ReadOnlySpan<byte> packet, in DnsClientInfo asker, Span<byte> reply, ResolvedInputs gathered = default)
     {
         AnswerSettings settings = _backend.Settings;
@@ -121,6 +127,7 @@ public sealed class Responder
         _missing = 0;
         _isLastKnown = false;
         _scope?.FailedQuery = null;
+        _scope?.WantedToken = null;
         try
         {
             lock (_gate)
@@ -137,6 +144,8 @@ public sealed class Responder
             DnsLog.AnswerFailed(_backend.Logger, fault);
             _reply.Fail(ResponseCode.ServerFailure);
         }
+        if (WantedToken is not null)
+            return NeedsToken;
         if (_missing != 0)
             return _missing;
         if (_scope?.FailedQuery is not null)
@@ -321,8 +330,10 @@ public sealed class Responder
     {
         if (_backend.State.CallerOf is not { } callerOf)
             return Authorizer.Everything;
-        if (callerOf(asker.Token ?? _backend.Token()) is { } caller)
+        if (_scope!.CallerOf(asker.Token ?? _backend.Token(), callerOf) is { } caller)
             return caller.Authorizer;
+        if (WantedToken is not null)
+            return null;
         if (_backend.LogPace.MayWrite(0, Environment.TickCount64, out long leftOut))
             DnsLog.UnknownToken(_backend.Logger, LogPace.More(leftOut));
         return IsAboutDomain || _question.Parts.Zone == ZoneKind.Reverse ? s_noRights : null;
@@ -331,7 +342,7 @@ public sealed class Responder
     private Authorizer? ReaderOf(in DnsClientInfo asker) =>
         asker.Reader is null ? null
         : _backend.State.CallerOf is not { } callerOf ? Authorizer.Everything
-        : callerOf(asker.Reader)?.Authorizer ?? s_noRights;
+        : _scope!.CallerOf(asker.Reader, callerOf)?.Authorizer ?? s_noRights;
 
     /// <summary>True if the local state answers in place of the leader's (dns 10.1). Otherwise the leader must be asked, or the query has failed.</summary>
     private bool TryUseLastKnown(LookupScope scope, bool isLeaderSilent)
@@ -476,6 +487,7 @@ public sealed class Responder
         _scope.Settings = settings;
         _scope.Resolved = gathered.Hosts;
         _scope.FoundElsewhere = gathered.Elsewhere;
+        _scope.Tokens = gathered.Tokens;
         _scope.Wanted.Clear();
         (_scope.IsOfView, _scope.LacksRows) = (gathered.View is not null, false);
         _scope.HasEdns = edns.Present;

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Praetor.Api.Dns.Wire;
+using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
+using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Dns.Lookups;
@@ -46,6 +48,10 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
                         QueryResult found = await backend.State.Failover!.RunAsync(reply.Query!, asker.Token ?? backend.Token(), limit: 0, ReadConsistency.Stale, cancellation).ConfigureAwait(false);
                         gathered = gathered with { Elsewhere = found };
                         break;
+                    case Responder.NeedsToken:
+                        Caller? caller = await CompileAsync(reply.Token!, cancellation).ConfigureAwait(false);
+                        gathered = gathered with { Tokens = new CompiledToken(reply.Token!, caller, gathered.Tokens) };
+                        break;
                     case Responder.AskDatacenter:
                         return await backend.State.Others!.AskAsync(reply.Datacenter, backend, packet, asker, hosts, offset, cancellation).ConfigureAwait(false);
                     default:
@@ -59,10 +65,23 @@ internal sealed class ResponderPool(DnsBackend backend, ulong seed)
         catch (Exception fault) when (fault is not OperationCanceledException)
 #pragma warning restore CA1031
         {
-            if (fault is not (NoLeaderException or IOException))
+            if (fault is not (NoLeaderException or IOException or OverloadedException))
                 DnsLog.AnswerFailed(backend.Logger, fault);
             using LentResponder lent = Take();
             return lent.Keep(lent.Responder.Fail(packet.Span, asker.Transport, lent.Buffer), offset);
+        }
+    }
+
+    /// <summary>Waits for a large token; null if it was deleted meanwhile, or has expired.</summary>
+    private async ValueTask<Caller?> CompileAsync(string secret, CancellationToken cancellation)
+    {
+        try
+        {
+            return await backend.State.LargeTokens!.ResolveAsync(secret, cancellation).ConfigureAwait(false);
+        }
+        catch (UnknownTokenException)
+        {
+            return null;
         }
     }
 
@@ -109,6 +128,7 @@ internal sealed class LentResponder(Responder responder, ConcurrentBag<LentRespo
             {
                 Datacenter = length == Responder.AskDatacenter ? Responder.WantedDatacenter : "",
                 Query = length == Responder.NeedsFailover ? Responder.WantedQuery : null,
+                Token = length == Responder.NeedsToken ? Responder.WantedToken : null,
             };
         }
 
@@ -133,4 +153,7 @@ internal readonly record struct PooledReply(byte[]? Array, int Length, IReadOnly
 
     /// <summary>The query to run in other datacenters, if <see cref="Length"/> is <see cref="Responder.NeedsFailover"/>.</summary>
     public PreparedQuery? Query { get; init; }
+
+    /// <summary>The token to compile, if <see cref="Length"/> is <see cref="Responder.NeedsToken"/>. Secret.</summary>
+    internal string? Token { get; init; }
 }

@@ -38,7 +38,8 @@ internal sealed class ServerTokens
     public ICallerResolver? Callers => (ICallerResolver?)_secondary ?? InState;
 
     /// <summary>Finds a caller without waiting; null while access control is off.</summary>
-    public Func<string, Core.Acl.Caller?>? CallerOf => _secondary is not null ? _secondary.CallerOf : InState is not null ? InState.CallerOf : null;
+    public Func<string, Core.Acl.Caller?>? CallerOf =>
+        _secondary is not null ? _secondary.ReadyCallerOf : InState is not null ? InState.ReadyCallerOf : null;
 
     /// <summary>True for a token that is only valid in this datacenter, or only for this agent.</summary>
     public bool IsLocal(string secret) => InState is not null && (InState.IsLocal(secret) || (secret.Length > 0 && secret == _context.Tokens[AgentTokens.Recovery]));

@@ -14,6 +14,6 @@ public sealed class SecondaryCallers(StateCallers own, RemoteCallers primary) : 
     public ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation) =>
         own.IsValid(secret) ? own.ResolveAsync(secret, cancellation) : primary.ResolveAsync(secret, cancellation);
 
-    /// <summary>The caller with a token, without waiting; null if it is unknown, or not yet known here.</summary>
-    public Caller? CallerOf(string secret) => own.Has(secret) ? own.CallerOf(secret) : primary.FindCached(secret);
+    /// <summary>As <see cref="StateCallers.ReadyCallerOf"/>; also null for a token of the primary that is not yet known here.</summary>
+    public Caller? ReadyCallerOf(string secret) => own.Has(secret) ? own.ReadyCallerOf(secret) : primary.FindCached(secret);
 }
