@@ -4,8 +4,12 @@ using Praetor.Api.Client;
 namespace Praetor.Api.Cli.Commands.Health;
 
 /// <summary>The instances of one service or node, the worst first, with the whole outputs of the checks that do not pass.</summary>
-internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles)
+/// <param name="text">Prints the lines.</param>
+/// <param name="troubles">What proxies report.</param>
+/// <param name="names">Compares ids of checks and names of services. Optional; tests count its calls.</param>
+internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles, IEqualityComparer<string>? names = null)
 {
+    private readonly Dictionary<string, ProxyTrouble> _troublesOfAll = FirstOfAll(troubles, names);
     private readonly HashSet<string> _printed = new(StringComparer.Ordinal);
 
     /// <summary>Prints the rows of the topic of a service, and returns the worst that there is.</summary>
@@ -22,12 +26,12 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
     {
         TopicRow node = rows.Find(static row => row.Text("id").Length == 0) ?? rows[0];
         List<Check> own = ChecksOf(node);
-        HashSet<string> ownIds = [.. own.Select(static check => check.Id)];
-        Dictionary<string, Check> all = [];
+        HashSet<string> ownIds = new(own.Select(static check => check.Id), names);
+        Dictionary<string, Check> all = new(names);
         foreach (Check check in rows.SelectMany(ChecksOf))
             all[check.Id] = check;
         // A sidecar counts for its service, unless that is missing.
-        HashSet<string> services = [.. rows.Where(row => row != node).Select(static row => row.Text("service"))];
+        HashSet<string> services = new(rows.Where(row => row != node).Select(static row => row.Text("service")), names);
         List<Instance> instances = rows.FindAll(row => row != node && !services.Contains(row.Text("proxy")))
             .ConvertAll(row => InstanceOf(row, [.. ChecksOf(row), .. SharedOf(row, all)]));
         // The checks of the node count for each instance, but are printed once.
@@ -39,6 +43,15 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
         text.Line($"Node {node.Text("node")} ({node.Text("nodeAddress")}): {(hasFailed ? "failed" : HealthText.WordOf(ofNode))}, {counts}");
         Print(own);
         return Print(instances, ofNode < ofInstances ? ofNode : ofInstances);
+    }
+
+    /// <summary>By service, the first report that concerns all of its proxies.</summary>
+    private static Dictionary<string, ProxyTrouble> FirstOfAll(List<ProxyTrouble> troubles, IEqualityComparer<string>? names)
+    {
+        Dictionary<string, ProxyTrouble> first = new(names);
+        foreach (ProxyTrouble trouble in troubles.FindAll(static each => each.IsOfAll))
+            first.TryAdd(trouble.Service, trouble);
+        return first;
     }
 
     private static List<Check> ChecksOf(TopicRow row)
@@ -77,7 +90,7 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
     {
         Severity severity = SeverityOf(checks);
         string service = row.Text("service");
-        if (severity != Severity.Maintenance && troubles.Find(each => each.IsOfAll && each.Service == service) is { } trouble)
+        if (severity != Severity.Maintenance && _troublesOfAll.TryGetValue(service, out ProxyTrouble? trouble))
             severity = trouble.Severity < severity ? trouble.Severity : severity;
         string host = row.Text("address") is { Length: > 0 } address ? address : row.Text("nodeAddress");
         string place = row.Number("port") == 0 ? host
@@ -89,7 +102,7 @@ internal sealed class HealthDetails(HealthText text, List<ProxyTrouble> troubles
     private List<ProxyTrouble> TroublesOf(List<Instance> instances)
     {
         HashSet<string> serving =
-            [.. instances.Where(static each => each.Severity != Severity.Maintenance).Select(static each => each.Service)];
+            new(instances.Where(static each => each.Severity != Severity.Maintenance).Select(static each => each.Service), names);
         return troubles.FindAll(trouble => serving.Contains(trouble.Service));
     }
 
