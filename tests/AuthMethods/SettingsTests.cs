@@ -52,4 +52,20 @@ public class SettingsTests
         Assert.Null(await methods.RefusalAsync("jwt", config));
         Assert.Equal(["1"], methods.ExampleOf("jwt", config).Values.Keys);
     }
+
+    [Fact]
+    public void Methods_are_forgotten_when_their_settings_take_too_much_memory()
+    {
+        var methods = new LoginMethods(new ManualTime());
+        string padding = new('a', 500_000);
+        string ConfigOf(int number) =>
+            JsonSerializer.Serialize(new { JWTValidationPubKeys = TestTokens.PublicPem, BoundIssuer = $"{number}{padding}" });
+        methods.ExampleOf("jwt", ConfigOf(0));
+        long ofOne = ReachableBytes.Of(methods);
+
+        for (int i = 1; i < 24; i++)
+            methods.ExampleOf("jwt", ConfigOf(i));
+
+        Assert.InRange(ReachableBytes.Of(methods), padding.Length, 17 * ofOne);
+    }
 }

@@ -79,6 +79,12 @@ public sealed partial class AgentProcess : IDisposable
     public static AgentProcess LaunchService(string address, params string[] words) =>
         Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Program, .. words], address, [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
 
+    /// <summary>Starts a command with <see cref="StartupHook"/>. The native binary loads no hook, so this is always the build's.</summary>
+    public static AgentProcess LaunchWithFault(string address, params string[] words) => Launch(
+        [Path.Combine(AppContext.BaseDirectory, "praetor"), .. words],
+        address,
+        [("CONSUL_HTTP_ADDR", $"{address}:8500"), ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location)]);
+
     private static AgentProcess Launch(string[] words, string address, (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo(words[0]) { RedirectStandardOutput = true, RedirectStandardError = true };

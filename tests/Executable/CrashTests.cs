@@ -146,6 +146,59 @@ public sealed class CrashTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_failure_of_a_vital_task_is_reported_and_ends_the_process(bool isAgent)
+    {
+        string address = AgentProcess.FreshAddress();
+        using AgentProcess agent = AgentProcess.LaunchWithFault(address, "agent", "-dev", $"-bind={address}", $"-client={address}");
+        await agent.WaitAsync(() => agent.PutAsync("/v1/kv/a", "1"), "write");
+        using AgentProcess? watch = isAgent ? null : AgentProcess.LaunchWithFault(address, "watch", "-type=key", "-key=a", "echo handled");
+        AgentProcess failing = watch ?? agent;
+        await failing.WaitAsync(() => Task.FromResult(isAgent || failing.Output.Contains("handled", StringComparison.Ordinal)), "start");
+
+        failing.AskForMetrics();
+
+        Assert.Equal(1, await failing.ExitAsync());
+        Assert.Contains(isAgent ? "duty=planted" : "Error in the background (planted)", failing.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Watchers_that_have_gone_make_room_at_the_limit_of_open_files()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/usr/bin/prlimit"), "needs prlimit");
+        string address = AgentProcess.FreshAddress();
+        using AgentProcess agent = AgentProcess.LaunchThrough(["prlimit", "--nofile=256:256"], address,
+            ["-dev", $"-bind={address}", $"-client={address}", "-hcl=limits { http_max_conns_per_client = -1 }"]);
+        await agent.WaitAsync(() => agent.PutAsync("/v1/kv/a", "1"), "write");
+        var watchers = new List<Socket>();
+        try
+        {
+            // Each only closes its sending side, so no probe of the kernel frees its connection.
+            for (int i = 0; i < 250; i++)
+            {
+                watchers.Add(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
+                await WatchAsync(watchers[i]).ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            }
+
+            using var later = new HttpClient { BaseAddress = agent.Http.BaseAddress };
+            await agent.WaitAsync(async () => (await later.GetStringAsync("/v1/kv/a?raw")).Trim() == "1", "new connection");
+        }
+        finally
+        {
+            watchers.ForEach(static socket => socket.Dispose());
+        }
+
+        async Task WatchAsync(Socket socket)
+        {
+            await socket.ConnectAsync(IPAddress.Parse(address), 8500);
+            await socket.SendAsync("GET /v1/kv/a?index=999999 HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
+            socket.Shutdown(SocketShutdown.Send);
+        }
+    }
+
+    [Theory]
     [InlineData("true")]
     [InlineData("false")]
     public async Task Too_many_connections_stop_neither_writes_nor_snapshots_nor_later_clients(string useLoops)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Praetor.Tests.Executable.Datacenters;
 using Praetor.Tests.Storage;
@@ -72,6 +73,46 @@ public sealed partial class SignalTests
 
         await SaysAsync(watch, "handled", 2);
         Assert.Equal(0, await watch.TerminateAsync());
+    }
+
+    [Fact]
+    public async Task A_monitor_that_runs_as_a_service_outlives_SIGHUP()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
+        using AgentProcess monitor = AgentProcess.LaunchService(agent.Address, "monitor", "-log-level=debug");
+        Task ShowsAsync(string path) => monitor.WaitAsync(
+            async () => await agent.PutAsync(path, "1") && monitor.Output.Contains(path, StringComparison.Ordinal), path);
+        await ShowsAsync("/v1/kv/before");
+
+        monitor.HangUp();
+
+        await ShowsAsync("/v1/kv/after");
+        Assert.Equal(0, await monitor.TerminateAsync());
+    }
+
+    [Fact]
+    public async Task A_proxy_outlives_SIGHUP()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess agent = await AgentProcess.StartAsync(Path.Combine(data.Path, "data"));
+        using AgentProcess proxy = AgentProcess.LaunchService(
+            agent.Address, "connect", "proxy", "-drain-time=0s", "-service=web", $"-upstream=db:{agent.Address}:9191");
+        await proxy.WaitAsync(ListensAsync, "listener");
+
+        proxy.HangUp();
+
+        Assert.True(await ListensAsync());
+        Assert.Equal(0, await proxy.TerminateAsync());
+
+        async Task<bool> ListensAsync()
+        {
+            using var client = new TcpClient();
+            Task connecting = client.ConnectAsync(agent.Address, 9191);
+            await connecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            // Without instances the proxy may reset a connection at once.
+            return connecting.Exception?.InnerException is not SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+        }
     }
 
     private static Task SaysAsync(AgentProcess process, string text, int times) =>

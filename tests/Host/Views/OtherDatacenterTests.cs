@@ -154,6 +154,27 @@ public sealed class OtherDatacenterTests(RelayedSites sites) : IClassFixture<Rel
         Assert.InRange(await MetricAsync(sites.Server, "views_relay_datacenters"), 0, 1);
     }
 
+    [Theory]
+    [InlineData("GET", "/v1/health/service/web?cached&dc=NAME", null)]
+    [InlineData("GET", "/v1/kv/a?index=1&dc=NAME", null)]
+    [InlineData("PUT", "/v1/kv/a?dc=NAME", "1")]
+    [InlineData("GET", "/v1/snapshot?dc=NAME", null)]
+    [InlineData("GET", "/v1/watch?type=nodes&dc=NAME", null)]
+    [InlineData("PUT", "/v1/catalog/register", """{"Node": "n", "Address": "10.0.0.1", "Datacenter": "NAME"}""")]
+    public async Task A_huge_name_of_a_datacenter_is_refused_and_reaches_no_metric(string method, string target, string? body)
+    {
+        string name = new('d', 100_000);
+        foreach (HostedAgent agent in new[] { sites.Client, sites.Server })
+        {
+            Reply reply = await agent.SendAsync(
+                method, target.Replace("NAME", name, StringComparison.Ordinal), body?.Replace("NAME", name, StringComparison.Ordinal));
+
+            Assert.Equal((500, "No path to datacenter"), (reply.Status, reply.Body));
+            Reply metrics = await agent.GetAsync("/v1/agent/metrics?format=prometheus");
+            Assert.DoesNotContain(name[..600], metrics.Body, StringComparison.Ordinal);
+        }
+    }
+
     private static async Task<string> RecordsAsync(HostedAgent agent, string name, string type)
     {
         DnsMessage reply = await DnsClient.AskAsync(new IPEndPoint(IPAddress.Parse(agent.Address), 8600), new DnsQuery(name, type), "tcp");

@@ -1,5 +1,7 @@
 using Praetor.Api.Http.Reads;
 using Praetor.Core.State;
+using Praetor.Tests.Http.Catalog;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Views;
 
@@ -20,6 +22,21 @@ public sealed class RenderedBudgetTests
             budget.Add(owner, owner.Keep(key, key), bytes);
 
         Assert.Equal(kept, string.Concat(keys.Select(owner.Find<string>)));
+    }
+
+    [Fact]
+    public async Task A_server_drops_all_but_the_first_forms_of_an_answer_when_their_budget_is_used_up()
+    {
+        await using TestServer server = await CatalogServer.StartAsync();
+        await server.PutAsync("/v1/catalog/register", """{"Node":"a","Address":"10.0.0.1","Service":{"Service":"web"}}""");
+        for (int i = 0; i < 10; i++)
+            await server.GetAsync($"/v1/health/service/web?filter=Service.Port!={i}");
+        DerivedAnswers forms = server.Runtime.Root.Catalog.Service("web").Derived;
+        int before = forms.Count;
+
+        server.Services.Budgets.FurtherForms.Add(new DerivedAnswers(), "other", 64 * 1024 * 1024);
+
+        Assert.Equal((10, 4), (before, forms.Count));
     }
 
     [Fact]

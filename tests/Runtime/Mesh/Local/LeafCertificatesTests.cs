@@ -37,6 +37,14 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_certificate_keeps_only_the_beginning_of_a_huge_token()
+    {
+        await ReadAsync("web", new string('t', 100_000));
+
+        Assert.Equal(new string('t', 2048), Assert.Single(_datacenter.Signed).Token);
+    }
+
+    [Fact]
     public async Task The_private_key_belongs_to_the_certificate_and_never_leaves_the_agent()
     {
         LeafCertificate leaf = (await ReadAsync("web")).Result.Certificate!;
