@@ -100,7 +100,15 @@ public sealed class Autopilot
         if (_time.GetElapsedTime(_leadingSince) < stabilization * 1.1)
             stabilization = TimeSpan.Zero;
         if (ServerHealthEvaluator.ToPromote(state, stabilization, _removedVoters, _time.GetUtcNow()) is { } newcomer)
-            await PromoteAsync(newcomer).ConfigureAwait(false);
+        {
+            JudgedServer? replaced = ServerHealthEvaluator.ToReplace(state, rules, newcomer);
+            if (replaced is null || await MakeRoomAsync(replaced).ConfigureAwait(false))
+                await PromoteAsync(newcomer).ConfigureAwait(false);
+            // The voters that were judged are no longer those of the configuration.
+            if (replaced is not null)
+                return;
+        }
+
         if (_time.GetElapsedTime(_cleanedAt) < s_cleanPeriod)
             return;
         _cleanedAt = _time.GetTimestamp();
@@ -112,6 +120,16 @@ public sealed class Autopilot
     {
         RaftConfiguration now = await _server.ConfigurationAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
         return new ClusterConfiguration([.. now.Servers.Select(static server => server.Server)]);
+    }
+
+    /// <summary>Removes a dead voter. True once that is committed, because Raft takes one change at a time.</summary>
+    private async Task<bool> MakeRoomAsync(JudgedServer replaced)
+    {
+        await RemoveAsync(replaced).ConfigureAwait(false);
+        RaftConfiguration now = await _server.ConfigurationAsync(isStale: true, CancellationToken.None).ConfigureAwait(false);
+        ConsensusView consensus = _server.Consensus;
+        return now.Servers.All(server => server.Server.Id != replaced.Id)
+            && await consensus.WaitUntilAppliedAsync(now.Index, consensus.Hold(), CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task PromoteAsync(JudgedServer newcomer)

@@ -35,8 +35,20 @@ internal static class ServerHealthEvaluator
     /// again that it is stable: until it votes, the cluster bears fewer failures.
     /// </summary>
     public static JudgedServer? ToPromote(AutopilotState state, TimeSpan stabilization, IReadOnlySet<string> removedVoters, DateTimeOffset now) =>
-        state.Servers.FirstOrDefault(server => server is { IsVoter: false, IsHealthy: true }
+        state.Servers.FirstOrDefault(server => server is { IsVoter: false, IsHealthy: true, LastIndex: > 0 }
             && (now - server.StableSince >= stabilization || removedVoters.Contains(server.Id)));
+
+    /// <summary>
+    /// Returns the dead voter whose place a newcomer takes, if any. It must go first: beside it the newcomer would raise the majority, and
+    /// its own failure would stop the cluster. The number of voters stays, so the minimum quorum holds afterwards if it did before.
+    /// </summary>
+    public static JudgedServer? ToReplace(AutopilotState state, AutopilotConfig rules, JudgedServer newcomer)
+    {
+        List<JudgedServer> voters = [.. state.Servers.Where(static server => server.IsVoter)];
+        // One whose address is taken cannot return, whatever the rules. A new leader need not wait for its silence.
+        return voters.Find(voter => voter.Address == newcomer.Address && (IsGone(voter) || (IsDeadInGossip(voter) && voter.LastIndex == 0)))
+            ?? (rules.CleanupDeadServers && (ulong)voters.Count >= rules.MinQuorum ? voters.Find(IsGone) : null);
+    }
 
     /// <summary>
     /// Returns the servers to remove: all dead non-voters, and fewer than half of the voters, those unknown to gossip first. Never goes
@@ -46,8 +58,6 @@ internal static class ServerHealthEvaluator
     {
         if (!rules.CleanupDeadServers)
             return [];
-        static bool IsGone(JudgedServer server) =>
-            !server.IsLeader && server.SinceContact >= RaftServer.ContactTime && server.Status is MemberStatus.None or MemberStatus.Failed or MemberStatus.Left;
         int voters = state.Servers.Count(static server => server.IsVoter);
         int mayGo = Math.Max(0, Math.Min((voters - 1) / 2, voters - (int)Math.Min(rules.MinQuorum, int.MaxValue)));
         return [
@@ -55,6 +65,11 @@ internal static class ServerHealthEvaluator
             .. state.Servers.Where(static server => server.IsVoter && IsGone(server)).OrderBy(static server => server.Status == MemberStatus.None ? 0 : 1).Take(mayGo),
         ];
     }
+
+    private static bool IsGone(JudgedServer server) => IsDeadInGossip(server) && server.SinceContact >= RaftServer.ContactTime;
+
+    private static bool IsDeadInGossip(JudgedServer server) =>
+        !server.IsLeader && server.Status is MemberStatus.None or MemberStatus.Failed or MemberStatus.Left;
 
     private static string VersionOf(Member? member)
     {

@@ -92,6 +92,32 @@ public sealed class ServerHealthEvaluatorTests
     }
 
     [Fact]
+    public void A_new_server_that_has_stored_nothing_yet_does_not_become_a_voter()
+    {
+        AutopilotState state = Judge(Server("a", isLeader: true, lastIndex: 5), Server("b", isVoter: false, lastIndex: 0));
+
+        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.Zero, s_none, s_now));
+    }
+
+    [Theory]
+    [InlineData("c:8300", MemberStatus.None, 5000, 1000, false, 5, "c")]
+    [InlineData("c:8300", MemberStatus.None, 50, 0, true, 3, "c")]
+    [InlineData("c:8300", MemberStatus.None, 50, 1000, true, 3, null)]
+    [InlineData("c:8300", MemberStatus.Alive, 5000, 0, true, 3, null)]
+    [InlineData("n:8300", MemberStatus.Failed, 5000, 1000, true, 3, "c")]
+    [InlineData("n:8300", MemberStatus.Failed, 5000, 1000, true, 4, null)]
+    [InlineData("n:8300", MemberStatus.Failed, 5000, 1000, false, 0, null)]
+    public void A_newcomer_takes_the_place_of_a_dead_voter_that_had_its_address_or_that_the_cleanup_would_remove(
+        string address, MemberStatus status, int contactMs, long lastIndex, bool cleansUp, uint minQuorum, string? replaced)
+    {
+        AutopilotState state = Judge(Server("a", isLeader: true), Server("b"),
+            Server("c", status: status, contactMs: contactMs, lastIndex: lastIndex), Server("n", isVoter: false));
+        AutopilotConfig rules = s_rules with { CleanupDeadServers = cleansUp, MinQuorum = minQuorum };
+
+        Assert.Equal(replaced, ServerHealthEvaluator.ToReplace(state, rules, state.Servers[3] with { Address = address })?.Id);
+    }
+
+    [Fact]
     public void Failed_voters_unknown_to_gossip_are_removed_first()
     {
         AutopilotState state = Judge(Server("a", isLeader: true), Server("b", status: MemberStatus.Failed), Server("c", status: MemberStatus.None));
