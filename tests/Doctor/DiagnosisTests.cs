@@ -50,6 +50,10 @@ public sealed class DiagnosisTests
         ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
         ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
             Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),
+        ["a server refuses the certificate"] = (agent =>
+            Only("s3", static silent => silent with { Silence = Core.CertificateFault.CallerRefused })(
+                Reporting(report => report with { LeaderId = "" })(Gone("s3 s4 s5")(agent)!)!),
+            "critical quorum s3 s4 s5: certificate: s3 (s3:8300). Missing: s4 (s4:8300), s5"),
         ["autopilot has removed a server"] = (Reporting(report => report with { Peers = [.. report.Peers.Take(4)] }),
             "warning quorum : only 4 servers of the 5"),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
@@ -74,6 +78,9 @@ public sealed class DiagnosisTests
         ["a disk is short"] = (Facts("s2", s_well with { FreeBytes = 4L << 30 }), "warning disk s2: 4096 MiB of 1000 GiB"),
         ["a small disk is half empty"] = (Facts("s2", s_well with { DiskBytes = 2L << 30, FreeBytes = 1L << 30 }), ""),
         ["disks are full"] = (Facts("s2 c1", s_well with { FreeBytes = 0 }), "critical disk s2: 0 MiB|warning disk c1: 0 MiB"),
+        ["disks have lost data"] = (Damaged("s1 s2", DiskDamage.LostData), "warning disk s1 s2: its vote was gone"),
+        ["a disk has damaged two files"] = (Damaged("s1", DiskDamage.DroppedWrite | DiskDamage.Snapshot),
+            "warning disk s1: an acknowledged write may be lost|warning disk s1: one of its snapshots"),
         ["syncs are slow"] = (Facts("s2", s_well with { SyncMs = 1500 }), "critical sync s2: 1500 ms"),
         ["memory is full"] = (Facts("s2", s_well with { HeapBytes = 1000 }), "critical memory s2: takes no more data"),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
@@ -168,6 +175,9 @@ public sealed class DiagnosisTests
 
     private static Func<SeenAgent, SeenAgent?> Faulty(string reporter, string id, ServerFaults faults) =>
         Only(reporter, Reporting(report => ServerReport.Decode((report with { Faults = [new(id, faults)] }).Encode())));
+
+    private static Func<SeenAgent, SeenAgent?> Damaged(string names, DiskDamage damage) =>
+        Only(names, Reporting(report => ServerReport.Decode((report with { Damage = damage }).Encode())));
 
     private static Func<SeenAgent, SeenAgent?> Gone(string names) =>
         agent => Only(names, Silent)(Reporting(report => report with { Unheard = names.Split(' ') })(agent)!);

@@ -72,7 +72,8 @@ public sealed class PlantedFaultTests : IAsyncLifetime
 
         // The client agent has never resolved this token.
         await _cluster[leader].StopAsync();
-        string outage = await _cluster.UntilAsync(2, "no leader: 1 of 3 voters answer, and 2 are needed.*\n.*peers.json", unseen);
+        string outage =
+            await _cluster.UntilAsync(2, "no leader: 1 of 3 voters answer, and 2 are needed.*\n.*only copy.*peers.json", unseen);
         Assert.Contains($"{leader} ({_cluster.AddressOf(leader)}:8300)", outage, StringComparison.Ordinal);
         await _cluster.UntilAsync(3, "lacks permission 'operator:read'", lacks);
 
@@ -83,6 +84,20 @@ public sealed class PlantedFaultTests : IAsyncLifetime
 
         await _cluster[others[1]].StopAsync();
         await _cluster.UntilAsync(2, "CRITICAL quorum: s1, s2, s3\n  No server answers this agent", looks);
+    }
+
+    [Fact]
+    public async Task An_emptied_server_that_refuses_the_certificate_of_a_client_is_not_called_missing()
+    {
+        await _cluster.UntilAsync(0, Well);
+        await _cluster["s1"].StopAsync();
+        await _cluster["s2"].StopAsync();
+        Directory.Delete(_cluster.PathOf("s2/raft"), recursive: true);
+
+        await _cluster.StartAsync("s2");
+
+        string shown = await _cluster.UntilAsync(2, @"refusing this agent's certificate: s2 \S+ Missing: s1 \S+\n.*only copy");
+        Assert.DoesNotContain("peers.json", shown, StringComparison.Ordinal);
     }
 
     private static string OnlyFinding(string heading, string text) => $"^Findings: .*\n\n{heading}\n  .*{text}.*\n  Remedy: .+\n$";

@@ -21,6 +21,7 @@ public class FrozenEnumTests
     {
         Assert.Equal("None=0 Recovering=1 NotAdvancing=2 SnapshotsFail=4", Values<Core.Consensus.ServerFaults>());
         Assert.Equal("Unknown=0 None=1 Lost=2 CaughtUp=3", Values<Core.Consensus.DiskVerdict>());
+        Assert.Equal("None=0 LostData=1 DroppedWrite=2 Snapshot=4", Values<Core.Doctor.DiskDamage>());
     }
 
     [Fact]

@@ -36,6 +36,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         return new ServerReport(server.LeaderId ?? "", status.Term, status.LastLogIndex, status.Servers, unheard)
         {
             Faults = await server.FaultsAsync().ConfigureAwait(false),
+            Damage = verdict.IsAdmitted ? server.Damage : DiskDamage.None,
             Refusal = verdict.Denial?.Message ?? "",
             Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) : null,
         }.Encode();

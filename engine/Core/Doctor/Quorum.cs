@@ -5,7 +5,9 @@ namespace Praetor.Core.Doctor;
 /// <summary>Whether the servers have a leader, and how many more may fail. It needs the answer of any one server.</summary>
 internal sealed class Quorum
 {
-    private const string Recovery = "If they are lost for good, stop the others, list those in raft/peers.json of their data directories, "
+    /// <summary>Any missing server may have the newest log, also if no other reports a loss.</summary>
+    private const string StartMissing = "Start the missing servers with their data directories: they may have the only copy of the last "
+        + "writes. If they are lost for good, stop the others, list those in raft/peers.json of their data directories, "
         + "and start them again; or restore a backup into a new cluster.";
 
     private static readonly FaultText[] s_faults =
@@ -90,6 +92,9 @@ internal sealed class Quorum
 
     private static string Sentence(string error) => $"The first error: {error.TrimEnd('.')}.";
 
+    private static bool RefusesCertificate(SeenAgent server) =>
+        server.Silence.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal);
+
     private bool IsUnheard(SeenAgent server) => Newest!.Report!.Unheard.Contains(server.Id);
 
     private bool Has(SeenAgent server, ServerFaults faults) =>
@@ -120,12 +125,21 @@ internal sealed class Quorum
         {
             found.Add(true, Topics.Quorum, [.. _missing, .. recovering],
                 $"{figures}. Lost data, and cannot vote until a leader exists: {Labels(recovering)}. Missing: {Labels(_missing)}.",
-                $"Start the missing servers with their data directories: they may have the only copy of the last writes. {Recovery}");
+                StartMissing);
+        }
+        else if (present < needed && _missing.FindAll(RefusesCertificate) is { Count: > 0 } refusing)
+        {
+            List<SeenAgent> silent = _missing.FindAll(static voter => !RefusesCertificate(voter));
+            found.Add(true, Topics.Quorum, _missing,
+                $"{figures}, and {Words.Number(needed)} are needed. Running, but refusing this agent's certificate: {Labels(refusing)}."
+                + (silent.Count > 0 ? $" Missing: {Labels(silent)}." : ""),
+                "Start all servers with their data directories: one that is down may have the only copy of the last writes. Then run "
+                + "doctor at a server. One that has lost its data, or has restarted without a quorum, may refuse all clients.");
         }
         else if (present < needed)
         {
             found.Add(true, Topics.Quorum, _missing, $"{figures}, and {Words.Number(needed)} are needed. Missing: {Labels(_missing)}.",
-                $"Start the missing servers with their data directories. {Recovery}");
+                StartMissing);
         }
         else
         {

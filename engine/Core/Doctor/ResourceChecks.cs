@@ -5,6 +5,7 @@ internal static class ResourceChecks
 {
     public static void Check(SeenAgent agent, AgentFacts facts, FindingList found)
     {
+        CheckDamage(agent, found);
         bool isFull = facts.FreeBytes < Thresholds.DiskCriticalBytes;
         long mark = Math.Min(Thresholds.DiskWarningBytes, facts.DiskBytes / 100 * Thresholds.DiskWarningPercent);
         // A client agent writes a few small files.
@@ -28,6 +29,24 @@ internal static class ResourceChecks
                 $"{Words.Size(facts.HeapBytes)} of memory are in use. At {Words.Size(facts.HeapLimitBytes)} "
                 + (agent.IsServer ? "the server takes no more data." : "the agent ends."),
                 agent.IsServer ? "Give the servers more memory, or delete data." : "Give the agent more memory, or lower views.max_bytes.");
+        }
+    }
+
+    private static void CheckDamage(SeenAgent server, FindingList found)
+    {
+        Warn(DiskDamage.LostData, "found that a part of its Raft log or its vote was gone",
+            "It heals by itself. Unless you emptied the directory, check the disk, and never start a server from an earlier copy.");
+        Warn(DiskDamage.DroppedWrite, "dropped a damaged last write. It is the only voter, so an acknowledged write may be lost",
+            "Repeat the last writes before its start, and check the disk. Three servers survive this without a loss.");
+        Warn(DiskDamage.Snapshot, "could not read one of its snapshots", "It replaces the snapshot by itself. Check the disk.");
+
+        void Warn(DiskDamage damage, string text, string remedy)
+        {
+            if (server.Report is { } report && (report.Damage & damage) != 0)
+            {
+                found.Warn(Topics.Disk, [server], $"Within the last {Words.Number(Thresholds.DamageHours)} hours the server {text}.",
+                    $"{remedy} Its log has the details. A restart ends this finding.");
+            }
         }
     }
 }

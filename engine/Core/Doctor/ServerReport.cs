@@ -21,6 +21,9 @@ public sealed record ServerReport(
     /// <summary>Its faults, and on a leader those of the followers. Older releases report none.</summary>
     public IReadOnlyList<FaultReport> Faults { get; init; } = [];
 
+    /// <summary>What it has lately found on its disk. None unless it has accepted the token.</summary>
+    public DiskDamage Damage { get; init; }
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -42,6 +45,7 @@ public sealed record ServerReport(
             to.Text(report.Id);
             to.Byte((byte)report.Faults);
         });
+        writer.Byte((byte)Damage);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -54,6 +58,7 @@ public sealed record ServerReport(
             Refusal = reader.Text(),
             Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
             Faults = reader.AtEnd ? [] : reader.List(2, ReadFaults) ?? [],
+            Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
         };
     }
 

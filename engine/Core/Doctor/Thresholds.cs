@@ -6,6 +6,9 @@ public static class Thresholds
     /// <summary>A leader hears from each follower many times a second, so no pause of a busy machine is this long.</summary>
     public const int UnheardSeconds = 5;
 
+    /// <summary>Damage that a server has survived stays a finding this long, so that a daily look sees it.</summary>
+    public const int DamageHours = 24;
+
     /// <summary>Time to hand a new token to its users, also across a holiday.</summary>
     public const int TokenDays = 14;
 

@@ -35,6 +35,13 @@ internal sealed class BootstrapPromises(ConsensusView consensus, string serverId
         };
     }
 
+    /// <summary>True if this server has promised to form that cluster. It may still be empty at the first election.</summary>
+    public bool IsFounderOf(string clusterId)
+    {
+        lock (_gate)
+            return _promised.Length > 0 && ClusterConfiguration.Decode(_promised).ClusterId == clusterId;
+    }
+
     private string? Promise(ReadOnlySpan<byte> wanted)
     {
         if (consensus.Now is { Servers.Servers.Count: > 0 } or { Term: > 0 })

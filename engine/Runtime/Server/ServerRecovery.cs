@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Consensus;
+using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 
@@ -15,11 +16,11 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
     private const int ReadBytes = 4 * 1024 * 1024;
 
     /// <summary>Restores the snapshot, bootstraps an empty server if configured, and finds the newest configuration.</summary>
-    public static ServerRecovery Run(ServerOptions options, ServerStores stores, ILogger logger)
+    public static ServerRecovery Run(ServerOptions options, ServerStores stores, RecentDamage found, ILogger logger)
     {
         var state = new StateMachine(stores.Heap);
         SnapshotMeta? snapshot = null;
-        using (ISnapshotSource? source = OpenSnapshot(stores, logger))
+        using (ISnapshotSource? source = OpenSnapshot(stores, found, logger))
         {
             if (source is not null)
             {
@@ -55,11 +56,11 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
         if (options.RecoveredServers is { } survivors)
             return TakeOver(configurations.Aggregate(servers, static (before, next) => next.Servers.After(before)).TakenOverBy(survivors.Servers), options, stores, state, shape);
         var start = new RaftStart(options.ServerId, servers, configurations, log.HardState, shape, snapshotIndex) { NewClusterId = options.NewClusterId };
-        return new ServerRecovery(RecordLoss(start, log, logger), state, snapshot?.Term ?? 0);
+        return new ServerRecovery(RecordLoss(start, log, found, logger), state, snapshot?.Term ?? 0);
     }
 
     /// <summary>Opens the newest snapshot that is not damaged, as far as the log reaches back.</summary>
-    private static ISnapshotSource? OpenSnapshot(ServerStores stores, ILogger logger)
+    private static ISnapshotSource? OpenSnapshot(ServerStores stores, RecentDamage found, ILogger logger)
     {
         while (true)
         {
@@ -73,16 +74,21 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
                 if (stores.Log.HardState.Term == 0 || !stores.Snapshots.TrySetAsideLatest(stores.Log.FirstIndex))
                     throw;
                 RuntimeLog.SnapshotSetAside(logger, damage.Message);
+                found.Add(DiskDamage.Snapshot);
             }
         }
     }
 
     /// <summary>A term is always durable before its entries (Raft figure 2). So a term behind the log is a lost vote.</summary>
-    private static RaftStart RecordLoss(RaftStart start, IRaftLog log, ILogger logger)
+    private static RaftStart RecordLoss(RaftStart start, IRaftLog log, RecentDamage found, ILogger logger)
     {
         bool isVoteLost = log.HardState.Term < start.Log.LastTerm, hasLostWrites = log.HasLostWrites;
         if (isVoteLost || hasLostWrites)
+        {
             log.SaveHardState(start.AfterLoss());
+            found.Add(hasLostWrites && !log.HardState.IsRecovering ? DiskDamage.DroppedWrite : DiskDamage.LostData);
+        }
+
         if (log.HardState.IsRecovering)
         {
             RuntimeLog.Recovering(logger, isVoteLost ? $"vote file {log.VotePlace} is empty, missing or older than the log"

@@ -1,4 +1,5 @@
 using Praetor.Core.Consensus;
+using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
@@ -12,6 +13,7 @@ public sealed partial class ServerRuntime
     private static readonly TimeSpan s_snapshotCheckPeriod = TimeSpan.FromHours(1);
 
     private readonly ITimer _snapshotCheck;
+    private readonly RecentDamage _damage;
     private long _lastSnapshotIndex;
     private long _lastSnapshotTerm;
     private long _behindAtIndex = -1;
@@ -19,6 +21,9 @@ public sealed partial class ServerRuntime
 
     /// <summary>True while this server counts for no majority, because its disk is new or has lost data.</summary>
     public bool IsRecovering => _consensus.Now.IsRecovering;
+
+    /// <summary>What this server has lately found on its disk, even if it has healed since.</summary>
+    public DiskDamage Damage => _damage.All;
 
     /// <summary>Verifies the newest snapshot in the background, and replaces it from memory if it is damaged or missing.</summary>
     public void CheckSnapshot()
@@ -50,6 +55,14 @@ public sealed partial class ServerRuntime
         return faults;
     }
 
+    /// <summary>A new server is caught up before it may vote. So a voter has lost data, unless it has just formed the cluster.</summary>
+    private void OnCaughtUp(Raft raft)
+    {
+        RuntimeLog.CaughtUp(_logger, raft.LastIndex);
+        if (raft.Servers.IsVoter(raft.Id) && !_promises.IsFounderOf(raft.Servers.ClusterId))
+            _damage.Add(DiskDamage.LostData);
+    }
+
     private RaftLinks NewLinks(IRpcClient calls) => new(calls, _stores.Snapshots, _consensus.ServerAddressOf, OnSnapshotSent,
         (server, cause) => RuntimeLog.SnapshotNotSent(_logger, server, cause.Message), _stopping.Token)
     { OnSent = (server, milliseconds) => _meters?.Raft.SendSnapshot.Record(milliseconds, RaftMeters.Peer(server)) };
@@ -68,6 +81,12 @@ public sealed partial class ServerRuntime
         Volatile.Write(ref _lastSnapshotIndex, index);
         _raftLoop.Post(RaftEvent.SnapshotPersisted(_raftLoop.NowMs, index));
         RuntimeLog.SnapshotTaken(_logger, index);
+    }
+
+    private void OnSnapshotDamaged(string problem)
+    {
+        _damage.Add(DiskDamage.Snapshot);
+        RuntimeLog.SnapshotReplaced(_logger, problem);
     }
 
     private void OnSnapshotFailed(Exception cause)

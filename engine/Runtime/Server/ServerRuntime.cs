@@ -46,14 +46,17 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     private readonly SessionRenewals _renewals;
     private readonly ServerMembership _membership;
     private readonly ConsensusRpcHandler _rpc;
+    private readonly BootstrapPromises _promises;
     private readonly ITimer _abandon;
     private long _quietUntilMs;
     private long _leaderContactMs;
     private long _announcedTerm;
     private int _disposed;
 
-    private ServerRuntime(ServerOptions options, ServerStores stores, ServerRecovery recovered, IRpcClient? calls, TimeProvider time, ILogger logger, Meter? meter)
+    private ServerRuntime(ServerOptions options, ServerStores stores, ServerRecovery recovered, RecentDamage damage, IRpcClient? calls,
+        TimeProvider time, ILogger logger, Meter? meter)
     {
+        _damage = damage;
         _options = options;
         _time = time;
         _logger = logger;
@@ -72,7 +75,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         };
         _snapshots = new SnapshotTaker(stores.Snapshots, stores.Heap, options.Snapshots, time,
             _apply.Pin, OnSnapshot, OnSnapshotFailed, _stopping.Token)
-        { Damaged = problem => RuntimeLog.SnapshotReplaced(_logger, problem) };
+        { Damaged = OnSnapshotDamaged };
         _snapshotCheck = time.CreateTimer(_ => CheckSnapshot(), null, s_snapshotCheckPeriod, s_snapshotCheckPeriod);
         RaftLoop? raftLoop = null;
         _logWriter = new LogWriter(stores.Log, options.Syncs, write => raftLoop!.Post(RaftEvent.Persisted(raftLoop.NowMs, write)), Fail) { CompactionFailed = OnCompactionFailed };
@@ -103,6 +106,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         _leaseTimer = new LeaseTimer(this, time);
         _abandonedRestores = new AbandonedRestores(this, time);
         _renewals = new SessionRenewals(_consensus, _leader, _reads, _sessionTimers);
+        _promises = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time);
         _rpc = new ConsensusRpcHandler(options.ServerId, _consensus, _raftLoop, stores.Snapshots, logger)
         {
             Writes = _writes,
@@ -110,7 +114,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
             Membership = _membership,
             Sessions = _renewals,
             Tracer = options.Tracer,
-            Bootstrap = new BootstrapPromises(_consensus, options.ServerId, BootstrapAsync, time),
+            Bootstrap = _promises,
         };
         _meters = meter is null ? null : new ServerMeters(meter);
         _gauges = meter is null ? null : new ServerGauges(meter, this, time);
@@ -205,9 +209,10 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     /// <exception cref="InvalidDataException">The snapshot or the log is damaged; the message names the file.</exception>
     public static ServerRuntime Start(ServerOptions options, ServerStores stores, TimeProvider time, ILogger logger, IRpcClient? calls = null, Meter? meter = null)
     {
-        ServerRecovery recovered = ServerRecovery.Run(options, stores, logger);
+        var damage = new RecentDamage(time);
+        ServerRecovery recovered = ServerRecovery.Run(options, stores, damage, logger);
         RuntimeLog.Recovered(logger, recovered.Start.SnapshotIndex, recovered.Start.Log.LastIndex, recovered.Start.HardState.Term);
-        var server = new ServerRuntime(options, stores, recovered, calls, time, logger, meter);
+        var server = new ServerRuntime(options, stores, recovered, damage, calls, time, logger, meter);
         server._apply.Start();
         server._logWriter.Start();
         server._raftLoop.Start();
@@ -422,7 +427,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         if (!before.IsRecovering && raft.IsRecovering)
             RuntimeLog.Recovering(_logger, "the leader reports that acknowledged entries are missing");
         else if (before.IsRecovering && raft is { IsRecovering: false, LeaderId: not null })
-            RuntimeLog.CaughtUp(_logger, raft.LastIndex);
+            OnCaughtUp(raft);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Tests.Storage;
 
 namespace Praetor.Tests.Executable.Disk;
 
@@ -6,6 +7,7 @@ namespace Praetor.Tests.Executable.Disk;
 public sealed class DamagedDiskTests
 {
     private const string Token = "7f3c1c52-6a0e-4d59-9d0b-0c6f1f0a8e11";
+    private const string LostData = "a part of its Raft log or its vote was gone";
     private const string KeepsVoters = "-hcl=autopilot { min_quorum = 3 }";
     private const string Settings = KeepsVoters + " raft_snapshot_threshold = 20 raft_snapshot_interval = \"1ms\" raft_trailing_logs = 5";
 
@@ -16,17 +18,20 @@ public sealed class DamagedDiskTests
     [InlineData("an earlier copy")]
     [InlineData("an emptied directory")]
     [InlineData("a damaged snapshot")]
-    public async Task Each_server_in_turn_heals_and_loses_no_write(string fault)
+    public async Task Each_server_in_turn_heals_loses_no_write_and_is_a_finding(string fault)
     {
         await using ClusterOfProcesses cluster = await ClusterOfProcesses.StartAsync(token: Token, settings: Settings);
+        string finding = fault == "a damaged snapshot" ? "one of its snapshots" : LostData;
         for (int server = 0; server < 3; server++)
         {
             string raft = RaftOf(cluster, server), copy = raft + ".copy";
             await WriteAsync(cluster, 25);
             if (fault == "an earlier copy")
-                CopyWhileStopped(cluster, server, copy);
+                await CopyWhileStoppedAsync(cluster, server, copy);
             await WriteAsync(cluster, 3);
             await UntilHealthyAsync(cluster, server);
+            Assert.DoesNotContain(ClusterOfProcesses.NameOf(server), await DamagedAsync(cluster.Agents[3], finding));
+            string term = await TermAsync(cluster.Agents[server]);
 
             cluster.Agents[server].Kill();
             if (fault == "a lost tail")
@@ -40,7 +45,49 @@ public sealed class DamagedDiskTests
             cluster.Start(server);
 
             await UntilHealthyAsync(cluster, server);
+            // Only the leader that it had answered can tell an earlier copy from a server that was down.
+            if (fault != "an earlier copy" || await TermAsync(cluster.Agents[server]) == term)
+                await UntilDamagedAsync(cluster.Agents[3], ClusterOfProcesses.NameOf(server), finding);
         }
+    }
+
+    [Fact]
+    public async Task A_single_server_that_has_dropped_its_last_write_is_a_finding()
+    {
+        using var data = new TemporaryDirectory();
+        using AgentProcess before = await AgentProcess.StartAsync(data.Path);
+        await before.WaitAsync(() => before.PutAsync("/v1/kv/last", "v"), "an accepted write");
+        before.Kill();
+        FlipLastByte(Newest(Path.Combine(data.Path, "raft"), "wal", "*.log"));
+
+        using AgentProcess after = await AgentProcess.StartAsync(data.Path, before.Address);
+
+        await UntilDamagedAsync(after, "n1", "an acknowledged write may be lost");
+    }
+
+    [Fact]
+    public async Task A_server_that_returns_with_a_new_id_never_votes_beside_its_old_one()
+    {
+        await using ClusterOfProcesses cluster =
+            await ClusterOfProcesses.StartAsync(settings: "-hcl=autopilot { min_quorum = 3, server_stabilization_time = \"1s\" }");
+        AgentProcess client = cluster.Agents[3];
+        int emptied = (await cluster.LeaderAsync() + 1) % 3;
+        string oldId = (await File.ReadAllTextAsync(Path.Combine(cluster.DataOf(emptied), "node-id"))).Trim();
+        cluster.Agents[emptied].Kill();
+        Directory.Delete(cluster.DataOf(emptied), recursive: true);
+
+        cluster.Start(emptied);
+
+        await client.WaitAsync(async () =>
+        {
+            using var answer = JsonDocument.Parse(await client.Http.GetStringAsync("/v1/operator/raft/configuration"));
+            string?[] voters = [.. answer.RootElement.GetProperty("Servers").EnumerateArray()
+                .Where(static server => server.GetProperty("Voter").GetBoolean())
+                .Select(static server => server.GetProperty("ID").GetString())];
+            Assert.InRange(voters.Length, 2, 3);
+            return voters.Length == 3 && !voters.Contains(oldId);
+        }, "three voters without the old id");
+        Assert.Empty(await DamagedAsync(client, LostData));
     }
 
     [Theory]
@@ -111,7 +158,8 @@ public sealed class DamagedDiskTests
     private static string Newest(string raft, string folder, string pattern) =>
         Directory.GetFiles(Path.Combine(raft, folder), pattern).Max(StringComparer.Ordinal)!;
 
-    private static void CopyWhileStopped(ClusterOfProcesses cluster, int server, string copy)
+    /// <summary>The server returns as a follower, because another one accepts a write meanwhile.</summary>
+    private async Task CopyWhileStoppedAsync(ClusterOfProcesses cluster, int server, string copy)
     {
         string raft = RaftOf(cluster, server);
         cluster.Agents[server].Kill();
@@ -122,6 +170,7 @@ public sealed class DamagedDiskTests
                 File.Copy(file, Path.Combine(copy, folder, Path.GetFileName(file)));
         }
 
+        await WriteAsync(cluster, 1);
         cluster.Start(server);
     }
 
@@ -141,6 +190,24 @@ public sealed class DamagedDiskTests
         return string.Join('\n', answer.RootElement.GetProperty("Findings").EnumerateArray()
             .Where(static finding => finding.GetProperty("Topic").GetString() == "quorum")
             .Select(static finding => finding.GetProperty("Text").GetString()));
+    }
+
+    /// <summary>The nodes of the finding that has this text.</summary>
+    private static async Task<string?[]> DamagedAsync(AgentProcess agent, string text)
+    {
+        using var answer = JsonDocument.Parse(await agent.Http.GetStringAsync("/v1/operator/doctor"));
+        return [.. answer.RootElement.GetProperty("Findings").EnumerateArray()
+            .Where(finding => finding.GetProperty("Text").GetString()!.Contains(text, StringComparison.Ordinal))
+            .SelectMany(static finding => finding.GetProperty("Nodes").EnumerateArray().Select(static node => node.GetString()))];
+    }
+
+    private static Task UntilDamagedAsync(AgentProcess asked, string node, string text) =>
+        asked.WaitAsync(async () => (await DamagedAsync(asked, text)).Contains(node), $"finding \"{text}\" about {node}");
+
+    private static async Task<string> TermAsync(AgentProcess server)
+    {
+        using var self = JsonDocument.Parse(await server.Http.GetStringAsync("/v1/agent/self"));
+        return self.RootElement.GetProperty("Stats").GetProperty("raft").GetProperty("term").GetString()!;
     }
 
     private async Task WriteAsync(ClusterOfProcesses cluster, int count)

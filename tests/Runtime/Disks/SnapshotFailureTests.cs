@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Praetor.Core.Consensus;
+using Praetor.Core.Doctor;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -77,6 +78,7 @@ public sealed class SnapshotFailureTests
         await AdvanceUntilAsync(time, log, "snapshot complete");
 
         Assert.True(log.Contains("the newest snapshot cannot be used, taking a new one. Check the disk: error=a flipped bit"));
+        Assert.Equal(DiskDamage.Snapshot, server.Damage);
         using ISnapshotSource source = _store.OpenLatest()!;
         Assert.Equal((server.Root.Index, server.Status.Term), (source.Meta.Index, source.Meta.Term));
     }
