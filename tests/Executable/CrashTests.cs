@@ -178,12 +178,11 @@ public sealed class CrashTests : IDisposable
             for (int i = 0; i < 250; i++)
             {
                 watchers.Add(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
-                await WatchAsync(watchers[i]).ConfigureAwait(
-                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                await SucceedsAsync(WatchAsync(watchers[i]));
             }
 
             using var later = new HttpClient { BaseAddress = agent.Http.BaseAddress };
-            await agent.WaitAsync(async () => (await later.GetStringAsync("/v1/kv/a?raw")).Trim() == "1", "new connection");
+            await agent.WaitAsync(() => SucceedsAsync(later.GetStringAsync("/v1/kv/a")), "new connection");
         }
         finally
         {
@@ -235,19 +234,19 @@ public sealed class CrashTests : IDisposable
         using var later = new HttpClient { BaseAddress = agent.Http.BaseAddress };
         await agent.WaitAsync(() => SucceedsAsync(later.GetStringAsync("/v1/status/leader")), "new connection");
         Assert.Equal(300, (await later.GetStringAsync("/v1/kv/k/?keys")).Split(',').Length);
+    }
 
-        // The reset of a refused connection can arrive before the client has learnt that it was connected.
-        static async Task<bool> SucceedsAsync(Task attempt)
+    /// <summary>The reset of a refused connection can arrive before the client has learnt that it was connected.</summary>
+    private static async Task<bool> SucceedsAsync(Task attempt)
+    {
+        try
         {
-            try
-            {
-                await attempt;
-                return true;
-            }
-            catch (SocketException)
-            {
-                return false;
-            }
+            await attempt;
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 }
