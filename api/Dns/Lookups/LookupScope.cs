@@ -38,6 +38,7 @@ public sealed class LookupScope
     private readonly byte[] _address = new byte[16];
     private int _addressLength;
     private StateRoot _complete = StateRoot.Empty;
+    private CompiledToken? _tokens;
 
     /// <summary>The root for this query, as the DNS token may read it.</summary>
     public StateRoot Root { get; private set; } = StateRoot.Empty;
@@ -81,9 +82,6 @@ public sealed class LookupScope
     /// <summary>A large token that must be compiled before answering; null if there is none. Secret.</summary>
     public string? WantedToken { get; set; }
 
-    /// <summary>The large tokens that were compiled for this query.</summary>
-    public CompiledToken? Tokens { get; set; }
-
     /// <summary>Node name of the agent that received the request.</summary>
     public string Agent { get; set; } = "";
 
@@ -91,6 +89,22 @@ public sealed class LookupScope
     /// Client address that the answer is sorted for; null if unknown. Created on each access, because few queries need it.
     /// </summary>
     public IPAddress? Address => _addressLength is 4 or 16 ? new IPAddress(_address.AsSpan(0, _addressLength)) : null;
+
+    /// <summary>Takes the inputs of the next query. The subnet of its EDNS record counts before the client's address.</summary>
+    public void Begin(AnswerSettings settings, in EdnsRequest edns, ReadOnlySpan<byte> client, in ResolvedInputs gathered)
+    {
+        Settings = settings;
+        Resolved = gathered.Hosts;
+        FoundElsewhere = gathered.Elsewhere;
+        _tokens = gathered.Tokens;
+        Wanted.Clear();
+        (IsOfView, LacksRows) = (gathered.View is not null, false);
+        HasEdns = edns.Present;
+        if (edns.HasSubnet)
+            SetAddress(edns.SubnetAddress, edns.SubnetFamily switch { 1 => 4, 2 => 16, _ => 0 });
+        else
+            SetAddress(client, client.Length);
+    }
 
     /// <summary>Sets state and rights. The visible root is kept until one of them changes.</summary>
     public void See(StateRoot root, Authorizer rights)
@@ -111,7 +125,7 @@ public sealed class LookupScope
         Caller? caller = find(secret);
         if (!ReferenceEquals(caller, StateCallers.Uncompiled))
             return caller;
-        if (Tokens?.Find(secret) is { } compiled)
+        if (_tokens?.Find(secret) is { } compiled)
             return compiled.Caller;
         WantedToken = secret;
         return null;

@@ -484,19 +484,9 @@ public sealed class Responder
     private LookupScope PrepareScope(AnswerSettings settings, in EdnsRequest edns, in DnsClientInfo asker, in ResolvedInputs gathered)
     {
         _scope ??= new LookupScope { Settings = settings, Zone = _backend.Zone };
-        _scope.Settings = settings;
-        _scope.Resolved = gathered.Hosts;
-        _scope.FoundElsewhere = gathered.Elsewhere;
-        _scope.Tokens = gathered.Tokens;
-        _scope.Wanted.Clear();
-        (_scope.IsOfView, _scope.LacksRows) = (gathered.View is not null, false);
-        _scope.HasEdns = edns.Present;
+        _scope.Begin(settings, edns, asker.Address, gathered);
         _scope.Agent = asker.Agent ?? _backend.Agent;
         _scope.Reader = ReaderOf(asker);
-        if (edns.HasSubnet)
-            _scope.SetAddress(edns.SubnetAddress, edns.SubnetFamily switch { 1 => 4, 2 => 16, _ => 0 });
-        else
-            _scope.SetAddress(asker.Address, asker.Address.Length);
         return _scope;
     }
 }

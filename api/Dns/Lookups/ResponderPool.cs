@@ -5,7 +5,6 @@ using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
-using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Dns.Lookups;
