@@ -119,9 +119,21 @@ public class KvTests
         _state.Put("p/x/1", "1");
         _state.Put("p/x/2", "1");
         long deleted = _state.DeleteTree(tree).Index;
-        _state.Put("q", "1");
         Assert.Equal(deleted, _state.PrefixIndex("p/x/"));
         Assert.Empty(_state.Keys("p"));
+    }
+
+    [Theory]
+    [InlineData("p/", true)]
+    [InlineData("p/x/", false)]
+    public void Only_the_delete_of_a_shorter_prefix_gives_a_prefix_the_table_index_again(string tree, bool followsTable)
+    {
+        _state.Put("p/x/1", "1");
+        _state.Put("p/x/2", "1");
+        _state.Delete("p/x/1");
+        long deleted = _state.DeleteTree(tree).Index;
+        long other = _state.Put("q", "1").Index;
+        Assert.Equal(followsTable ? other : deleted, _state.PrefixIndex("p/x/"));
     }
 
     [Fact]

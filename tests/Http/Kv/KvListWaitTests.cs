@@ -48,18 +48,40 @@ public sealed class KvListWaitTests
         Assert.Equal((status, (await server.GetAsync($"/v1/kv/{key}")).Index), ((await waiting).Status, (await waiting).Index));
     }
 
-    [Fact]
-    public async Task A_neighbour_ends_a_wait_in_a_view()
+    [Theory]
+    [InlineData("config/")]
+    [InlineData("")]
+    public async Task A_neighbour_ends_a_wait_after_a_recursive_delete_of_a_parent(string parent)
+    {
+        const string Read = "/v1/kv/config/shop,dev/?recurse";
+        await using TestServer server = await StartAsync();
+        await server.SendAsync("DELETE", $"/v1/kv/{parent}?recurse");
+        await server.PutAsync("/v1/kv/config/shop/data", "1");
+        Task<Reply> waiting = server.GetAsync($"{Read}&index={(await server.GetAsync(Read)).Index}");
+        await server.WaitForWaitersAsync(2);
+
+        await server.PutAsync("/v1/kv/config/shop/data", "2");
+
+        Assert.Equal((404, (await server.GetAsync("/v1/kv/config/shop/data")).Index), ((await waiting).Status, (await waiting).Index));
+    }
+
+    [Theory]
+    [InlineData("other/")]
+    [InlineData("config/")]
+    public async Task A_neighbour_ends_a_wait_in_a_view(string deleted)
     {
         const string Read = "/v1/kv/config/shop,dev/?recurse";
         await using ViewCluster cluster = await ViewCluster.StartAsync();
+        await cluster.PutAsync($"/v1/kv/{deleted}old", "1");
+        await cluster.Server.SendAsync("DELETE", $"/v1/kv/{deleted}?recurse");
         await cluster.PutAsync("/v1/kv/config/shop/data", "1");
         Task<Reply> waiting = cluster.Client.GetAsync($"{Read}&index={(await cluster.Server.GetAsync(Read)).Index}");
         await cluster.UntilViewAsync();
 
         await cluster.PutAsync("/v1/kv/config/shop/data", "2");
 
-        Assert.Equal((404, (await cluster.Server.GetAsync(Read)).Index), ((await waiting).Status, (await waiting).Index));
+        long changed = (await cluster.Server.GetAsync("/v1/kv/config/shop/data")).Index;
+        Assert.Equal((404, changed), ((await waiting).Status, (await waiting).Index));
     }
 
     private async Task<TestServer> StartAsync()

@@ -3,9 +3,14 @@ namespace Praetor.Core.State.Kv;
 /// <summary>The keys whose changes end a wait on a prefix that has none of its own (http-core 2.3). Pure.</summary>
 public static class KvNeighbours
 {
-    /// <summary>True if a prefix has neither keys nor deletions. Its index is then that of the whole table.</summary>
-    public static bool IsUnused(KvTable table, byte[] prefix) =>
-        prefix.Length > 0 && !HasKeys(table, prefix) && table.LastChangeBelow(prefix) == 0;
+    /// <summary>True if a prefix has neither keys nor deletions of its own. Its index is then that of the whole table.</summary>
+    public static bool IsUnused(KvTable table, byte[] prefix)
+    {
+        if (prefix.Length == 0 || HasKeys(table, prefix))
+            return false;
+        table.LastChangeBelow(prefix, out bool isUnused);
+        return isUnused;
+    }
 
     /// <summary>Returns the longest beginning of a prefix that a key has. All keys with it are the neighbours.</summary>
     public static byte[] PrefixOf(KvTable table, byte[] prefix)

@@ -158,29 +158,34 @@ public sealed class KvTable
     }
 
     /// <summary>
-    /// Returns the index of a prefix read (http-core 2.3): that of the last change or deletion with this prefix, including recursive
-    /// deletes of a shorter prefix. Removed tombstones still count through their highest index. The index therefore never goes back, and a
+    /// Returns the index of a prefix read (http-core 2.3): that of the last change or deletion with this prefix, or that of the table
+    /// for an unused prefix. Removed tombstones still count through their highest index. The index therefore never goes back, and a
     /// client that returns late cannot miss a deletion.
     /// </summary>
     public long PrefixIndex(byte[] prefix)
     {
         if (prefix.Length == 0)
             return TableIndex;
-        long index = LastChangeBelow(prefix);
-        return index == 0 ? TableIndex : Math.Max(index, Indexes.Reaped);
+        long index = LastChangeBelow(prefix, out bool isUnused);
+        return isUnused ? TableIndex : Math.Max(index, Indexes.Reaped);
     }
 
     /// <summary>Index of the last change or deletion with a prefix that the table still knows; 0 without one.</summary>
-    internal long LastChangeBelow(byte[] prefix)
+    /// <param name="prefix">The prefix.</param>
+    /// <param name="isUnused">True if it has no keys, and no deletion since the last recursive delete of a shorter prefix.</param>
+    internal long LastChangeBelow(byte[] prefix, out bool isUnused)
     {
         long index = 0;
         foreach (KeyValuePair<ReadOnlyMemory<byte>, KvEntry> pair in Entries.Scan(prefix))
             index = Math.Max(index, pair.Value.ModifyIndex);
+        bool hasKeys = index > 0;
         foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in Tombstones.Scan(prefix))
             index = Math.Max(index, pair.Value);
         foreach (KeyValuePair<ReadOnlyMemory<byte>, long> pair in TreeTombstones.Scan(prefix))
             index = Math.Max(index, pair.Value);
-        return Math.Max(index, DeletedAbove(prefix));
+        long above = DeletedAbove(prefix);
+        isUnused = !hasKeys && index <= above;
+        return Math.Max(index, above);
     }
 
     /// <summary>Index of the last recursive delete of a shorter prefix; 0 without one.</summary>

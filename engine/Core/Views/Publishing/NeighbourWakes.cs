@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Core.Mvcc;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
+using Praetor.Core.Views.Topics;
 
 namespace Praetor.Core.Views.Publishing;
 
@@ -33,7 +34,7 @@ internal sealed class NeighbourWakes
         string[]? changed = null;
         foreach (StateFeed feed in prefixes?.All ?? [])
         {
-            if (feed.Head.Index > 0)
+            if (!KvTopic.IsUnused(feed.Head))
                 continue;
             _nextMs = nowMs + PeriodMs;
             changed ??= [.. ChangedKeys(before, now)];

@@ -12,6 +12,12 @@ namespace Praetor.Core.Views.Topics;
 /// <summary>A kind of view whose rows are keys with their values. A part is a key.</summary>
 internal abstract class KvTopic : TopicKind
 {
+    /// <summary>The name in the head of an unused prefix whose index is that of a recursive delete of a shorter one.</summary>
+    protected const string DeletedAbove = "above";
+
+    /// <summary>True if answers have the index of the table. That of the head then only wakes the view.</summary>
+    public static bool IsUnused(ViewHead head) => head.Index == 0 || head.Name == DeletedAbove;
+
     /// <summary>The renewal of a lease makes a new entry, but changes no answer.</summary>
     public override bool IsSame(object before, object after) => (before, after) is (KvEntry one, KvEntry other)
         && (one.ModifyIndex, one.Lease.TtlMs) == (other.ModifyIndex, other.Lease.TtlMs);
@@ -51,7 +57,7 @@ internal abstract class KvTopic : TopicKind
         foreach ((string key, object entry) in rows)
             entries.Set(BytesOf(key), (KvEntry)entry);
         OrderedIndexBatch<long> deleted = OrderedIndex<long>.Empty.Begin();
-        deleted.Set(BytesOf(name), head.Index);
+        deleted.Set(BytesOf(name), IsUnused(head) ? 0 : head.Index);
         return StateRoot.Empty with { Kv = TableOf(entries.Commit(), deleted.Commit(), default) };
     }
 
@@ -140,8 +146,13 @@ internal sealed class PrefixTopic : KvTopic
         }
     }
 
-    public override ViewHead HeadOf(StateRoot root, string name) =>
-        new(name.Length == 0 ? root.Kv.TableIndex : root.Kv.LastChangeBelow(BytesOf(name)));
+    public override ViewHead HeadOf(StateRoot root, string name)
+    {
+        if (name.Length == 0)
+            return new(root.Kv.TableIndex);
+        long index = root.Kv.LastChangeBelow(BytesOf(name), out bool isUnused);
+        return new(index, Name: isUnused && index > 0 ? DeletedAbove : "");
+    }
 
     public override void AddRows(StateRoot root, string name, string? part, RowList rows)
     {
