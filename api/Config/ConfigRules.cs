@@ -337,18 +337,48 @@ internal sealed class ConfigRules(AgentConfig config)
                 + "without them, any program that can connect to it can act as a server, and needs no token");
         }
 
-        foreach (var key in (string[])["retry_join", "retry_join_wan", "primary_gateways", "recursors", "auto_config.server_addresses"])
-        {
-            foreach (var reason in _keys.List(key).Select(static text => GoAddress.Ambiguity(text)).OfType<string>())
-                _keys.Warn($"{key}: an address is not used: {reason}");
-        }
-
+        WarnOfHosts();
         foreach (var rule in _keys.List("telemetry.prefix_filter"))
         {
             if (rule.Length == 0)
                 _keys.Warn("Cannot have empty filter rule in prefix_filter");
             else if (rule[0] is not ('+' or '-'))
                 _keys.Warn($"Filter rule must begin with either '+' or '-': {Quoted(rule)}");
+        }
+    }
+
+    /// <summary>Where a key takes host names, a mistyped address passes as one (config 3).</summary>
+    private void WarnOfHosts()
+    {
+        foreach (var key in (string[])["retry_join", "retry_join_wan", "primary_gateways", "recursors", "auto_config.server_addresses"])
+        {
+            // An address to join may begin with the name of a node. A line for a cloud has no host.
+            foreach (var text in _keys.List(key).Where(static text => !text.Contains('=')))
+            {
+                var address = text[(text.IndexOf('/') + 1)..];
+                if (GoAddress.Ambiguity(address) is { } reason)
+                    _keys.Warn($"{key}: an address is not used: {reason}");
+                else
+                    WarnOf(key, address);
+            }
+        }
+
+        string[] others =
+        [
+            "telemetry.statsd_address", "telemetry.statsite_address", "telemetry.dogstatsd_addr", "telemetry.traces.endpoint",
+            "ui_config.metrics_proxy.base_url", "connect.ca_config.address", "connect.ca_config.Address",
+        ];
+        foreach (var key in others)
+            WarnOf(key, _keys.Text(key));
+        foreach (var service in config.Registrations.Services)
+            WarnOf($"service {Quoted(service.Service.Name)}", service.Service.Address);
+        foreach (var check in config.Registrations.Checks.Concat(config.Registrations.Services.SelectMany(static each => each.Checks)))
+            WarnOf($"check {Quoted(check.Name)}", check.Http, check.Tcp, check.Udp, check.Grpc, check.H2Ping);
+
+        void WarnOf(string place, params string[] texts)
+        {
+            foreach (var doubt in texts.Select(static text => GoAddress.Doubt(text)).OfType<string>())
+                _keys.Warn($"{place}: {doubt}");
         }
     }
 

@@ -53,6 +53,27 @@ public sealed class ValidateCommandTests : IDisposable
         Assert.Contains(warning, printed, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""retry_join = ["127.1:8301"]""", "retry_join: 127.1")]
+    [InlineData("""start_join = ["a/0x7f.1"]""", "retry_join: 0x7f.1")]
+    [InlineData("""retry_join = ["127.0.0.256"]""", "retry_join: 127.0.0.256")]
+    [InlineData("""telemetry { statsd_address = "2130706433:8125" }""", "telemetry.statsd_address: 2130706433")]
+    [InlineData("""ui_config { metrics_proxy { base_url = "http://127.1/a" } }""", "ui_config.metrics_proxy.base_url: 127.1")]
+    [InlineData("""connect { ca_config { address = "https://127.1:8200" } }""", "connect.ca_config.address: 127.1")]
+    [InlineData("""service { name = "m", address = "127.0.1" }""", "service \"m\": 127.0.1")]
+    [InlineData("""service { name = "m", check { name = "c", tcp = "127.1:80", interval = "1s" } }""", "check \"c\": 127.1")]
+    public async Task A_host_of_numbers_that_is_no_address_is_a_warning(string settings, string start)
+    {
+        (int code, string printed) = await ValidateAsync(settings);
+
+        Assert.Equal(0, code);
+        Assert.Contains($"{start} is no IP address", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Addresses_and_host_names_get_no_warning() => Assert.Equal((0, ""),
+        await ValidateAsync("""retry_join = ["127.0.0.1:8301", "1/127.0.0.1", "::1", "[::1]:8301", "1.a.test", "b1"]"""));
+
     [Fact]
     public async Task Allowed_scripts_and_checks_of_sidecars_are_valid_and_nothing_is_written()
     {

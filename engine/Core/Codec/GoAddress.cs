@@ -64,10 +64,7 @@ public static class GoAddress
     /// <param name="text">A host, <c>host:port</c>, a network or a URL.</param>
     public static string? Ambiguity(ReadOnlySpan<char> text)
     {
-        ReadOnlySpan<char> host = text.IndexOf("://") is >= 0 and var scheme ? text[(scheme + 3)..] : text;
-        host = host.IndexOfAny("/?#") is >= 0 and var end ? host[..end] : host;
-        host = host[(host.LastIndexOf('@') + 1)..].Trim();
-        host = host.LastIndexOf(':') is >= 0 and var colon ? host[..colon] : host;
+        ReadOnlySpan<char> host = HostOf(text);
         bool isAmbiguous = false;
         foreach (Range range in host.Split('.'))
         {
@@ -79,8 +76,31 @@ public static class GoAddress
         return isAmbiguous ? $"{host} has a number with a leading zero, which some programs read as octal: remove the zero" : null;
     }
 
+    /// <summary>Returns a warning if a host has only numbers but is no address, as <c>127.1</c> or <c>10.0.0.256</c>; else null.</summary>
+    /// <param name="text">A host, <c>host:port</c> or a URL.</param>
+    public static string? Doubt(ReadOnlySpan<char> text)
+    {
+        ReadOnlySpan<char> host = HostOf(text);
+        foreach (Range range in host.Split('.'))
+        {
+            if (host[range] is not ['0', 'x' or 'X', ..] && host[range].ContainsAnyExceptInRange('0', '9'))
+                return null;
+        }
+
+        return host.IsEmpty || TryParse(host, out _) ? null
+            : Ambiguity(text) ?? $"{host} is no IP address, and hardly a host name: write four decimal numbers up to 255";
+    }
+
     /// <summary>Returns the text, and behind it its <see cref="Ambiguity"/> if it has one. For messages that refuse an address.</summary>
     public static string Explained(string text) => Ambiguity(text) is { } reason ? $"{text} ({reason})" : text;
+
+    private static ReadOnlySpan<char> HostOf(ReadOnlySpan<char> text)
+    {
+        ReadOnlySpan<char> host = text.IndexOf("://") is >= 0 and var scheme ? text[(scheme + 3)..] : text;
+        host = host.IndexOfAny("/?#") is >= 0 and var end ? host[..end] : host;
+        host = host[(host.LastIndexOf('@') + 1)..].Trim();
+        return host.LastIndexOf(':') is >= 0 and var colon ? host[..colon] : host;
+    }
 
     private static FormatException Invalid(string text) => new($"invalid IP address: {Explained(text)}");
 
