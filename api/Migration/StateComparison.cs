@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using Praetor.Core.Codec;
+using Praetor.Core.State;
+using Praetor.Core.State.Autopilot;
 using Praetor.Core.State.Kv;
 
 namespace Praetor.Api.Migration;
@@ -31,12 +33,14 @@ internal sealed record Difference(StateObject? Before, StateObject? After, IRead
 internal static class StateComparison
 {
     /// <summary>Returns keys first. Of the other objects, the removed ones come last. Omits tokens and policies by id.</summary>
-    public static List<Difference> Between(LoadedState before, LoadedState after, HashSet<string>? omitted = null)
+    public static List<Difference> Between(
+        LoadedState before, LoadedState after, HashSet<string>? omitted = null, AutopilotConfig? autopilotAfter = null)
     {
         var found = new List<Difference>();
         CompareKeys(before, after, found);
-        Dictionary<string, StateObject> unmatched = ByIdentity(before, omitted);
-        foreach ((string identity, StateObject next) in ByIdentity(after, omitted))
+        Dictionary<string, StateObject> unmatched = ByIdentity(before.Root, omitted);
+        StateRoot wanted = after.Root with { Autopilot = autopilotAfter ?? after.Root.Autopilot };
+        foreach ((string identity, StateObject next) in ByIdentity(wanted, omitted))
         {
             unmatched.Remove(identity, out StateObject? old);
             Compare(old, next, found);
@@ -48,10 +52,10 @@ internal static class StateComparison
     }
 
     /// <summary>The state ignores the case of all names but those of keys.</summary>
-    private static Dictionary<string, StateObject> ByIdentity(LoadedState state, HashSet<string>? omitted)
+    private static Dictionary<string, StateObject> ByIdentity(StateRoot root, HashSet<string>? omitted)
     {
         var objects = new Dictionary<string, StateObject>(StringComparer.Ordinal);
-        foreach (StateObject each in StateObjects.Of(state.Root))
+        foreach (StateObject each in StateObjects.Of(root))
         {
             if (each.Kind is ObjectKind.Token or ObjectKind.Policy && omitted?.Contains(each.Id) == true)
                 continue;

@@ -22,11 +22,13 @@ internal static class StateWrite
         // After a restore, indexes continue above those of both states.
         long index = Math.Max(from.Root.ClientIndex, to.Index);
         HashSet<string> digests = [.. MigrationMark.DigestsOf(from.Root), .. plan.Kept.Select(MigrationMark.DigestOf)];
+        if (plan.KeptQuorum > 0)
+            digests.Add(MigrationMark.DigestOf(plan.KeptQuorum));
         byte[] mark = new MigrationMark(from.Index, index, IsBack: false, digests).Encode(source);
         StateRoot root = from.Machine.WithKey(Encoding.UTF8.GetBytes(MigrationMark.Key), mark, index);
         KvTable? part = PartialKeys.Of(root.Kv, to.Root.Kv, (wanted, present) => from.ValueOf(wanted).Span.SequenceEqual(to.ValueOf(present).Span));
         AclTables acl = from.Import is null || from.HasAccessControl ? KeptTokens.Keep(plan.Kept, to.Root.Acl, root.Acl) : to.Root.Acl;
-        root = root with { Kv = part ?? root.Kv, Acl = acl };
+        root = root with { Kv = part ?? root.Kv, Acl = acl, Autopilot = plan.Autopilot };
 
         using FileStream archive = SpoolFile.Create();
         var meta = new ArchiveMeta(root.ClientIndex, Term: 1, source.Time.ToUnixTimeMilliseconds(), new ClusterConfiguration([]), Size: 0);

@@ -25,6 +25,24 @@ public sealed class MigrateTests
     private const string Session = """PUT session/create {"Node":"db1","NodeChecks":[]}""";
 
     [Fact]
+    public async Task Each_cluster_keeps_its_min_quorum_while_the_other_settings_of_autopilot_are_carried()
+    {
+        const string Settings = "operator/autopilot/configuration";
+        await using ClusterPair pair = await StartAsync();
+        await SendAsync(pair.Old, $$"""PUT {{Settings}} {"MaxTrailingLogs":300,"MinQuorum":5}""");
+        await SendAsync(pair.New, $$"""PUT {{Settings}} {"MinQuorum":3}""");
+
+        await pair.ForwardAsync();
+        string later = await pair.ForwardAsync(), carried = await SendAsync(pair.New, $"GET {Settings}");
+        await SendAsync(pair.New, $$"""PUT {{Settings}} {"MaxTrailingLogs":400,"MinQuorum":3}""");
+        await pair.BackAsync();
+
+        Assert.Contains(Nothing, later, StringComparison.Ordinal);
+        Assert.Contains("300,\"MinQuorum\":3,", carried, StringComparison.Ordinal);
+        Assert.Contains("400,\"MinQuorum\":5,", await SendAsync(pair.Old, $"GET {Settings}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_later_run_writes_only_changes_and_deletions()
     {
         await using ClusterPair pair = await StartAsync();

@@ -197,8 +197,14 @@ public sealed class ConsulImport
             CreateIndex = from.CreateIndex,
             ModifyIndex = from.ModifyIndex,
         };
+        if (_context.Options.MinQuorum is > 0 and var own && own != config.MinQuorum)
+        {
+            Report.Changed.Add("MinQuorum of autopilot, which stays as this cluster has it", $"{config.MinQuorum} to {own}");
+            config = config with { MinQuorum = own };
+        }
+
         _context.State.Root = _context.State.Root with { Autopilot = config };
-        if (config.MinQuorum > 1)
+        if (config.MinQuorum > 1 && _context.Options.MinQuorum == 0)
             Report.Attention.Add("autopilot settings that keep dead servers in a cluster of this size or less", $"MinQuorum {config.MinQuorum}");
     }
 

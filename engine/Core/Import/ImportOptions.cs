@@ -17,6 +17,9 @@ public sealed record ImportOptions
     /// <summary>Its access control, which stays if the snapshot has none.</summary>
     public AclTables Acl { get; init; } = AclTables.Empty;
 
+    /// <summary>Its <c>MinQuorum</c> of autopilot. It describes these servers, so it stays unless it is 0.</summary>
+    public ulong MinQuorum { get; init; }
+
     /// <summary>Nodes of agents are kept until this time without a member in gossip. Null leaves their checks as they are.</summary>
     public DateTimeOffset? AgentsDueBy { get; init; }
 

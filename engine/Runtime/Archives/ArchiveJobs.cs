@@ -67,6 +67,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             {
                 Datacenter = server.Datacenter,
                 Acl = server.Root.Acl,
+                MinQuorum = server.Root.Autopilot?.MinQuorum ?? 0,
                 AgentsDueBy = now + AwaitedAgents.Patience,
             };
             var state = ArchiveState.Read(archive, options, now, checksRecords: true, ended);

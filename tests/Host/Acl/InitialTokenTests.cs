@@ -99,6 +99,19 @@ public sealed class InitialTokenTests : IDisposable
     }
 
     [Fact]
+    public async Task An_import_keeps_min_quorum_and_brings_the_other_settings_of_autopilot()
+    {
+        await InitAsync();
+        await using HostedAgent server = await StartServerAsync();
+        string read = $"/v1/operator/autopilot/configuration?token={TokenOf("management")}";
+        await server.UntilBodyAsync(read, "MinQuorum");
+
+        await server.RunAsync("snapshot", "restore", $"-token={TokenOf("management")}", ConsulArchives.PathOf("small.snap"));
+
+        Assert.Contains("\"MaxTrailingLogs\":300,\"MinQuorum\":1,", (await server.GetAsync(read)).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Migrate_needs_no_force_keeps_the_tokens_beside_a_policy_of_their_name_and_carries_none_back()
     {
         await InitAsync();
