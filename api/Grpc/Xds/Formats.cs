@@ -62,7 +62,7 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
     /// <summary>The same, and whether nothing was left out.</summary>
     public string OfHeader(string text, out bool isWhole)
     {
-        string value = Clean(text, OnlyInHeaders(), out isWhole);
+        string value = Clean(text, OnlyInHeaders().IsMatch, out isWhole);
         // Envoy rewrites these old forms even behind an escaped percent sign, and decodes their JSON. That can spell any operator.
         if (!OldForm().IsMatch(Percent().Replace(value, "%")))
             return value;
@@ -72,12 +72,15 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
     }
 
     /// <summary>Returns the format of a log. Only those who configure the proxy itself write one, so it may read the environment.</summary>
-    public string OfLog(string text) => Clean(text, OnlyInLogs(), out _);
+    public string OfLog(string text) => Clean(text, IsOnlyInLogs, out _);
+
+    private static bool IsOnlyInLogs(string inner) => OnlyInLogs().Match(inner) is { Success: true } found
+        && (!found.Groups[1].Success || CelSyntax.IsAccepted(found.Groups[1].Value));
 
     private static HashSet<string> Names(string words) => [.. words.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)];
 
     /// <summary>Escapes each percent sign that begins no operator, and drops the operators that are not listed.</summary>
-    private string Clean(string text, Regex others, out bool isWhole)
+    private string Clean(string text, Func<string, bool> isOther, out bool isWhole)
     {
         bool keepsAll = true;
         string clean = Percent().Replace(text, found =>
@@ -85,7 +88,7 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
             if (found.Length <= 2)
                 return "%%";
             string inner = found.Value[1..^1], name = inner.EndsWith("()", StringComparison.Ordinal) ? inner[..^2] : inner;
-            if (s_plain.Contains(name) || WithArguments().IsMatch(inner) || others.IsMatch(inner)
+            if (s_plain.Contains(name) || WithArguments().IsMatch(inner) || isOther(inner)
                 || (is140 && (s_plainSince140.Contains(name) || WithArgumentsSince140().IsMatch(inner))))
             {
                 return found.Value;
@@ -130,7 +133,7 @@ internal sealed partial class Formats(bool is140, Action<string>? report)
     [GeneratedRegex($@"^PER_REQUEST_STATE\({Word}\)\z")]
     private static partial Regex OnlyInHeaders();
 
-    [GeneratedRegex($@"^(?:ENVIRONMENT\({Word}\)|(?:TYPED_)?CEL\(.+\)){Length}\z")]
+    [GeneratedRegex($@"^(?:ENVIRONMENT\({Word}\)|(?:TYPED_)?CEL\((.+)\)){Length}\z")]
     private static partial Regex OnlyInLogs();
 
     [GeneratedRegex(@"%(?:(?:UPSTREAM|DYNAMIC)_METADATA|PER_REQUEST_STATE)\(")]

@@ -54,6 +54,9 @@ internal sealed class RequestConditions
         if (rule.Text.Length == 0)
             return Has(header.Name, null, header.Invert);
         JsonObject test = denies == header.Invert ? AsAWhole(header.Name, rule) : InAnySpelling(header.Name, rule);
+        // Envoy cannot test each line, so only a single line escapes an inverted deny.
+        if (denies && header.Invert && rule.Exact.Length == 0 && Spellings.CanRepeat(header.Name) && !Spellings.ExpectsList(rule))
+            test = s_rule.All([test, Joined(header.Name, Matchers.Pattern(Spellings.OneLine))]);
         return header.Invert ? s_rule.All([Has(header.Name, null), s_rule.Not(test)]) : test;
     }
 

@@ -48,11 +48,27 @@ internal sealed class RouteResources(Translation work)
         for (int at = 0; at < host.Routes.Count; at++)
         {
             PlanRoute route = host.Routes[at];
+            if (host.SingleParameters(at) is [_, ..] names
+                && Match(route.Match!, host.HasGuard(at), Spellings.Envoy.Repeats(names)) is { } repeating)
+            {
+                yield return Refusal(repeating);
+            }
+
             foreach (JsonObject? made in Limited(route, rates))
                 yield return made;
-            if (host.HasGuard(at) && Match(route.Match!, guards: true) is { } wide && !JsonNode.DeepEquals(wide, Match(route.Match!)))
+            foreach (JsonObject wide in host.HasGuard(at) ? Guards(route.Match!) : [])
                 yield return route.Settings?.PrefixRewrite is { Length: > 0 } ? Refusal(wide) : Route(route, rates)!.With(("match", wide));
         }
+    }
+
+    /// <summary>Returns the matches for other spellings. Envoy 1.40 lets one line of a header decide an inverted test.</summary>
+    private IEnumerable<JsonObject> Guards(RouteHttpMatch match)
+    {
+        JsonObject? wide = Match(match, guards: true), byLine = Match(match, guards: true, invertsLines: true);
+        if (!JsonNode.DeepEquals(wide, Match(match)))
+            yield return wide!;
+        if (!JsonNode.DeepEquals(byLine, wide))
+            yield return byLine!;
     }
 
     private static JsonObject Refusal(JsonObject match) => Message(
@@ -79,7 +95,7 @@ internal sealed class RouteResources(Translation work)
             .WithHeaders(work, route.Settings?.RequestHeaders, route.Settings?.ResponseHeaders);
     }
 
-    private JsonObject? Match(RouteHttpMatch match, bool guards = false)
+    private JsonObject? Match(RouteHttpMatch match, bool guards = false, string? target = null, bool invertsLines = false)
     {
         IReadOnlyList<RouteHeaderMatch> headers = match.Header ?? [];
         IReadOnlyList<RouteQueryMatch> parameters = match.QueryParam ?? [];
@@ -91,16 +107,28 @@ internal sealed class RouteResources(Translation work)
             : match.PathRegex.Length > 0 ? Matchers.Pattern(match.PathRegex, match.CaseInsensitive)
             : match.PathExact.Length > 0 ? Message(("path", match.PathExact))
             : Message(("prefix", Text(match.PathPrefix) ?? "/"));
+        // Envoy tests only the first value of a parameter, as it is written. The header :path has the whole query.
+        JsonObject?[] conditions =
+        [
+            .. headers.Select(each => Header(each, guards, invertsLines)),
+            Matchers.Methods(match.Methods, guards),
+            .. parameters.Select(each => guards ? Target(Spellings.Envoy.OfParameter(each.Name, new(each.Exact, each.Regex))) : null),
+            target is null ? null : Target(target),
+        ];
         return made.With(
             ("caseSensitive", match.CaseInsensitive ? false : null),
-            ("headers", Repeated([.. headers.Select(each => Header(each, guards)), Matchers.Methods(match.Methods, guards)])),
-            ("queryParameters",
-                Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(new(each.Exact, each.Regex)))))));
+            ("headers", Repeated(conditions)),
+            ("queryParameters", guards ? null
+                : Repeated(parameters.Select(static each => Matchers.Value(each.Name, Matchers.Test(new(each.Exact, each.Regex)))))));
     }
 
-    private static JsonObject Header(RouteHeaderMatch header, bool guards)
+    private static JsonObject Target(string expression) => Matchers.Value(":path", Matchers.Pattern(expression));
+
+    private static JsonObject Header(RouteHeaderMatch header, bool guards, bool invertsLines)
     {
         var rule = new TextRule(header.Exact, header.Regex, header.Prefix, header.Suffix);
+        if (invertsLines && header.Invert && Spellings.Envoy.OfFailingLine(header.Name, rule) is { } failing)
+            return Matchers.Value(header.Name, Matchers.Pattern(failing));
         string? wide = guards && !header.Invert && rule.Text.Length > 0 ? Spellings.Envoy.OfDenied(header.Name, rule) : null;
         return Matchers.Value(header.Name, wide is null ? Matchers.Test(rule) : Matchers.Pattern(wide), header.Invert);
     }

@@ -18,6 +18,7 @@ internal sealed class HostRoutes
             Route[] routes = [.. host.Routes.Select((route, at) => new Route(route, host, parts)
             {
                 Guard = host.HasGuard(at) ? RequestMatch.Of(route.Match, parts.Pattern, guards: true) : null,
+                RepeatsParameter = RequestMatch.Repeats(host.SingleParameters(at)),
                 IsHostGuarded = isGuarded,
             })];
             foreach (string domain in host.Domains)
@@ -51,7 +52,8 @@ internal sealed class HostRoutes
             if (!isAsWritten && route.Guard?.Matches(request) != true)
                 continue;
             // A rewrite replaces a prefix of a known length.
-            isRefused = route.IsHostGuarded && ((!isAsWritten && route.RewritesPath) || RequestMatch.IsAmbiguous(request.Path));
+            isRefused = route.IsHostGuarded && ((!isAsWritten && route.RewritesPath) || RequestMatch.IsAmbiguous(request.Path)
+                || route.RepeatsParameter?.Invoke(request) == true);
             return route;
         }
 

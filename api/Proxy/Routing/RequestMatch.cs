@@ -49,11 +49,7 @@ internal sealed class RequestMatch
         foreach (RouteHeaderMatch header in given.Header ?? [])
             match.AddHeader(header.Name, header.Invert, new TextRule(header.Exact, header.Regex, header.Prefix, header.Suffix));
         foreach (RouteQueryMatch parameter in given.QueryParam ?? [])
-        {
-            TextTest? test = match.TestOf(new TextRule(parameter.Exact, parameter.Regex));
-            match._conditions.Add(request => request.Parameter(parameter.Name) is { } value && test?.Invoke(value) != false);
-        }
-
+            match.AddParameter(parameter.Name, new TextRule(parameter.Exact, parameter.Regex));
         return match;
     }
 
@@ -71,6 +67,15 @@ internal sealed class RequestMatch
 
     /// <summary>See <see cref="Spellings.Ambiguous"/>.</summary>
     public static bool IsAmbiguous(ReadOnlySpan<char> path) => !IsPlain(path) && s_isAmbiguous(path);
+
+    /// <summary>Returns the test whether a request has one of these query parameters twice; null without names.</summary>
+    public static Func<RequestHead, bool>? Repeats(string[] names)
+    {
+        if (names.Length == 0)
+            return null;
+        TextTest repeats = Deferred(() => Spellings.BuiltIn.Repeats(names), otherwise: true);
+        return request => request.Query.ContainsAny('&', ';') && repeats(HttpSyntax.AsAscii(request.Target));
+    }
 
     public bool Matches(RequestHead request)
     {
@@ -113,6 +118,17 @@ internal sealed class RequestMatch
         _conditions.Add(request => !hasEscapes && IsPlain(request.Path) ? test(request.Path)
             : IsAmbiguous(request.Path) ? denies
             : test(request.Path) || respelled(HttpSyntax.AsAscii(request.Path.ToString())));
+    }
+
+    private void AddParameter(string name, TextRule rule)
+    {
+        TextTest? test = TestOf(rule);
+        bool denies = _purpose == Purpose.Deny;
+        // The small expression comes first: one that is too large matches every request.
+        TextTest isPresent = Deferred(() => Spellings.BuiltIn.OfParameter(name), otherwise: true);
+        TextTest respelled = Deferred(() => Spellings.BuiltIn.OfParameter(name, rule), otherwise: true);
+        _conditions.Add(request => (request.Parameter(name) is { } value && test?.Invoke(value) != false)
+            || (denies && !request.Query.IsEmpty && HttpSyntax.AsAscii(request.Target) is var all && isPresent(all) && respelled(all)));
     }
 
     /// <summary>Without a test, the header must be present. A missing header fails every test of its value, inverted or not.</summary>

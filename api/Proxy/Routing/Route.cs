@@ -48,6 +48,9 @@ internal sealed class Route
     /// <summary>Matches the other spellings of its requests, which must not reach a later route without a token. Optional.</summary>
     public RequestMatch? Guard { get; init; }
 
+    /// <summary>True for a request that repeats one of <see cref="PlanHost.SingleParameters"/>. Optional.</summary>
+    public Func<RequestHead, bool>? RepeatsParameter { get; init; }
+
     /// <summary>True if a route of its host requires a token.</summary>
     public bool IsHostGuarded { get; init; }
 

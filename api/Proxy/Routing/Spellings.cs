@@ -5,8 +5,8 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Proxy.Routing;
 
 /// <summary>
-/// Widens a test of a path or a header to the other spellings that a service may read alike (dataplane 11.3). The results are expressions
-/// of RE2 for the whole text. The built-in proxy and Envoy use the same ones. Pure.
+/// Widens a test of a path, header or query to the other spellings that a service may read alike (dataplane 11.3). The results are
+/// expressions of RE2 for the whole text. The built-in proxy and Envoy use the same ones. Pure.
 /// </summary>
 /// <param name="anyText">The expression for any bytes. In some Envoys a dot stops at invalid UTF-8.</param>
 internal sealed partial class Spellings(string anyText)
@@ -14,8 +14,14 @@ internal sealed partial class Spellings(string anyText)
     public static readonly Spellings BuiltIn = new("(?s:.*)");
     public static readonly Spellings Envoy = new(@"\C*");
 
+    /// <summary>Joined lines of a header that were only one. A line never begins with a space, and Envoy joins with a bare comma.</summary>
+    public const string OneLine = "(?:[^,]|, )*";
+
     /// <summary>A longer test would give an expression that Envoy refuses.</summary>
     private const int MaxLength = 8192;
+
+    /// <summary>Bounds an expression that has a nested group for each character.</summary>
+    private const int MaxNesting = 200;
 
     /// <summary>Envoy percent-encodes these, and all beyond ASCII, before it matches a path.</summary>
     private const string EncodedByEnvoy = " \"<>^`{|}";
@@ -23,6 +29,9 @@ internal sealed partial class Spellings(string anyText)
     private const string Slash = @"(?i:[/\\]|%2F|%5C)";
     private const string Parameters = "(?:;[^/]*)?";
     private const string Separator = $"(?:(?:{Parameters}{Slash})+)";
+
+    /// <summary>Any character of a query that is escaped, or has several bytes.</summary>
+    private const string AnyEscape = @"\+|%[0-9A-Fa-f][0-9A-Fa-f](?:%[89ABab][0-9A-Fa-f])*|[\xC2-\xF4][\x80-\xBF]+";
 
     /// <summary>
     /// Paths that may lead anywhere: a dot segment or an escaped letter is left after normalization, as in <c>/a/..%2Fb</c>.
@@ -69,6 +78,78 @@ internal sealed partial class Spellings(string anyText)
         string whole = Open(value, string.Concat(WithoutAnchors(value).Select(InBytes)));
         return IsHost(header) ? $@"(?i:{whole})\.?(?::[0-9]*)?" : $@"(?:{anyText},[ \t]*)?{whole}(?:[ \t]*,{anyText})?";
     }
+
+    /// <summary>True if a test of a header expects a list without spaces, which looks like joined lines.</summary>
+    public static bool ExpectsList(TextRule value)
+    {
+        string[] atoms = Atoms(value);
+        for (int at = 0; at < atoms.Length; at++)
+        {
+            if (atoms[at] == "," && atoms.ElementAtOrDefault(at + 1) != " ")
+                return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// For an inverted test of a route, which has no metadata: a line that fails the test, or joined lines. Null if the test is an
+    /// expression, is long, or is not ASCII.
+    /// </summary>
+    public string? OfFailingLine(string header, TextRule value)
+    {
+        if (!CanRepeat(header) || value.Regex.Length > 0 || value.Text.Length is 0 or > MaxNesting || !Ascii.IsValid(value.Text))
+            return null;
+        // The text ends too early, or differs at some character. Behind an exact text, anything more fails.
+        string? fails = value.Exact.Length > 0 ? $"(?s:.){anyText}" : null;
+        for (int left = value.Text.Length; left > 0; left--)
+        {
+            string sign = $@"\x{Uri.HexEscape(value.Text[value.IsOpenAtStart ? ^left : left - 1])[1..]}";
+            string deeper = fails is null ? "" : value.IsOpenAtStart ? $"|{fails}{sign}" : $"|{sign}{fails}";
+            fails = value.IsOpenAtStart ? $"(?:|{anyText}[^{sign}]{deeper})" : $"(?:|[^{sign}]{anyText}{deeper})";
+        }
+
+        return ExpectsList(value) ? fails : $"{fails}|{anyText},(?:[^ ]{anyText})?";
+    }
+
+    /// <summary>
+    /// For a deny, and for the path with its query: any occurrence of a parameter may match, with any escapes. Without a test, it must
+    /// be present.
+    /// </summary>
+    public string OfParameter(string name, TextRule? value = null)
+    {
+        string wanted = value is not { Text.Length: > 0 and <= MaxLength } ? $"(?:={anyText})?"
+            : $"(?:=(?:{InQuery(value)})){(value.Regex.Length > 0 ? "?" : "")}";
+        return $@"{anyText}\?(?:{anyText}[&;])?{InQuery(new TextRule(name, ""))}{wanted}(?:[&;#]{anyText})?";
+    }
+
+    /// <summary>For the path with its query: one of these parameters occurs twice.</summary>
+    public string Repeats(IEnumerable<string> names)
+    {
+        IEnumerable<string> twice = names.Select(static name => InQuery(new TextRule(name, "")))
+            .Select(name => $"{name}(?:[=&;]{anyText})?[&;]{name}");
+        return $@"{anyText}\?(?:{anyText}[&;])?(?:{string.Join('|', twice)})(?:[=&;#]{anyText})?";
+    }
+
+    /// <summary>A class takes any escape, and assertions are dropped: both only widen the test.</summary>
+    private static string InQuery(TextRule rule) => string.Concat(Atoms(rule).Select(static atom => atom switch
+    {
+        "^" or "$" or @"\A" or @"\z" or @"\b" or @"\B" => "(?:)",
+        ['(' or ')' or '|' or '*' or '+' or '?', ..] or ['{', _, ..] => atom,
+        "." => $"(?:[^&]|{AnyEscape})",
+        ['%', _, _] => $@"(?:\x{atom[1..]}|{Escapes($"{(char)Convert.ToByte(atom[1..], 16)}")})",
+        ['\\', var sign] when !char.IsAsciiLetterOrDigit(sign) => $"(?:{atom}|{Escapes($"{sign}")})",
+        ['[' or '\\', _, ..] => $"(?:{atom}|{AnyEscape})",
+        _ => $"(?:{atom}|{Escapes(HttpSyntax.BytesOf(atom))})",
+    }));
+
+    /// <summary>A letter is escaped in both cases, since an expression may ignore the case. A plus may stand for a space.</summary>
+    private static string Escapes(string bytes) => bytes switch
+    {
+        " " or "+" => @"\+|%2[0Bb]",
+        [var letter] when char.IsAsciiLetter(letter) => $"(?i:{Uri.HexEscape(letter)}|{Uri.HexEscape((char)(letter ^ ' '))})",
+        _ => $"(?i:{HttpSyntax.AsAscii(bytes, bytes)})",
+    };
 
     private string Open(TextRule rule, string text, string end = "") =>
         $"{(rule.IsOpenAtStart ? anyText : "")}(?{(rule.IgnoresCase ? "i" : "")}:{text}){(rule.IsOpenAtEnd ? anyText : end)}";

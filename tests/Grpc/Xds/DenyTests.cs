@@ -109,7 +109,13 @@ public sealed class DenyTests
     [InlineData("deny", "'Exact':'a,b'", "a\nb", Denied)]
     [InlineData("deny", "'Regex':'.*(^|,)ops($|,).*'", "stops,a", Passes)]
     [InlineData("deny", "'Exact':'admin','Invert':true", "admin\nguest", Denied)]
-    [InlineData("deny", "'Prefix':'adm','Invert':true", "admin\nguest", "-++")]
+    [InlineData("deny", "'Prefix':'adm','Invert':true", "admin\nguest", Denied)]
+    [InlineData("deny", "'Suffix':'min','Invert':true", "guest\nadmin", Denied)]
+    [InlineData("deny", "'Contains':'dmi','Invert':true", "admin\nguest", Denied)]
+    [InlineData("deny", "'Regex':'a.{1,20}','Invert':true", "admin\nguest", Denied)]
+    [InlineData("deny", "'Prefix':'Mozilla','Invert':true", "Mozilla (KHTML, like Gecko)", Passes)]
+    [InlineData("deny", "'Regex':'a(,a)*','Invert':true", "a,a", Passes)]
+    [InlineData("deny", "'Prefix':'adm','Invert':true", "admin,guest", "+--")]
     [InlineData("allow", "'Exact':'a'", "a\nb", Denied)]
     [InlineData("allow", "'Prefix':'a'", "b\na", Denied)]
     [InlineData("allow", "'Contains':'ops'", "dev\nops", Passes)]
@@ -122,6 +128,10 @@ public sealed class DenyTests
     [InlineData("'Exact':'a'", "\n", Denied)]
     public void A_value_too_long_for_Envoys_metadata_keeps_its_verdict(string test, string separator, string verdicts) => Assert.Equal(
         verdicts, WithPermission("allow", $"'Header':[{{'Name':'x',{test}}}]").Verdicts(new("/", $"a{separator}{new string('b', 9000)}")));
+
+    [Fact]
+    public void A_long_second_line_does_not_lift_an_inverted_deny() => Assert.Equal(Denied,
+        WithPermission("deny", "'Header':[{'Name':'x','Prefix':'a','Invert':true}]").Verdicts(new("/", $"a\n{new string('b', 9000)}")));
 
     [Theory]
     [InlineData("ADMIN.example.:80", Denied)]
@@ -156,6 +166,46 @@ public sealed class DenyTests
         Strict.CheckSchema(gateway.Resources);
     }
 
+    [Theory]
+    [InlineData("exact", "admin", "as=%61dmi%6e %61s=admin as=x&as=admin as&as=admin a=1;as=admin", "as=admins has=admin as=x&b=admin as")]
+    [InlineData("exact", "a+b", "as=a%20b as=a%2bb", "as=ab")]
+    [InlineData("exact", "a%3Ab", "as=a:b as=a%3ab", "as=a.b")]
+    [InlineData("exact", "\u00e9", "as=%C3%a9 as=x&as=\u00e9", "as=e")]
+    [InlineData("regex", "^(?i)adm.n[0-9]{2}$", "as=%41dm%C3%AFn%312 as=1&as=ADMIN12&b", "as=admin1 as=adm&n12 as=x%20y")]
+    [InlineData("present", "", "%61s a%73=1 b=1;as", "ask=1 b=as")]
+    public void No_spelling_of_a_query_leads_past_a_rule_that_needs_a_token(string match, string value, string guarded, string others)
+    {
+        ThreeProxies gateway = WithRules(QueryRule(match, value, needsToken: true), "{'Services':[{'Name':'web'}]}");
+
+        Assert.All(guarded.Split(' '), query => Assert.Equal(Denied, gateway.Verdicts(new Call($"/?{query}"))));
+        Assert.All(guarded.Split(' '), query => Assert.Equal(Passes, gateway.Verdicts(new Call($"/?{query}", Role: "admin"))));
+        Assert.All(others.Split(' '), query => Assert.Equal(Passes, gateway.Verdicts(new Call($"/?{query}"))));
+    }
+
+    [Theory]
+    [InlineData("as=guest&as=admin", Denied)]
+    [InlineData("as=guest&b&%61s=admin", Denied)]
+    [InlineData("as=guest&ask=1&b=as&b=2", Passes)]
+    public void A_repeated_parameter_does_not_take_an_earlier_rule_without_a_token(string query, string verdicts) => Assert.Equal(
+        verdicts,
+        WithRules(QueryRule("exact", "guest", needsToken: false), QueryRule("exact", "admin", needsToken: true))
+            .Verdicts(new Call($"/?{query}")));
+
+    [Theory]
+    [InlineData("exact", "a.b", "a.b\na.bc a.\na.b a.b\naxb")]
+    [InlineData("prefix", "a.b a.bc", "a.bc\na. b\na.b a.b\na.c")]
+    [InlineData("suffix", "a.b ca.b", "ca.b\n.b a.bc\na.b c.b\na.b")]
+    public void A_second_line_does_not_lead_past_an_inverted_rule_that_needs_a_token(string match, string exempt, string guarded)
+    {
+        ThreeProxies gateway = WithRules(
+            $"{{'Matches':[{{'Headers':[{{'Name':'x','Match':'{match}','Value':'a.b','Invert':true}}]}}],'Services':[{{'Name':'web'}}],"
+                + "'Filters':{'JWT':{'Providers':[{'Name':'p'}]}}}",
+            "{'Services':[{'Name':'web'}]}");
+
+        Assert.All(exempt.Split(' '), lines => Assert.Equal(Passes, gateway.Verdicts(new Call("/", lines))));
+        Assert.All(guarded.Split(' '), lines => Assert.Equal(Denied, gateway.Verdicts(new Call("/", lines))));
+    }
+
     [Fact]
     public void Envoy_denies_a_method_in_any_case() => Assert.False(new RbacModel(Identity, "/", new() { [":method"] = "delete" })
         .Passes(AccessTests.RulesOf(WithPermission("deny", "'Methods':['DELETE']").Resources)));
@@ -185,6 +235,17 @@ public sealed class DenyTests
     {
         Scene scene = WithProvider(Scene.Sidecar(SidecarScenes.Http)).Entry("service-intentions", "web", intentions);
         return allowsByDefault ? scene.AllowsByDefault() : scene;
+    }
+
+    private static string QueryRule(string match, string value, bool needsToken) =>
+        $"{{'Matches':[{{'Query':[{{'Name':'as','Match':'{match}','Value':'{value}'}}]}}],'Services':[{{'Name':'web'}}]"
+        + (needsToken ? ",'Filters':{'JWT':{'Providers':[{'Name':'p'}]}}}" : "}");
+
+    private static ThreeProxies WithRules(string first, string second)
+    {
+        var gateway = new ThreeProxies(WithProvider(GatewayScenes.Api("http", "", $"'Rules':[{first},{second}]")));
+        Strict.CheckSchema(gateway.Resources);
+        return gateway;
     }
 
     /// <summary>The default is the opposite of the permission.</summary>

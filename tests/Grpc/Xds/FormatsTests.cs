@@ -52,6 +52,35 @@ public sealed class FormatsTests
     public void A_log_may_read_the_environment_and_loses_an_operator_that_Envoy_would_refuse() =>
         Assert.Equal("%ENVIRONMENT(POD)% ", Formats.Common.OfLog("%ENVIRONMENT(POD)% %RESPONSE_STATUS%"));
 
+    [Theory]
+    [InlineData("%CEL(size(request.path))% %TYPED_CEL(request.headers['x-a']):5%")]
+    [InlineData("""%CEL(has(request.id) && !(response.code in [200, 204]) ? "a\"b" : -1.5 * 2u)%""")]
+    [InlineData("%TYPED_CEL({'a': request.path.startsWith('/a'), 'b': request.time.getHours(), 'c': a.matches('^/v[12]/.*')})%")]
+    public void A_log_keeps_a_well_formed_expression(string text) => Assert.Equal(text, Formats.Common.OfLog(text));
+
+    [Theory]
+    [InlineData("1+")]
+    [InlineData(" ")]
+    [InlineData("a b")]
+    [InlineData("a = 1")]
+    [InlineData("a ? b")]
+    [InlineData("(a")]
+    [InlineData("a['b]")]
+    [InlineData("'")]
+    [InlineData(@"'\q'")]
+    [InlineData("a.if")]
+    [InlineData("99999999999999999999")]
+    [InlineData("nope(a)")]
+    [InlineData("size(a, b)")]
+    [InlineData("a.contains()")]
+    [InlineData("has(a)")]
+    [InlineData("a.all(b, b)")]
+    [InlineData("a.matches('[')")]
+    [InlineData("a.matches('b{500}')")]
+    [InlineData("a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]")]
+    public void A_log_loses_an_expression_that_Envoy_could_refuse(string expression) =>
+        Assert.Equal("a b", Formats.Common.OfLog($"a%CEL({expression})% %TYPED_CEL({expression}):5%b"));
+
     private static Scene Routed(string value) => Scene.Sidecar().Speaks("http").Entry("service-router", "db",
         $"'Routes':[{{'Match':{{'HTTP':{{'PathPrefix':'/'}}}},'Destination':{{'RequestHeaders':{{'Set':{{'x-a':'{value}'}}}}}}}}]");
 }

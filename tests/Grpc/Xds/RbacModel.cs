@@ -21,7 +21,8 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
     /// <summary>Returns the route that takes the request.</summary>
     public JsonNode RouteIn(JsonNode host) => host["routes"]!.AsArray().First(route => route!["match"] is { } match
         && Fits(match["path"] is { } exact ? new JsonObject { ["exact"] = (string?)exact } : match, path)
-        && (match["headers"]?.AsArray() ?? []).All(header => HasHeader(header!)))!;
+        && (match["headers"]?.AsArray() ?? []).All(header => HasHeader(header!))
+        && (match["queryParameters"]?.AsArray() ?? []).All(parameter => HasParameter(parameter!)))!;
 
     public bool Passes(JsonNode rules) => (string?)rules["action"] == "DENY" != (rules["policies"]?.AsObject() ?? []).Any(policy =>
         policy.Value!["principals"]!.AsArray().Any(Holds) && policy.Value["permissions"]!.AsArray().Any(Holds));
@@ -42,6 +43,12 @@ internal sealed class RbacModel(string identity, string path = "/", Dictionary<s
             _ => throw new InvalidOperationException(kind),
         };
     }
+
+    /// <summary>The first value counts, and nothing is decoded.</summary>
+    private bool HasParameter(JsonNode test) =>
+        headers![":path"].Split('?', 2).ElementAtOrDefault(1)?.Split('&').Select(static pair => pair.Split('=', 2))
+            .FirstOrDefault(pair => pair[0] == (string?)test["name"]) is { } first
+        && Fits(test["stringMatch"], first.ElementAtOrDefault(1) ?? "");
 
     private bool HasHeader(JsonNode test)
     {

@@ -97,7 +97,9 @@ internal sealed class ThreeProxies
         Dictionary<string, string> headers = new() { [":method"] = "GET", ["host"] = call.Host };
         if (call.Lines is not null)
             headers["x"] = call.Lines;
-        string path = _settings?.InsecureDisablePathNormalization == true ? call.Path : Normalized(call.Path, is140);
+        string written = call.Path.Split('?')[0];
+        string path = _settings?.InsecureDisablePathNormalization == true ? written : Normalized(written, is140);
+        headers[":path"] = path + call.Path[written.Length..];
         JsonObject? tokens = call.Role is null ? null : new() { ["jwt_payload_p"] = JsonNode.Parse(ClaimsOf(call)) };
         var envoy = new RbacModel(Identity, path, headers, tokens) { Is140 = is140 };
         if (_access is not null)

@@ -202,6 +202,15 @@ public sealed record PlanHost(IReadOnlyList<string> Domains, IReadOnlyList<PlanR
     /// <summary>True if a route requires a token, and the requests that it does not match go on to others.</summary>
     public bool HasGuard(int route) => route < Routes.Count - 1 && Routes[route] is { Tokens.Count: > 0, Match: not null };
 
+    /// <summary>
+    /// Returns the query parameters that a request of a route must not repeat. The service could read another value than the route did,
+    /// one for which a later route requires a token.
+    /// </summary>
+    public string[] SingleParameters(int route) =>
+        Routes[route].Match?.QueryParam is { } parameters && Routes.Skip(route + 1).Any(static later => later.Tokens.Count > 0)
+            ? [.. parameters.Where(static each => !each.Present).Select(static each => each.Name)]
+            : [];
+
     /// <summary>Returns the routes for requests of any host.</summary>
     public static PlanHost All(params IReadOnlyList<PlanRoute> routes) => new(s_all, routes);
 
