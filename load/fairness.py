@@ -1,18 +1,16 @@
 #!/usr/bin/env python3
-"""Measures what fairness costs a heavy client, and what it gives a reader at another address. Needs wrk.
+"""Measures what fairness gives a light client beside a flood, and what it costs the heavy client. Needs wrk.
 
     load/fairness.py out/praetor [--seconds S] [--rounds N] [CASE...]
 
-Cases: `writer` has 128 connections and writes values of 1 KB; `writer-1` is the same with DOTNET_PROCESSOR_COUNT=1.
-`flood` has 128 connections, too, and filters 2,000 nodes with each request.
-Rounds alternate between two servers, with fairness off and on. The exit code is 1 if a goal is missed.
+The heavy client has 128 connections. The light one has another address, and sends ten requests a second.
+Rounds alternate between two servers, with fairness off and on. The exit code is 1 if it does not halve the light client's p99.
 """
 
 import argparse
 import contextlib
 import http.client
 import json
-import os
 import random
 import re
 import signal
@@ -24,22 +22,37 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-READS_PER_SECOND = 10
+REQUESTS_PER_SECOND = 10
 # An agent needs four seconds to slow a client, and some more to find its share.
-FLOOD_ONSET_SECONDS = 7
-WRITER_SCRIPT = """
-local body, count = string.rep("v", 1024), 0
-request = function()
-  count = count + 1
-  return wrk.format("PUT", "/v1/kv/load/" .. count % 10000, nil, count .. body)
+ONSET_SECONDS = 7
+NODES = 5000
+KEYS = 5000
+
+
+@dataclass(frozen=True)
+class Case:
+    heavy: str  # The arguments of wrk.format, in Lua. `n` counts the requests.
+    light: str
+    through_client: bool = False
+
+
+FILTER = f'"GET", "/v1/catalog/nodes?filter=Meta.rack==r" .. n % 50 .. "+and+Node!=node" .. n % {NODES}'
+CASES = {
+    "filter": Case(FILTER, "GET kv/app/1/?recurse"),
+    "list": Case('"GET", "/v1/kv/app/?recurse"', "GET kv/app/1/?recurse"),
+    "txn": Case('"PUT", "/v1/txn", nil, txn', "PUT kv/light"),
+    "large": Case('"PUT", "/v1/kv/load/" .. n % 100, nil, n .. large', "PUT kv/light"),
+    "client": Case(FILTER, "GET kv/app/1/?recurse", through_client=True),
+}
+SCRIPT = """
+local n, value, large, operations = 0, string.rep("v", 1024), string.rep("v", 256 * 1024), {}
+for i = 1, 64 do
+  operations[i] = '{"KV": {"Verb": "set", "Key": "load/' .. i .. '", "Value": "' .. value .. '"}}'
 end
-"""
-# Each filter is another, so that no two requests share an answer.
-FLOOD_SCRIPT = """
-local filter, count = string.rep("Node+contains+xx+or+", 50), 0
+local txn = "[" .. table.concat(operations, ",") .. "]"
 request = function()
-  count = count + 1
-  return wrk.format("GET", "/v1/catalog/nodes?filter=" .. filter .. "Node+contains+x" .. count)
+  n = n + 1
+  return wrk.format(HEAVY)
 end
 """
 
@@ -49,7 +62,7 @@ class Server:
     address: str
     log: Path
     rates: list[float] = field(default_factory=list)
-    waits_ms: list[float] = field(default_factory=list)
+    waits_ms: list[list[float]] = field(default_factory=list)
     failed: int = 0
 
     def ask(self, method: str, path: str, body: str | None = None) -> bytes:
@@ -62,12 +75,13 @@ class Server:
 
 
 @contextlib.contextmanager
-def start(binary: str, is_fair: bool, environment: dict[str, str]) -> Iterator[Server]:
+def start(binary: str, is_fair: bool, join: Server | None = None) -> Iterator[Server]:
     address = f"127.{random.randrange(20, 220)}.{random.randrange(250)}.1"
     with tempfile.TemporaryDirectory() as folder, Path(folder, "log").open("w") as log:
-        command = [binary, "agent", "-server", "-bootstrap-expect=1", f"-data-dir={folder}/data", f"-bind={address}", f"-client={address}"]
+        command = [binary, "agent", f"-data-dir={folder}/data", f"-bind={address}", f"-client={address}", f"-node=at-{address}"]
+        command += [f"-retry-join={join.address}"] if join else ["-server", "-bootstrap-expect=1"]
         command += ["-hcl", f"limits {{ fairness = {json.dumps(is_fair)} }}"]
-        with subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | environment) as agent:
+        with subprocess.Popen(command, stdout=log, stderr=log) as agent:
             try:
                 server = Server(address, Path(log.name))
                 while not is_ready(server):
@@ -86,29 +100,38 @@ def is_ready(server: Server) -> bool:
         return False
 
 
-def read(server: Server, seconds: float) -> list[float]:
-    """Returns the time of each read in milliseconds."""
+def fill(server: Server) -> None:
+    nodes = [{"Node": f"node{n}", "Address": "192.0.2.1", "Meta": {"rack": f"r{n % 50}"}} for n in range(NODES)]
+    operations: list[object] = [{"Node": {"Verb": "set", "Node": node}} for node in nodes]
+    operations += [{"KV": {"Verb": "set", "Key": f"app/{n // 10}/{n}", "Value": "dmFs" * 32}} for n in range(KEYS)]
+    for first in range(0, len(operations), 50):
+        server.ask("PUT", "txn", json.dumps(operations[first : first + 50]))
+
+
+def ask_lightly(server: Server, request: str, seconds: float) -> list[float]:
+    """Returns the time of each request in milliseconds."""
+    method, path = request.split()
     waits_ms = []
     with contextlib.closing(http.client.HTTPConnection(server.address, 8500, timeout=60, source_address=("127.0.0.2", 0))) as link:
         end = time.perf_counter() + seconds
         while (sent := time.perf_counter()) < end:
-            link.request("GET", "/v1/catalog/services")
+            link.request(method, f"/v1/{path}", str(sent).encode() if method == "PUT" else None)
             answer = link.getresponse()
             answer.read()
             waits_ms.append((time.perf_counter() - sent) * 1000)
             server.failed += answer.status != 200
-            time.sleep(max(0, sent + 1 / READS_PER_SECOND - time.perf_counter()))
-    # The first read also opens the connection.
+            time.sleep(max(0, sent + 1 / REQUESTS_PER_SECOND - time.perf_counter()))
+    # The first request also opens the connection.
     return waits_ms[1:] or waits_ms
 
 
-def run_round(server: Server, script: str, seconds: float, onset_seconds: float = 0) -> None:
-    """Reads beside wrk. The rate of wrk includes the onset; the times of the reader do not."""
+def run_round(server: Server, script: str, light: str, seconds: float) -> None:
+    """The rate of wrk includes the onset; the times of the light client do not."""
     command = ["wrk", "-t1", "-d1h", "--timeout=60s", "-c128", "-s", script, f"http://{server.address}:8500"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as wrk:
         try:
-            read(server, onset_seconds)
-            server.waits_ms += read(server, seconds)
+            ask_lightly(server, light, ONSET_SECONDS)
+            server.waits_ms.append(ask_lightly(server, light, seconds))
         finally:
             wrk.send_signal(signal.SIGINT)
         report = wrk.communicate()[0]
@@ -121,45 +144,41 @@ def percentile(values: list[float], percent: int) -> float:
     return sorted(values)[(len(values) - 1) * percent // 100]
 
 
-def measure(binary: str, case: str, seconds: float, rounds: int) -> bool:
-    environment = {"DOTNET_PROCESSOR_COUNT": "1"} if case == "writer-1" else {}
-    with start(binary, False, environment) as off, start(binary, True, environment) as on, tempfile.NamedTemporaryFile("w") as script:
-        script.write(FLOOD_SCRIPT if case == "flood" else WRITER_SCRIPT)
+def measure(binary: str, name: str, seconds: float, rounds: int) -> bool:
+    case = CASES[name]
+    with contextlib.ExitStack() as stack:
+        off, on = servers = [stack.enter_context(start(binary, is_fair)) for is_fair in (False, True)]
+        for server in servers:
+            fill(server)
+        if case.through_client:
+            off, on = stack.enter_context(start(binary, False, off)), stack.enter_context(start(binary, True, on))
+        script = stack.enter_context(tempfile.NamedTemporaryFile("w"))
+        script.write(SCRIPT.replace("HEAVY", case.heavy))
         script.flush()
-        idle_ms = read(on, seconds / 2)
-        if case == "flood":
-            for server in (off, on):
-                for first in range(0, 2000, 50):
-                    nodes = [{"Node": f"node-{number}", "Address": "192.0.2.1"} for number in range(first, first + 50)]
-                    server.ask("PUT", "txn", json.dumps([{"Node": {"Verb": "set", "Node": node}} for node in nodes]))
-                run_round(server, script.name, seconds / 2, FLOOD_ONSET_SECONDS if server is on else 1)
-        else:
-            for number in range(rounds):
-                for server in (off, on) if number % 2 == 0 else (on, off):
-                    run_round(server, script.name, seconds)
-        slowed = on.log.read_text().count("is slowed")
+        idle_ms = ask_lightly(on, case.light, 1)
+        for server in (off, on) * rounds:
+            run_round(server, script.name, case.light, seconds)
+        slowed = sum(log.read_text().count("is slowed") for log in {on.log, servers[1].log})
 
     speed = sum(on.rates) / sum(off.rates)
-    idle_p99, off_p99, on_p99 = (percentile(waits_ms, 99) for waits_ms in (idle_ms, off.waits_ms, on.waits_ms))
-    is_protected = on_p99 <= max(off_p99 / 2, 2 * idle_p99)
-    is_met = on.failed == 0 and (slowed > 0 and is_protected if case == "flood" else speed >= 0.9 and on_p99 <= 2 * off_p99)
-    print(f"{case}: {'met' if is_met else 'MISSED'}; slowed {slowed} times")
-    print(f"  idle  reader p50 {percentile(idle_ms, 50):.2f} ms, p99 {idle_p99:.2f} ms")
-    for name, server, p99 in (("off", off, off_p99), ("on", on, on_p99)):
-        rates = " ".join(f"{rate:.0f}" for rate in server.rates)
-        p50 = percentile(server.waits_ms, 50)
-        print(f"  {name:4}  reader p50 {p50:.2f} ms, p99 {p99:.2f} ms; wrk {rates} a second; {server.failed} failed")
-    print(f"  wrk on/off {speed:.2f}; reader's p99 on/off {on_p99 / off_p99:.2f}, on/idle {on_p99 / idle_p99:.1f}", flush=True)
+    off_p99, on_p99 = (percentile(sum(server.waits_ms, []), 99) for server in (off, on))
+    is_met = on.failed == 0 and slowed > 0 and on_p99 <= off_p99 / 2
+    print(f"{name}: {'met' if is_met else 'MISSED'}; slowed {slowed} times; p50 without a flood {percentile(idle_ms, 50):.1f} ms")
+    for label, server, p99 in (("off", off, off_p99), ("on", on, on_p99)):
+        print(f"  {label:3}  p50 {percentile(sum(server.waits_ms, []), 50):.1f} ms, p99 {p99:.1f} ms; {server.failed} failed")
+        for waits_ms, rate in zip(server.waits_ms, server.rates, strict=True):
+            print(f"       round: p50 {percentile(waits_ms, 50):.1f} ms, p99 {percentile(waits_ms, 99):.1f} ms; wrk {rate:.0f} a second")
+    print(f"  on/off: p99 {on_p99 / off_p99:.2f}, rate of wrk {speed:.2f}", flush=True)
     return is_met
 
 
 def main() -> int:
-    cases = ["writer", "writer-1", "flood"]
+    cases = list(CASES)
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binary")
     parser.add_argument("cases", nargs="*", metavar="CASE", default=cases)
-    parser.add_argument("--seconds", type=float, default=6, help="length of a round; more than 4, or no client is ever slowed")
-    parser.add_argument("--rounds", type=int, default=8)
+    parser.add_argument("--seconds", type=float, default=5, help="length of a round, after the onset")
+    parser.add_argument("--rounds", type=int, default=2)
     given = parser.parse_intermixed_args()
     if not set(given.cases) <= set(cases) or given.seconds <= 0 or given.rounds < 1:
         parser.error(f"the cases are {', '.join(cases)}; seconds and rounds must be positive")
