@@ -1,0 +1,36 @@
+name: release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    strategy:
+      matrix:
+        script: [run, release]
+    uses: ./.github/workflows/script.yml
+    with:
+      script: ${{ matrix.script }}
+
+  # The only job that may write. It builds nothing, and installs nothing.
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+          path: out
+      - run: .ci/publish "$GITHUB_REF_NAME" out
+        env:
+          GH_TOKEN: ${{ github.token }}
