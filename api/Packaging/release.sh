@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a release in a folder, with checksums, and uploads nothing (README.md).
+# Makes a release in a folder, with checksums and bills of materials, and uploads nothing (README.md).
 set -euo pipefail
 umask 022
 here=$(dirname "$(realpath "$0")")
@@ -39,6 +39,7 @@ for part in "${parts[@]}"; do
   [ -n "${needs[$part]:-}" ] || usage "Unknown part: $part"
   command -v "${needs[$part]}" >/dev/null || fail "The part $part needs ${needs[$part]}."
 done
+for tool in dotnet python3; do command -v "$tool" >/dev/null || fail "The notices need $tool."; done
 for processor in "${!binary[@]}"; do
   [[ " ${processors[*]} " == *" $processor "* ]] || usage "--only leaves out the binary of --$processor."
   [[ $(LC_ALL=C readelf -h "${binary[$processor]}") == *"${elf_name[$processor]}"* ]] ||
@@ -76,10 +77,31 @@ make_binary() {
 # The binary needs the newest version of glibc that one of its symbols names.
 glibc_of() { readelf -V "${binary[$1]}" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1; }
 
-# copy_documents DIRECTORY: what accompanies the program in every archive and package.
+# describe PLATFORM OUTPUT [OPTION...]: prints what Notices/notices.py says of linux-x64, linux-arm64, win-x64 or tool.
+describe() {
+  local runtime=(--runtime "$1")
+  [ "$1" != tool ] || runtime=()
+  python3 "$here/Notices/notices.py" "$2" "$work/$1/obj/Praetor.Api/project.assets.json" "${runtime[@]}" "${@:3}"
+}
+
+# make_notices PLATFORM: writes $work/PLATFORM/NOTICES.txt, and the bill of materials.
+make_notices() {
+  local options name=${1/win-/windows-}
+  case $1 in
+    linux-*) options=(-r "$1" -p:_IsPublishing=true) ;;
+    win-*) options=(-r "$1" -p:Portable=true -p:SelfContained=true) ;;
+    tool) options=(-p:Portable=true) ;;
+  esac
+  # A restore of its own: the checkout's is that of whatever was built last.
+  dotnet restore "$top/api" -v q --disable-build-servers --no-dependencies "-p:ArtifactsPath=$work/$1" "${options[@]}"
+  describe "$1" text >"$work/$1/NOTICES.txt"
+  describe "$1" bom >"$folder/praetor_${version}_${name/-/_}.cdx.json"
+}
+
+# copy_documents PLATFORM DIRECTORY: what accompanies the program in every archive and package.
 copy_documents() {
-  install -D -m 0644 -t "$1" "$top/LICENSE"
-  install -D -m 0644 -t "$1/monitoring" "$here"/Monitoring/{alerts.yml,dashboard.json}
+  install -D -m 0644 -t "$2" "$top/LICENSE" "$work/$1/NOTICES.txt"
+  install -D -m 0644 -t "$2/monitoring" "$here"/Monitoring/{alerts.yml,dashboard.json}
 }
 
 # lay_out PROCESSOR ROOT: the files of a deb or an rpm.
@@ -95,7 +117,7 @@ lay_out() {
     install -D -m 0644 "$here/Linux/completion.fish" "$2/usr/share/fish/vendor_completions.d/$name.fish"
   done
   install -D -m 0644 -t "$2/usr/share/praetor/consul.d" "$here"/consul.d/*.example
-  copy_documents "$2/usr/share/praetor"
+  copy_documents "linux-$1" "$2/usr/share/praetor"
 }
 
 make_archive() {
@@ -104,7 +126,7 @@ make_archive() {
   ln -s praetor "$root/consul"
   install -m 0644 "$here/consul.service" "$root/"
   install -D -m 0644 -t "$root/consul.d" "$here"/consul.d/*
-  copy_documents "$root"
+  copy_documents "linux-$1" "$root"
   tar -C "$root/.." --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
     -czf "$folder/praetor_${version}_linux_$1.tar.gz" praetor
 }
@@ -112,7 +134,7 @@ make_archive() {
 make_deb() {
   local root=$work/deb-$1 size
   lay_out "$1" "$root"
-  install -D -m 0644 "$top/LICENSE" "$root/usr/share/doc/praetor/copyright"
+  install -D -m 0644 "$work/linux-$1/NOTICES.txt" "$root/usr/share/doc/praetor/copyright"
   size=$(du -sk --apparent-size "$root" | cut -f 1)
   install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{postinst,prerm,postrm}
   sed -i "/inserts user.sh here/r $here/Linux/user.sh" "$root/DEBIAN/postinst"
@@ -124,24 +146,33 @@ make_deb() {
 }
 
 make_rpm() {
-  local root=$work/rpm-$1
+  local root=$work/rpm-$1 licence
   lay_out "$1" "$root"
+  licence=$(describe "linux-$1" licence)
   rpmbuild --quiet -bb --target "${rpm_name[$1]}-linux" --define "_topdir $work/rpmbuild" --define "_dbpath $work/rpmbuild/db" \
     --define "_rpmdir $folder" --define "staged $root" --define "praetor_version $version" --define "glibc $(glibc_of "$1")" \
-    --define "user_script $here/Linux/user.sh" "$here/Linux/praetor.spec" >/dev/null
+    --define "user_script $here/Linux/user.sh" --define "licence $licence" "$here/Linux/praetor.spec" >/dev/null
 }
 
-make_image() { bash "$here/Image/build" "${binary[$1]}" "$1" "$version" "$folder/praetor_${version}_linux_$1.oci.tar"; }
+make_image() {
+  local name=$folder/praetor_${version}_linux_$1.oci
+  bash "$here/Image/build" "${binary[$1]}" "$work/linux-$1/NOTICES.txt" "$1" "$version" "$name.tar"
+  describe "linux-$1" bom --image "$name.tar" >"$name.cdx.json"
+}
 
-make_tool() { build pack -p:Portable=true -o "$folder"; }
+make_tool() {
+  make_notices tool
+  build pack -p:Portable=true "-p:Notices=$work/tool/NOTICES.txt" -o "$folder"
+}
 
 make_windows() {
   local root=$work/windows/praetor
+  make_notices win-x64
   build publish -p:Portable=true -r win-x64 --self-contained -o "$root"
   # The launcher finds praetor.dll under any name of its own.
   cp "$root/praetor.exe" "$root/consul.exe"
   rm "$root"/*.pdb
-  copy_documents "$root"
+  copy_documents win-x64 "$root"
   (cd "$root/.." && zip -qrX "$folder/praetor_${version}_windows_x64.zip" praetor)
 }
 
@@ -152,6 +183,7 @@ for part in "${parts[@]}"; do
   fi
   for processor in "${processors[@]}"; do
     [ -n "${binary[$processor]:-}" ] || timed make_binary "$processor"
+    [ -d "$work/linux-$processor" ] || timed make_notices "linux-$processor"
     timed "make_$part" "$processor"
   done
 done

@@ -23,6 +23,7 @@ has_licences() {
   local package
   for package in bundle/rootfs/var/lib/dpkg/status.d/*; do [ -s "bundle/rootfs/usr/share/doc/${package##*/}/copyright" ]; done
   [ -s bundle/rootfs/usr/share/doc/praetor/LICENSE ]
+  has_native_notices bundle/rootfs/usr/share/doc/praetor/NOTICES.txt
 }
 
 # container [NAME=VALUE...] -- [ARGUMENT...]: becomes runc. $volume is mounted at /consul/data; $as_root is Docker's --user 0.

@@ -10,6 +10,16 @@ released() {
   echo "${files[0]}"
 }
 
+# has_notices FILE [PATTERN...]: the file names our libraries, Envoy's schema and each pattern, and has the texts of their licences.
+has_notices() {
+  local pattern
+  for pattern in '^Google\.Protobuf [0-9]' '^Envoy API$' 'TERMS AND CONDITIONS FOR USE' 'Redistribution and use in source' "${@:2}"; do
+    grep -qE -- "$pattern" "$1" || { echo "$1 lacks $pattern"; return 1; }
+  done
+}
+
+has_native_notices() { has_notices "$1" '^Microsoft\.NETCore\.App\.Runtime\.NativeAOT\.' '^Microsoft\.AspNetCore\.App\.' zlib-ng; }
+
 # Prints the configuration of a single server with default deny. It has no data_dir.
 # shellcheck disable=SC2154  # common.sh sets acl and management
 server_config() {

@@ -96,6 +96,7 @@ consul_is_replaced() {
 package_life() {
   check "an older package installs" install_older
   check "user, directories and monitoring files are in place" files_are_in_place
+  check "so are the notices" has_native_notices root/usr/share/praetor/NOTICES.txt
   check "bash completes commands" completes
   server_config >>root/etc/consul.d/consul.hcl
   cp root/etc/consul.d/consul.hcl changed.hcl

@@ -18,7 +18,7 @@ rpm_in_root() { rpm --root "$PWD/root" --noplugins --nodeps "$@"; }
 # The same files, by the same spec, as an older version.
 build_older() {
   rpmbuild -bb --define "_topdir $PWD/rpmbuild" --define "_rpmdir $PWD" --define "staged $PWD/older" \
-    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "user_script $linux/user.sh" "$1"
+    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "licence MIT" --define "user_script $linux/user.sh" "$1"
 }
 install_older() {
   mkdir older
@@ -54,6 +54,7 @@ replaces_consul() {
 lists() { rpm --query --package "$1" "$package" | grep -E "$2"; }
 
 check "its digests are right" rpm --checksig "$package"
+check "it names the licences of what is inside" lists --info '^License *: Apache-2.0 AND BSD-3-Clause AND .*MIT'
 check "it requires OpenSSL" lists --requires '^libssl\.so\.3\(\)\(64bit\)$'
 check "it requires glibc" lists --requires '^libc\.so\.6\(GLIBC_2\.[0-9]+\)\(64bit\)$'
 check "it conflicts with Consul's package" lists --conflicts '^consul$'

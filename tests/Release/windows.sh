@@ -12,6 +12,7 @@ gossip_key=$(praetor keygen)
 install_wine() {
   mkdir d
   unzip -q "$(released 'praetor_*_windows_x64.zip')" -d d
+  has_notices d/praetor/NOTICES.txt '^Microsoft\.NETCore\.App\.Runtime\.win-x64 ' zlib-ng
   WINEDLLOVERRIDES+=';mscoree=' wineboot --init
   ln -s "$PWD/d" "$WINEPREFIX/dosdevices/d:"
   wine winecfg -v win10

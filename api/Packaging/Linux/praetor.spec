@@ -1,4 +1,4 @@
-# release.sh defines praetor_version, glibc, staged (the directory with the files), and user_script (the path of user.sh).
+# release.sh defines praetor_version, glibc, licence, staged (the directory with the files), and user_script (the path of user.sh).
 %global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 %global _binary_payload w6.gzdio
 %global _buildhost localhost
@@ -13,7 +13,7 @@ Name: praetor
 Version: %{praetor_version}
 Release: 1
 Summary: Service discovery, keys and a service mesh, in the place of Consul
-License: MIT
+License: %{licence}
 # OpenSSL is loaded at run time, where rpm's search for dependencies does not see it.
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libssl.so.3()(64bit), /bin/kill
