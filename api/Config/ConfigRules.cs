@@ -19,7 +19,6 @@ internal sealed class ConfigRules(AgentConfig config)
     private const int MaxLabelLength = 63;
     private const int MaxDatacenterNames = 256;
     private const int FileDescriptorReserve = 20;
-    private const string DeploymentTable = "https://developer.hashicorp.com/consul/docs/architecture/consensus#deployment_table";
 
     private readonly ConfigReader _keys = config.Keys;
 
@@ -109,15 +108,14 @@ internal sealed class ConfigRules(AgentConfig config)
 
     private void WarnOfNames()
     {
-        const string Undiscoverable = "will not be discoverable via DNS due to";
         if (!config.NodeName.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
-            _keys.Warn($"Node name {Quoted(config.NodeName)} {Undiscoverable} invalid characters. Valid characters include all alpha-numerics and dashes.");
+            _keys.Warn($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use only letters, digits and dashes");
         else if (config.NodeName.Length > MaxLabelLength)
-            _keys.Warn($"Node name {Quoted(config.NodeName)} {Undiscoverable} it being too long. Valid lengths are between 1 and 63 bytes.");
+            _keys.Warn($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use at most {MaxLabelLength} bytes");
         if (config.Datacenter.Length > MaxLabelLength || config.Datacenter.Contains('_') || config.Datacenter is not ([not '-', .., not '-'] or [not '-']))
         {
-            _keys.Warn($"Datacenter : {Quoted(config.Datacenter)} will not be PKI X.509 compatible due to invalid characters. "
-                + "Valid characters include lowercase alphanumeric characters with dashes in between.");
+            _keys.Warn($"Datacenter {Quoted(config.Datacenter)} is not a DNS label, which the names in certificates need: "
+                + $"use at most {MaxLabelLength} lower-case letters, digits and inner dashes");
         }
     }
 
@@ -170,8 +168,7 @@ internal sealed class ConfigRules(AgentConfig config)
         if (config is { DevMode: false, Http: { UiEnabled: true, UiDirectory.Length: > 0 } })
         {
             yield return "Both the ui_config.enabled and ui_config.dir (or -ui and -ui-dir) were specified, please provide only one.\n"
-                + "If trying to use your own web UI resources, use ui_config.dir or -ui-dir.\n"
-                + "The web UI is included in the binary so use ui_config.enabled or -ui to enable it.";
+                + "ui_config.enabled serves the built-in web UI, and ui_config.dir serves your own files.";
         }
 
         yield return CheckNotNegative("dns_config.udp_answer_limit", config.Dns.UdpAnswerLimit);
@@ -311,9 +308,9 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         var expect = config.BootstrapExpect;
         if (config.Server && expect == 2)
-            _keys.Warn($"bootstrap_expect = 2: A cluster with 2 servers will provide no failure tolerance. See {DeploymentTable}");
+            _keys.Warn("bootstrap_expect = 2: the cluster stops when either server fails. Run 3 servers");
         if (config.Server && expect > 2 && expect % 2 == 0)
-            _keys.Warn($"bootstrap_expect is even number: A cluster with an even number of servers does not achieve optimum fault tolerance. See {DeploymentTable}");
+            _keys.Warn($"bootstrap_expect is even number: {expect} servers survive no more failures than {expect - 1}");
         if (config is { Server: true, Bootstrap: true })
             _keys.Warn("bootstrap = true: do not enable unless necessary");
         if (config.Server && expect > 1)
@@ -327,8 +324,8 @@ internal sealed class ConfigRules(AgentConfig config)
             _keys.Warn("rpc.enable_streaming = true has no effect when not running in server mode");
         if (config is { Checks.ScriptsFromRemote: true, Acl.Enabled: false, Http.AllowWriteFrom.Count: 0 })
         {
-            _keys.Warn("using enable-script-checks without ACLs and without allow_write_http_from is DANGEROUS, "
-                + "use enable-local-script-checks instead, see https://www.hashicorp.com/blog/protecting-consul-from-rce-risk-in-specific-configurations/");
+            _keys.Warn("enable_script_checks is DANGEROUS here: anyone who reaches the HTTP API can run commands on this machine. "
+                + "Use enable_local_script_checks, or restrict callers with ACLs or http_config.allow_write_http_from");
         }
 
         if (config is { Server: true, Acl.Enabled: true } && !IPAddress.IsLoopback(config.Addresses.Bind) && !(config.Tls.InternalRpc.VerifyIncoming && config.Tls.VerifyServerHostname))

@@ -28,8 +28,8 @@ public sealed record TlsSettings(TlsInterfaceSettings InternalRpc, TlsInterfaceS
             return "use_auto_cert is only valid in the tls.grpc stanza";
         var grpcHasCertificate = keys.IsSet("tls.grpc.cert_file") || keys.IsSet("tls.defaults.cert_file");
         return keys.Integer("ports.grpc") > 0 && !keys.IsSet("ports.grpc_tls") && grpcHasCertificate
-            ? "the `ports.grpc` listener no longer supports TLS. Use `ports.grpc_tls` instead. "
-                + "This message is appearing because GRPC is configured to use TLS, but `ports.grpc_tls` is not defined"
+            ? "the `ports.grpc` listener no longer supports TLS. "
+                + "gRPC has a certificate, so set `ports.grpc_tls`: to a port for TLS, or to -1 for plain text only"
             : null;
     }
 

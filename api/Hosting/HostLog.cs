@@ -51,8 +51,8 @@ internal static partial class HostLog
     [LoggerMessage(113, LogLevel.Warning, "failed to transfer leadership: error={Error}")]
     public static partial void NotTransferred(ILogger logger, string error);
 
-    [LoggerMessage(117, LogLevel.Warning, "Changes to your configuration were detected that for security reasons cannot be automatically applied by 'auto_reload_config'. "
-        + "Manually reload your configuration (e.g. with 'consul reload') to apply these changes.")]
+    [LoggerMessage(117, LogLevel.Warning, "auto_reload_config does not apply changed settings of TLS or gossip encryption. "
+        + "Check them, then run 'consul reload'.")]
     public static partial void NotAutomatic(ILogger logger);
 
     [LoggerMessage(118, LogLevel.Error, "error reloading configuration: error={Error}")]

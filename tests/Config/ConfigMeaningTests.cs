@@ -109,7 +109,7 @@ public class ConfigMeaningTests
     public void Two_listeners_cannot_share_an_address(string json, string error) => Assert.Equal(error, ConfigHarness.Error(json));
 
     [Theory]
-    [InlineData("""{"node_name":"a b"}""", "Node name \"a b\" will not be discoverable via DNS due to invalid characters. Valid characters include all alpha-numerics and dashes.")]
+    [InlineData("""{"node_name":"a b"}""", "Node name \"a b\" cannot be looked up in DNS: use only letters, digits and dashes")]
     [InlineData("""{"server":true,"bootstrap_expect":1}""", "BootstrapExpect is set to 1; this is the same as Bootstrap mode.")]
     [InlineData("""{"server":true,"bootstrap":true}""", "bootstrap = true: do not enable unless necessary")]
     [InlineData("""{"server":true,"bind_addr":"10.0.0.1","acl":{"enabled":true}}""", "acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and tls.internal_rpc.verify_server_hostname: without them, any program that can connect to it can act as a server, and needs no token")]

@@ -17,8 +17,8 @@ internal static class PeersFile
         stop all servers that are left, put the same file into the raft directory of each, start them.
 
             [
-              {"id": "adf4238a-882b-9ddc-4a9d-5b6758e4159e", "address": "10.1.0.1:8300", "non_voter": false},
-              {"id": "8b6dda82-3103-11e7-93ae-92361f002671", "address": "10.1.0.2:8300", "non_voter": false}
+              {"id": "a7454f88-15e8-40b8-8cee-39b2eba32b35", "address": "10.1.0.1:8300", "non_voter": false},
+              {"id": "7250c43f-b599-4bea-aa03-c13582ab3aa2", "address": "10.1.0.2:8300", "non_voter": false}
             ]
 
         The id of a server is in the file node-id of its data directory. Entries that the lost servers alone had acknowledged

@@ -29,27 +29,25 @@ public sealed partial class AclTemplate
 
     /// <summary>For an instance of a service and its sidecar.</summary>
     public static AclTemplate Service { get; } = new("builtin/service", 3,
-        "Gives the token or role permissions to register a service and discover services in the Consul catalog. "
-        + "It also gives the specified service's sidecar proxy the permission to discover and route traffic to other services.",
+        "For a service: write access to it and to its sidecar proxy, and read access to all services and nodes.",
         "\n" + Blocks("\t", $"service \"{Variable}\" write", $"service \"{Variable}-sidecar-proxy\" write", "service_prefix \"\" read", "node_prefix \"\" read"));
 
     /// <summary>For an agent.</summary>
     public static AclTemplate Node { get; } = new("builtin/node", 4,
-        "Gives the token or role permissions for a register an agent/node into the catalog. "
-        + "A node is typically a consul agent but can also be a physical server, cloud instance or a container.",
+        "For an agent: write access to its node, and read access to all services.",
         "\n" + Blocks("\t", $"node \"{Variable}\" write", "service_prefix \"\" read"));
 
     /// <summary>All templates, by name.</summary>
     public static IReadOnlyList<AclTemplate> All { get; } =
     [
-        new("builtin/api-gateway", 8, "Gives the token or role permissions for a Consul api gateway",
+        new("builtin/api-gateway", 8, "For an API gateway: write access to its service, and read access to the mesh and the catalog.",
             "mesh = \"read\"\n" + Blocks("\t", "node_prefix \"\" read", "service_prefix \"\" read", $"service \"{Variable}\" write")),
-        new("builtin/dns", 5, "Gives the token or role permissions for the Consul DNS to query services in the network.",
+        new("builtin/dns", 5, "For DNS: read access to all nodes, services and prepared queries.",
             "\n" + Blocks("\t", "node_prefix \"\" read", "service_prefix \"\" read", "query_prefix \"\" read")),
         Node,
-        new("builtin/nomad-client", 9, "Gives the token or role permissions required for integration with a nomad client.",
+        new("builtin/nomad-client", 9, "For a Nomad client: write access to all services, and read access to agents, nodes and keys.",
             Blocks("  ", "agent_prefix \"\" read", "node_prefix \"\" read", "service_prefix \"\" write", "key_prefix \"\" read")),
-        new("builtin/nomad-server", 6, "Gives the token or role permissions required for integration with a nomad server.",
+        new("builtin/nomad-server", 6, "For a Nomad server: write access to ACLs and all services, and read access to agents and nodes.",
             "\nacl = \"write\"\n" + Blocks("  ", "agent_prefix \"\" read", "node_prefix \"\" read", "service_prefix \"\" write")),
         Service,
     ];

@@ -228,14 +228,14 @@ public class TokenCommandTests : AclCommandTests
 
             === End of Authorizer Layer 0: Token ===
             === Start of Authorizer Layer 2: Agent Configuration Defaults (Inherited) ===
-            Description: Defined at request-time by the agent that resolves the ACL token; other agents may have different configuration defaults
+            Description: These are settings of the agent named below. Another agent may have other values
             Resolved By Agent: "leader"
 
             Default Policy: deny
-            	Description: Backstop rule used if no preceding layer has a matching rule (refer to default_policy option in agent configuration)
+            	Description: Decides when no rule above matches (acl.default_policy)
 
             Down Policy: extend-cache
-            	Description: Defines what to do if this Token's information cannot be read from the primary_datacenter (refer to down_policy option in agent configuration)
+            	Description: Decides while the servers that hold the token cannot be reached (acl.down_policy)
 
 
             """, console.Output);

@@ -22,7 +22,7 @@ internal sealed class AclReadCommand : AclObjectCommand
     public override string Description => $"""
         Prints {_kind.ANoun}.
 
-            $ consul acl {_kind.Word} read {(_kind.HasName ? "-name example" : "-id fdabbcb5-9de5-4b1a-961f-77214ae88cba")}
+            $ consul acl {_kind.Word} read {(_kind.HasName ? "-name example" : "-id 29ea4be3-7ac0-4f68-a99a-23256b3d5f37")}
         """;
 
     /// <inheritdoc/>

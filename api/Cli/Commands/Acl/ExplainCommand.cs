@@ -29,11 +29,11 @@ internal sealed class ExplainCommand : AclCommand
         Tells whether a token may do something, and which rule decides it.
         The exit code is 0 if it may and 2 if it may not.
 
-            $ consul acl explain -token-id 4be56c77 key:write app/color
+            $ consul acl explain -token-id 7d31e9a2 key:write app/color
 
         Before a policy is saved, tells what it would change for the token:
 
-            $ consul acl explain -token-id 4be56c77 -policy-id 06acc965 -rules @new.hcl key:write app/color
+            $ consul acl explain -token-id 7d31e9a2 -policy-id b58f02c4 -rules @new.hcl key:write app/color
         """;
 
     /// <inheritdoc/>

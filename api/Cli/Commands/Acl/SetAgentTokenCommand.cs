@@ -12,7 +12,7 @@ internal sealed class SetAgentTokenCommand() : AclCommand(ClientFlagGroups.Serve
     public override string Description => """
         Sets a token that the agent itself uses. TOKEN may come from a file (@file) or from standard input (-).
 
-            $ consul acl set-agent-token agent c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1
+            $ consul acl set-agent-token agent 08e05efc-daab-4dd4-8360-1cb4bccf8199
 
         TYPE is one of:
 

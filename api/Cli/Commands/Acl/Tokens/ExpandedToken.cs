@@ -47,14 +47,14 @@ internal sealed class ExpandedToken(JsonElement token)
         page.Raw($"""
             === End of Authorizer Layer 0: Token ===
             === Start of Authorizer Layer 2: Agent Configuration Defaults (Inherited) ===
-            Description: Defined at request-time by the agent that resolves the ACL token; other agents may have different configuration defaults
+            Description: These are settings of the agent named below. Another agent may have other values
             Resolved By Agent: "{token.Text("ResolvedByAgent")}"
 
             Default Policy: {token.Text("AgentACLDefaultPolicy")}
-            {Step}Description: Backstop rule used if no preceding layer has a matching rule (refer to default_policy option in agent configuration)
+            {Step}Description: Decides when no rule above matches (acl.default_policy)
 
             Down Policy: {token.Text("AgentACLDownPolicy")}
-            {Step}Description: Defines what to do if this Token's information cannot be read from the primary_datacenter (refer to down_policy option in agent configuration)
+            {Step}Description: Decides while the servers that hold the token cannot be reached (acl.down_policy)
 
             """);
     }

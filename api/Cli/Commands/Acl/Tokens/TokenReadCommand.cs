@@ -26,11 +26,11 @@ internal sealed class TokenReadCommand : AclObjectCommand
     public override string Description => """
         Prints a token.
 
-            $ consul acl token read -accessor-id 4be56c77-82
+            $ consul acl token read -accessor-id 7d31e9a2-5c
 
         With the rules of all that it is linked to:
 
-            $ consul acl token read -accessor-id 4be56c77-82 -expanded
+            $ consul acl token read -accessor-id 7d31e9a2-5c -expanded
         """;
 
     /// <inheritdoc/>
