@@ -3,7 +3,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Xml;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Api.Jwt;
 using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
@@ -45,19 +46,19 @@ internal sealed partial class AwsIamMethod : ILoginMethod
         settings.ThrowIfWrong();
 
         if (_arns.Length == 0)
-            throw new LoginRefusedException("BoundIAMPrincipalARNs: name at least one principal");
+            throw new AuthRefusedException("BoundIAMPrincipalARNs: name at least one principal");
         foreach (string arn in _arns)
         {
             if (arn.Contains('*', StringComparison.Ordinal) && !_hasDetails)
-                throw new LoginRefusedException("BoundIAMPrincipalARNs: a pattern with '*' needs EnableIAMEntityDetails");
+                throw new AuthRefusedException("BoundIAMPrincipalARNs: a pattern with '*' needs EnableIAMEntityDetails");
             if (arn.IndexOf('*', StringComparison.Ordinal) is >= 0 and var star && star != arn.Length - 1)
-                throw new LoginRefusedException("BoundIAMPrincipalARNs: '*' may stand once, at the end");
+                throw new AuthRefusedException("BoundIAMPrincipalARNs: '*' may stand once, at the end");
             if (arn.Split(':', 6) is not ["arn", _, "iam" or "sts", _, _, _])
-                throw new LoginRefusedException($"BoundIAMPrincipalARNs: not the ARN of a principal: {GoQuote.Quote(arn)}");
+                throw new AuthRefusedException($"BoundIAMPrincipalARNs: not the ARN of a principal: {GoQuote.Quote(arn)}");
         }
 
         if (_tags.Length > 0 && !_hasDetails)
-            throw new LoginRefusedException("IAMEntityTags needs EnableIAMEntityDetails");
+            throw new AuthRefusedException("IAMEntityTags needs EnableIAMEntityDetails");
         if (_stsEndpoint.Length > 0)
             LoginHttp.Url("STSEndpoint", _stsEndpoint);
         if (_iamEndpoint.Length > 0)
@@ -83,7 +84,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
 
         using BoundedHttp http = LoginHttp.Start(_time, authorities: null, cancellation);
         if ((await SendAsync(http, request).ConfigureAwait(false)).All("GetCallerIdentityResult").ToArray() is not [var caller])
-            throw new LoginRefusedException("STS gave an answer without an identity");
+            throw new AuthRefusedException("STS gave an answer without an identity");
         AwsPrincipal principal = AwsPrincipal.Parse(caller.Text("Arn") ?? "");
         string id = IdOf(caller.Text("UserId") ?? "");
         string account = caller.Text("Account") ?? "";
@@ -95,10 +96,10 @@ internal sealed partial class AwsIamMethod : ILoginMethod
 
         XmlTree answer = await SendAsync(http, details).ConfigureAwait(false);
         if (answer.All("GetRoleResult", "Role").Concat(answer.All("GetUserResult", "User")).ToArray() is not [var entity])
-            throw new LoginRefusedException("IAM gave an answer without a role or user");
+            throw new AuthRefusedException("IAM gave an answer without a role or user");
         // Only the first answer identifies the signer. The second one must be for the same principal.
         if (id.Length == 0 || (entity.Text("RoleId") ?? entity.Text("UserId")) != id)
-            throw new LoginRefusedException("STS and IAM name different principals");
+            throw new AuthRefusedException("STS and IAM name different principals");
         ThrowIfNotBound(entity.Text("Arn") ?? "");
         ILookup<string, string> tags = entity.All("Tags", "member").ToLookup(static tag => tag.Text("Key") ?? "", static tag => tag.Text("Value") ?? "");
         return Fields(principal.Name, id, account, entity.Text("Path") ?? "", name => tags[name].FirstOrDefault(""));
@@ -128,7 +129,7 @@ internal sealed partial class AwsIamMethod : ILoginMethod
     private void ThrowIfNotBound(string arn)
     {
         if (!_arns.Any(bound => bound.EndsWith('*') ? arn.StartsWith(bound[..^1], StringComparison.Ordinal) : bound == arn))
-            throw new LoginRefusedException($"the auth method does not name the principal {arn}");
+            throw new AuthRefusedException($"the auth method does not name the principal {arn}");
     }
 
     /// <summary>Sends a request. Retries while AWS is busy.</summary>
@@ -140,10 +141,11 @@ internal sealed partial class AwsIamMethod : ILoginMethod
             HttpAnswer answer = await http.SendAsync(message).ConfigureAwait(false);
             string text = Encoding.UTF8.GetString(answer.Body);
             if (answer.Status == 200)
-                return Parse(text) ?? throw new LoginRefusedException("AWS gave an answer that is not XML");
+                return Parse(text) ?? throw new AuthRefusedException("AWS gave an answer that is not XML");
             // AWS repeats request headers in its message, including the session token. So the error contains the code only.
             if (attempt >= _retries || answer.Status is not (429 or >= 500))
-                throw new LoginRefusedException(string.Create(CultureInfo.InvariantCulture, $"AWS refused the request with status {answer.Status} {ErrorCode().Match(text).Groups["code"].Value}").TrimEnd());
+                throw new AuthRefusedException(string.Create(CultureInfo.InvariantCulture,
+                    $"AWS refused the request with status {answer.Status} {ErrorCode().Match(text).Groups["code"].Value}").TrimEnd());
             await http.PauseAsync(s_backoff.After(attempt + 1)).ConfigureAwait(false);
         }
     }

@@ -2,7 +2,8 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
+using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 
@@ -37,14 +38,14 @@ internal sealed partial class AwsRequest
     private AwsRequest(string service, string method, string url, Dictionary<string, string[]> headers, string body, string endpoint)
     {
         if (method != "POST")
-            throw new LoginRefusedException($"the {service} request must be POST");
+            throw new AuthRefusedException($"the {service} request must be POST");
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || parsed.PathAndQuery != "/" || parsed.UserInfo.Length > 0 || parsed.Fragment.Length > 0)
-            throw new LoginRefusedException($"invalid {service} URL");
+            throw new AuthRefusedException($"invalid {service} URL");
         _endpoint = endpoint.Length > 0 ? LoginHttp.Url($"{service}Endpoint", endpoint) : parsed;
         // The signature contains the host, so it cannot be changed. The server behind an endpoint may serve hosts of other customers, too, so the host must be known.
         bool isAws = parsed.Scheme == Uri.UriSchemeHttps && parsed.IsDefaultPort && IsHostOf(service, parsed.Host);
         if (!isAws && (endpoint.Length == 0 || parsed.Authority != _endpoint.Authority))
-            throw new LoginRefusedException($"not a host of {service}: {GoQuote.Quote(parsed.Host)}");
+            throw new AuthRefusedException($"not a host of {service}: {GoQuote.Quote(parsed.Host)}");
         (_url, _headers, _body) = (parsed, headers, body);
     }
 
@@ -52,52 +53,53 @@ internal sealed partial class AwsRequest
     /// <param name="token">The token.</param>
     /// <param name="endpoint">Server that receives such requests; empty for AWS.</param>
     /// <param name="allowedHeaders">Additional allowed headers.</param>
-    /// <exception cref="LoginRefusedException">The request is malformed, or has another action.</exception>
+    /// <exception cref="AuthRefusedException">The request is malformed, or has another action.</exception>
     public static AwsRequest GetCallerIdentity(string token, string endpoint, string[] allowedHeaders)
     {
         if (token.Length > SignedToken.MaxChars)
-            throw new LoginRefusedException("invalid token: it is too long");
+            throw new AuthRefusedException("invalid token: it is too long");
         JsonElement? json = Json(token);
         var request = new AwsRequest("STS", json.Member("iam_http_request_method").Text(), Decode(json, "iam_request_url"), Headers(Decode(json, "iam_request_headers")), Decode(json, "iam_request_body"), endpoint);
         if (!Form(request._body).Where(static field => field.Name != "Version").SequenceEqual([("Action", "GetCallerIdentity")]))
-            throw new LoginRefusedException("iam_request_body: it must hold Action=GetCallerIdentity and Version alone");
+            throw new AuthRefusedException("iam_request_body: it must hold Action=GetCallerIdentity and Version alone");
         foreach (string name in request._headers.Keys)
         {
             if (name.StartsWith("X-Amz-", StringComparison.OrdinalIgnoreCase) && !IsSentOn(name, allowedHeaders))
-                throw new LoginRefusedException($"a header that the token may not have: {GoQuote.Quote(name)}");
+                throw new AuthRefusedException($"a header that the token may not have: {GoQuote.Quote(name)}");
         }
 
         return request;
     }
 
     /// <summary>Reads the request for details of a role or user from the headers of this one.</summary>
-    /// <exception cref="LoginRefusedException">The request is missing, or has another action.</exception>
+    /// <exception cref="AuthRefusedException">The request is missing, or has another action.</exception>
     public AwsRequest GetEntity(string endpoint)
     {
         var request = new AwsRequest("IAM", Header(EntityHeaders + "Method"), Header(EntityHeaders + "URL"), Headers(Header(EntityHeaders + "Headers")), Header(EntityHeaders + "Body"), endpoint);
         (string Name, string Value)[] fields = [.. Form(request._body).Where(static field => field.Name != "Version")];
         return fields is [("Action", "GetRole"), ("RoleName", _)] or [("Action", "GetUser"), ("UserName", _)]
             ? request
-            : throw new LoginRefusedException($"{EntityHeaders}Body: it must ask for GetRole with a RoleName, or for GetUser with a UserName");
+            : throw new AuthRefusedException(
+                $"{EntityHeaders}Body: it must ask for GetRole with a RoleName, or for GetUser with a UserName");
     }
 
     /// <summary>Checks that the request was signed for this auth method.</summary>
-    /// <exception cref="LoginRefusedException">It was signed for another one.</exception>
+    /// <exception cref="AuthRefusedException">It was signed for another one.</exception>
     public void ThrowIfNotFor(string serverId)
     {
         if (Header(ServerIdHeader) != serverId)
-            throw new LoginRefusedException($"another server is named by the header \"{ServerIdHeader}\"");
+            throw new AuthRefusedException($"another server is named by the header \"{ServerIdHeader}\"");
         if (!Contains(SignedNames(), ServerIdHeader))
-            throw new LoginRefusedException($"header \"{ServerIdHeader}\" is not part of the signature");
+            throw new AuthRefusedException($"header \"{ServerIdHeader}\" is not part of the signature");
     }
 
     /// <summary>Creates the HTTP message.</summary>
     /// <param name="allowedHeaders">Additional allowed headers.</param>
-    /// <exception cref="LoginRefusedException">The signature covers a header that is not sent on, so AWS would refuse it.</exception>
+    /// <exception cref="AuthRefusedException">The signature covers a header that is not sent on, so AWS would refuse it.</exception>
     public HttpRequestMessage ToMessage(string[] allowedHeaders)
     {
         if (SignedNames().FirstOrDefault(name => !IsSentOn(name, allowedHeaders) && !Contains(s_derivedHeaders, name)) is { } dropped)
-            throw new LoginRefusedException($"the signed header {GoQuote.Quote(dropped)} is not in AllowedSTSHeaderValues");
+            throw new AuthRefusedException($"the signed header {GoQuote.Quote(dropped)} is not in AllowedSTSHeaderValues");
         var message = new HttpRequestMessage(HttpMethod.Post, _endpoint) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(_body)) };
         message.Headers.Host = _url.Authority;
         foreach ((string name, string[] values) in _headers)
@@ -136,7 +138,7 @@ internal sealed partial class AwsRequest
         }
         catch (JsonException)
         {
-            throw new LoginRefusedException("invalid token: it is not JSON");
+            throw new AuthRefusedException("invalid token: it is not JSON");
         }
     }
 
@@ -148,7 +150,7 @@ internal sealed partial class AwsRequest
         }
         catch (FormatException)
         {
-            throw new LoginRefusedException($"invalid token: {name} is not Base64");
+            throw new AuthRefusedException($"invalid token: {name} is not Base64");
         }
     }
 
@@ -157,14 +159,14 @@ internal sealed partial class AwsRequest
     {
         var headers = new Dictionary<string, string[]>(StringComparer.OrdinalIgnoreCase);
         if (Json(json) is not { ValueKind: JsonValueKind.Object } members)
-            throw new LoginRefusedException("invalid token: the headers are not a JSON object");
+            throw new AuthRefusedException("invalid token: the headers are not a JSON object");
         foreach (JsonProperty member in members.EnumerateObject())
         {
             JsonElement[] values = member.Value.ValueKind == JsonValueKind.Array ? [.. member.Value.EnumerateArray()] : [member.Value];
             headers[member.Name] = [.. values.Select(static value => ((JsonElement?)value).Text())];
             // A line break could inject another header.
             if (headers[member.Name].Any(static value => value.Any(static character => character is < ' ' or > '~')))
-                throw new LoginRefusedException($"a header that the token may not have: {GoQuote.Quote(member.Name)}");
+                throw new AuthRefusedException($"a header that the token may not have: {GoQuote.Quote(member.Name)}");
         }
 
         return headers;
@@ -174,7 +176,8 @@ internal sealed partial class AwsRequest
     private static IEnumerable<(string Name, string Value)> Form(string body) =>
         body.Split('&').Select(static field => field.Split('=', 2)).Select(static field => (Uri.UnescapeDataString(field[0]), Uri.UnescapeDataString(field[^1]))).Order();
 
-    private string Header(string name) => _headers.GetValueOrDefault(name) is [var value] ? value : throw new LoginRefusedException($"missing header \"{name}\"");
+    private string Header(string name) =>
+        _headers.GetValueOrDefault(name) is [var value] ? value : throw new AuthRefusedException($"missing header \"{name}\"");
 
     [GeneratedRegex(@"^(?<service>sts|iam)(-fips)?(\.(?<region>[a-z]{2,4}(-[a-z]{2,12}){1,3}-\d{1,2}|us-gov))?\.(?<domain>[a-z0-9.-]+)\z")]
     private static partial Regex AwsHost();

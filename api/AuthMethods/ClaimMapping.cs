@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Praetor.Api.Jwt;
 using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.AuthMethods;
@@ -16,7 +17,7 @@ internal static class ClaimMapping
             if (Find(claims, claim) is not { } found)
                 continue;
             values[name] = Scalar(found)
-                ?? throw new LoginRefusedException($"claim '{claim}' is neither a string nor a number nor a boolean");
+                ?? throw new AuthRefusedException($"claim '{claim}' is neither a string nor a number nor a boolean");
         }
 
         return values;
@@ -31,7 +32,9 @@ internal static class ClaimMapping
             if (Find(claims, claim) is not { } found)
                 continue;
             IEnumerable<JsonElement> items = found.ValueKind == JsonValueKind.Array ? found.EnumerateArray() : [found];
-            lists[name] = [.. items.Select(item => Scalar(item) ?? throw new LoginRefusedException($"list claim '{claim}' holds more than strings, numbers and booleans")).Where(static item => item.Length > 0)];
+            lists[name] = [.. items.Select(item => Scalar(item)
+                ?? throw new AuthRefusedException($"list claim '{claim}' holds more than strings, numbers and booleans"))
+                .Where(static item => item.Length > 0)];
         }
 
         return lists;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Api.AuthMethods;
@@ -10,15 +11,15 @@ internal interface ILoginMethod
     LoginFields Example { get; }
 
     /// <summary>Contacts the servers in the settings, when an auth method is written (acl 5.5).</summary>
-    /// <exception cref="LoginRefusedException">A server cannot be used.</exception>
+    /// <exception cref="AuthRefusedException">A server cannot be used.</exception>
     Task CheckAsync();
 
     /// <summary>Verifies a token and returns the fields of the login.</summary>
-    /// <exception cref="LoginRefusedException">The token is not valid.</exception>
+    /// <exception cref="AuthRefusedException">The token is not valid.</exception>
     Task<LoginFields> LoginAsync(string token, CancellationToken cancellation);
 
     /// <summary>Returns what a login with these claims would have. They are not verified, so the result explains binding rules and never gives a token.</summary>
     /// <param name="claims">Claims of a token; for <c>aws-iam</c> the answer of <c>aws sts get-caller-identity</c>, with <c>Path</c> and <c>Tags</c> as IAM tells them.</param>
-    /// <exception cref="LoginRefusedException">The claims have no fields.</exception>
+    /// <exception cref="AuthRefusedException">The claims have no fields.</exception>
     LoginEstimate Estimate(JsonElement? claims);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Praetor.Api.Jwt;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.State.Acl;
@@ -33,7 +34,7 @@ internal sealed class IntroTokens(string settingsJson, IReadOnlyList<string> ass
 
             return null;
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             return $"auto_config.authorization.static has invalid configuration: {refused.Message}";
         }
@@ -51,7 +52,7 @@ internal sealed class IntroTokens(string settingsJson, IReadOnlyList<string> ass
             if (!assertions.All(assertion => LoginGrants.Matches(Fill(assertion, node), claims)))
                 throw new PermissionDeniedException("Permission denied: Failed JWT claim assertion");
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             throw new PermissionDeniedException($"Permission denied: Failed JWT authorization: {refused.Message}");
         }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Outbound;
 
@@ -26,35 +27,39 @@ internal sealed class JwtKeys
         string pem = settings.KeysAuthorities + settings.ProviderAuthorities;
         if (pem.Length > 0)
             _authorities = BoundedHttp.Authorities(pem)
-                ?? throw new LoginRefusedException(
+                ?? throw new AuthRefusedException(
                     $"error checking {(HasProvider ? "OIDCDiscoveryCACert" : "JWKSCACert")}: could not parse CA PEM value successfully");
     }
 
     private bool HasProvider => _settings.ProviderUrl.Length > 0;
 
     /// <summary>Fetches the keys, unless they are in the settings.</summary>
-    /// <exception cref="LoginRefusedException">They are not available.</exception>
+    /// <exception cref="AuthRefusedException">They are not available.</exception>
     public async Task CheckAsync()
     {
         if (_given is null)
-            await LoginRefusedException.NamedAsync($"error checking {(HasProvider ? "OIDCDiscoveryURL" : "JWKSURL")}", () => _published.GetAsync(null, CancellationToken.None)).ConfigureAwait(false);
+            await AuthRefusedException.NamedAsync($"error checking {(HasProvider ? "OIDCDiscoveryURL" : "JWKSURL")}",
+                () => _published.GetAsync(null, CancellationToken.None)).ConfigureAwait(false);
     }
 
     /// <summary>Verifies the signature of a token.</summary>
-    /// <exception cref="LoginRefusedException">No key matches the signature.</exception>
+    /// <exception cref="AuthRefusedException">No key matches the signature.</exception>
     public async Task VerifyAsync(JsonWebToken token, CancellationToken cancellation)
     {
         if (_given is null)
-            await LoginRefusedException.NamedAsync(HasProvider ? "error validating signature" : "error verifying token", () => VerifyPublishedAsync(token, cancellation)).ConfigureAwait(false);
+            await AuthRefusedException.NamedAsync(HasProvider ? "error validating signature" : "error verifying token",
+                () => VerifyPublishedAsync(token, cancellation)).ConfigureAwait(false);
         else if (!await _given.HaveSignedAsync(token).ConfigureAwait(false))
-            throw new LoginRefusedException("no known key successfully validated the token signature");
+            throw new AuthRefusedException("no known key successfully validated the token signature");
     }
 
     private async Task<VerificationKeys> VerifyPublishedAsync(JsonWebToken token, CancellationToken cancellation)
     {
         if (HasProvider && !_settings.Algorithms.Contains(token.Alg))
-            throw new LoginRefusedException($"id token signed with unsupported algorithm, expected [{string.Join(' ', _settings.Algorithms.Select(GoQuote.Quote))}]");
-        return await _published.FindSignerAsync(token, cancellation).ConfigureAwait(false) ?? throw new LoginRefusedException("failed to verify id token signature");
+            throw new AuthRefusedException(
+                $"id token signed with unsupported algorithm, expected [{string.Join(' ', _settings.Algorithms.Select(GoQuote.Quote))}]");
+        return await _published.FindSignerAsync(token, cancellation).ConfigureAwait(false)
+            ?? throw new AuthRefusedException("failed to verify id token signature");
     }
 
     private async Task<VerificationKeys> FetchAsync()
@@ -70,10 +75,12 @@ internal sealed class JwtKeys
         Uri document = LoginHttp.Url("OIDCDiscoveryURL", $"{_settings.ProviderUrl.TrimEnd('/')}/.well-known/openid-configuration");
         JsonElement? provider = await http.GetJsonAsync(document).ConfigureAwait(false);
         if (provider.Member("issuer").Text() != _settings.ProviderUrl)
-            throw new LoginRefusedException($"issuer did not match the issuer returned by provider, expected {GoQuote.Quote(_settings.ProviderUrl)}: both must be the same to the last slash");
+            throw new AuthRefusedException(
+                $"issuer did not match the issuer returned by provider, expected {GoQuote.Quote(_settings.ProviderUrl)}: "
+                + "both must be the same to the last slash");
         Uri url = LoginHttp.Url("jwks_uri of the provider", provider.Member("jwks_uri").Text());
         return document.Scheme == Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttps
-            ? throw new LoginRefusedException("jwks_uri of the provider does not begin with https://")
+            ? throw new AuthRefusedException("jwks_uri of the provider does not begin with https://")
             : url;
     }
 }

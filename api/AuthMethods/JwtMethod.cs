@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
+using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Outbound;
 
@@ -29,7 +30,7 @@ internal sealed class JwtMethod : ILoginMethod
     public async Task<LoginFields> LoginAsync(string token, CancellationToken cancellation)
     {
         if (token.Length == 0)
-            throw new LoginRefusedException("missing jwt");
+            throw new AuthRefusedException("missing jwt");
         JsonWebToken parsed = SignedToken.Parse(token, "error parsing token");
         await _keys.VerifyAsync(parsed, cancellation).ConfigureAwait(false);
         JsonElement claims = SignedToken.Claims(parsed);
@@ -46,7 +47,7 @@ internal sealed class JwtMethod : ILoginMethod
             ThrowIfWrong(claims);
             return new LoginEstimate(fields, "");
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             return new LoginEstimate(fields, refused.Message);
         }
@@ -57,7 +58,7 @@ internal sealed class JwtMethod : ILoginMethod
     private void ThrowIfWrong(JsonElement? claims)
     {
         if (ClaimsRefusal(claims) is { } refusal)
-            throw new LoginRefusedException($"error validating claims: {refusal}");
+            throw new AuthRefusedException($"error validating claims: {refusal}");
     }
 
     private LoginFields Fields(Dictionary<string, string> values, Dictionary<string, IReadOnlyList<string>> lists) =>
@@ -68,7 +69,7 @@ internal sealed class JwtMethod : ILoginMethod
     {
         (double issued, double notBefore, double expires) = (Time(claims, "iat"), Time(claims, "nbf"), Time(claims, "exp"));
         if (issued == 0 && notBefore == 0 && expires == 0)
-            throw new LoginRefusedException("no issue time, notbefore, or expiration time encoded in token");
+            throw new AuthRefusedException("no issue time, notbefore, or expiration time encoded in token");
         if (expires == 0)
             expires = Math.Max(issued, notBefore) + _settings.ExpirationLeeway;
         if (notBefore == 0)
@@ -96,7 +97,7 @@ internal sealed class JwtMethod : ILoginMethod
     {
         null => 0,
         { ValueKind: JsonValueKind.Number } time => Math.Truncate(time.GetDouble()),
-        _ => throw new LoginRefusedException($"error parsing token: {name} is not a number"),
+        _ => throw new AuthRefusedException($"error parsing token: {name} is not a number"),
     };
 
     /// <summary>Returns the audiences: the claim is a string or a list (RFC 7519, 4.1.3).</summary>

@@ -1,3 +1,5 @@
+using Praetor.Api.Jwt;
+
 namespace Praetor.Api.AuthMethods;
 
 /// <summary>Settings of an auth method of type <c>jwt</c> (acl 5.5). Leeways are in seconds.</summary>
@@ -6,7 +8,7 @@ internal sealed class JwtSettings
     private const long NsPerSecond = 1_000_000_000;
 
     /// <summary>Reads and checks the settings.</summary>
-    /// <exception cref="LoginRefusedException">The settings are invalid.</exception>
+    /// <exception cref="AuthRefusedException">The settings are invalid.</exception>
     public JwtSettings(MethodSettings from)
     {
         PublicKeys = from.Texts("JWTValidationPubKeys");
@@ -25,13 +27,14 @@ internal sealed class JwtSettings
         from.ThrowIfWrong();
 
         if (new[] { PublicKeys.Length, KeysUrl.Length, ProviderUrl.Length }.Count(static length => length > 0) != 1)
-            throw new LoginRefusedException("exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type \"jwt\"");
+            throw new AuthRefusedException(
+                "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type \"jwt\"");
         if (KeysAuthorities.Length > 0 && KeysUrl.Length == 0)
-            throw new LoginRefusedException("'JWKSCACert' should not be set unless 'JWKSURL' is set");
+            throw new AuthRefusedException("'JWKSCACert' should not be set unless 'JWKSURL' is set");
         if (ProviderAuthorities.Length > 0 && ProviderUrl.Length == 0)
-            throw new LoginRefusedException("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
+            throw new AuthRefusedException("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
         if (Array.Find(Algorithms, static name => !VerificationKeys.Algorithms.Contains(name)) is { } unknown)
-            throw new LoginRefusedException($"Invalid supported algorithm: {unknown}");
+            throw new AuthRefusedException($"Invalid supported algorithm: {unknown}");
         ThrowIfTwice("ClaimMappings", Values);
         ThrowIfTwice("ListClaimMappings", Lists);
     }
@@ -80,6 +83,6 @@ internal sealed class JwtSettings
     private static void ThrowIfTwice(string what, SortedList<string, string> names)
     {
         if (names.Values.GroupBy(static name => name).FirstOrDefault(static same => same.Skip(1).Any()) is { } twice)
-            throw new LoginRefusedException($"{what} contains multiple mappings for key {Core.Codec.GoQuote.Quote(twice.Key)}");
+            throw new AuthRefusedException($"{what} contains multiple mappings for key {Core.Codec.GoQuote.Quote(twice.Key)}");
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Praetor.Api.Jwt;
 using Praetor.Core.Json;
 using Praetor.Core.State.Acl;
 using Praetor.Runtime.Outbound;
@@ -28,13 +29,13 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         _ownToken = settings.Text("ServiceAccountJWT");
         settings.ThrowIfWrong();
         if (host.Length == 0)
-            throw new LoginRefusedException("Config.Host is required");
+            throw new AuthRefusedException("Config.Host is required");
         if (authorities.Length == 0)
-            throw new LoginRefusedException("Config.CACert is required");
+            throw new AuthRefusedException("Config.CACert is required");
         _authorities = BoundedHttp.Authorities(authorities)
-            ?? throw new LoginRefusedException("error parsing kubernetes ca cert: no RSA or ECDSA certificate in PEM form");
+            ?? throw new AuthRefusedException("error parsing kubernetes ca cert: no RSA or ECDSA certificate in PEM form");
         if (_ownToken.Length == 0)
-            throw new LoginRefusedException("Config.ServiceAccountJWT is required");
+            throw new AuthRefusedException("Config.ServiceAccountJWT is required");
         SignedToken.Parse(_ownToken, "Config.ServiceAccountJWT is not a valid JWT");
         _host = LoginHttp.Url("Config.Host", host.Contains("://", StringComparison.Ordinal) ? host : $"https://{host}").AbsoluteUri.TrimEnd('/');
     }
@@ -50,14 +51,15 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     {
         SignedToken.Parse(token, "failed to parse and validate JWT");
         using BoundedHttp http = LoginHttp.Start(_time, _authorities, cancellation);
-        JsonElement? status = (await LoginRefusedException.NamedAsync("lookup failed", () => ReviewAsync(http, token)).ConfigureAwait(false)).Member("status");
+        JsonElement? status = (await AuthRefusedException.NamedAsync("lookup failed", () => ReviewAsync(http, token))
+            .ConfigureAwait(false)).Member("status");
         if (status.Member("error").Text() is { Length: > 0 } error)
-            throw new LoginRefusedException($"lookup failed: {Shown(error, token)}");
+            throw new AuthRefusedException($"lookup failed: {Shown(error, token)}");
         if (status.Member("authenticated") is not { ValueKind: JsonValueKind.True })
-            throw new LoginRefusedException("lookup failed: service account jwt not valid");
+            throw new AuthRefusedException("lookup failed: service account jwt not valid");
         JsonElement? user = status.Member("user");
         (string @namespace, string name) = AccountOf(user.Member("username").Text());
-        JsonElement? account = await LoginRefusedException.NamedAsync("annotation lookup failed", () =>
+        JsonElement? account = await AuthRefusedException.NamedAsync("annotation lookup failed", () =>
             AskAsync(http, HttpMethod.Get, $"/api/v1/namespaces/{@namespace}/serviceaccounts/{name}", null, token)).ConfigureAwait(false);
         JsonElement? otherName = account.Member("metadata").Member("annotations").Member(ServiceName);
         return Fields(@namespace, otherName is null ? name : otherName.Text(), user.Member("uid").Text());
@@ -75,11 +77,13 @@ internal sealed partial class KubernetesMethod : ILoginMethod
     private static (string Namespace, string Name) AccountOf(string user)
     {
         if (user.Split(':') is not [var system, var kind, var @namespace, var name])
-            throw new LoginRefusedException("lookup failed: unexpected username format");
+            throw new AuthRefusedException("lookup failed: unexpected username format");
         if (system != "system" || kind != "serviceaccount")
-            throw new LoginRefusedException("lookup failed: username returned is not a service account");
+            throw new AuthRefusedException("lookup failed: username returned is not a service account");
         // Both names become part of a URL path.
-        return ObjectName().IsMatch(@namespace) && ObjectName().IsMatch(name) ? (@namespace, name) : throw new LoginRefusedException("lookup failed: unexpected username format");
+        return ObjectName().IsMatch(@namespace) && ObjectName().IsMatch(name)
+            ? (@namespace, name)
+            : throw new AuthRefusedException("lookup failed: unexpected username format");
     }
 
     private static LoginFields Fields(string @namespace, string name, string uid) =>
@@ -114,7 +118,9 @@ internal sealed partial class KubernetesMethod : ILoginMethod
         if (answer.Status is 200 or 201 && json is not null)
             return json;
         string message = json.Member("kind").Text() == "Status" ? json.Member("message").Text() : "";
-        throw new LoginRefusedException(message.Length > 0 ? Shown(message, token) : string.Create(CultureInfo.InvariantCulture, $"{request.RequestUri!.Authority} answered {answer.Status}"));
+        throw new AuthRefusedException(message.Length > 0
+            ? Shown(message, token)
+            : string.Create(CultureInfo.InvariantCulture, $"{request.RequestUri!.Authority} answered {answer.Status}"));
     }
 
     /// <summary>Returns a message of the API without the tokens that it may contain.</summary>

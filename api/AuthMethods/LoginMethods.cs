@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Praetor.Api.Jwt;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Api.AuthMethods;
@@ -40,7 +41,7 @@ public sealed class LoginMethods(TimeProvider time)
             Keep(type, configJson, method);
             return null;
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             return $"Invalid Auth Method: {refused.Message}";
         }
@@ -53,7 +54,7 @@ public sealed class LoginMethods(TimeProvider time)
         {
             return Find(type, configJson).Example;
         }
-        catch (LoginRefusedException)
+        catch (AuthRefusedException)
         {
             return new LoginFields(type);
         }
@@ -67,7 +68,7 @@ public sealed class LoginMethods(TimeProvider time)
         {
             return new LoginAnswer(await Find(type, configJson).LoginAsync(bearerToken, cancellation).ConfigureAwait(false), "");
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             return new LoginAnswer(null, refused.Message);
         }
@@ -83,7 +84,7 @@ public sealed class LoginMethods(TimeProvider time)
         {
             return Find(type, configJson).Estimate(SignedToken.Claims(Encoding.UTF8.GetBytes(claimsJson)));
         }
-        catch (LoginRefusedException refused)
+        catch (AuthRefusedException refused)
         {
             return new LoginEstimate(null, refused.Message);
         }
@@ -113,7 +114,7 @@ public sealed class LoginMethods(TimeProvider time)
             "aws-iam" => new AwsIamMethod(settings, time),
             "jwt" => new JwtMethod(settings, time),
             "kubernetes" => new KubernetesMethod(settings, time),
-            _ => throw new LoginRefusedException(TypeRefusal(type)!),
+            _ => throw new AuthRefusedException(TypeRefusal(type)!),
         };
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Praetor.Api.Jwt;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 
@@ -23,7 +24,7 @@ internal sealed class MethodSettings
         }
         catch (GoJsonException malformed)
         {
-            throw new LoginRefusedException($"error decoding config: {malformed.Message}");
+            throw new AuthRefusedException($"error decoding config: {malformed.Message}");
         }
     }
 
@@ -105,7 +106,8 @@ internal sealed class MethodSettings
         if (_errors.Count == 0)
             return;
         _errors.Sort(StringComparer.Ordinal);
-        throw new LoginRefusedException(string.Create(CultureInfo.InvariantCulture, $"error decoding config: {_errors.Count} error(s) decoding:\n\n* {string.Join("\n* ", _errors)}"));
+        throw new AuthRefusedException(string.Create(CultureInfo.InvariantCulture,
+            $"error decoding config: {_errors.Count} error(s) decoding:\n\n* {string.Join("\n* ", _errors)}"));
     }
 
     private object? Take(string name)

@@ -6,7 +6,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;

@@ -6,7 +6,6 @@ using System.Text;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Uploads;

@@ -2,9 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Forwarding;
-using Praetor.Api.Http.Kv;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Changes;
@@ -34,9 +32,6 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
 
     /// <summary>The same state for reads.</summary>
     internal IReadState State => field ??= new ServerState(Runtime);
-
-    /// <summary>Paces the waits on prefixes without keys.</summary>
-    internal KvListWaits ListWaits => field ??= new KvListWaits(Time);
 
     /// <summary>True on a server whose state is not yet as new as before its start.</summary>
     internal bool IsRecovering => runtime is { HasHadLeader: false };

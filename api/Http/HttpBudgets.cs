@@ -1,6 +1,5 @@
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
-using Praetor.Api.Http.Txn;
+using Praetor.Core.State.Uploads;
 
 namespace Praetor.Api.Http;
 
@@ -10,6 +9,9 @@ namespace Praetor.Api.Http;
 /// </summary>
 internal sealed class HttpBudgets(HttpOptions options)
 {
+    /// <summary>The size of <see cref="LongTransactions"/>. The longest value fits in base64.</summary>
+    public const int LongTransactionBytes = UploadLimits.MaxValueBytes / 2 * 3;
+
     /// <summary>Limits the output buffers of long answers.</summary>
     public OutputBudget Output { get; } = new(options.OutputBudgetBytes);
 
@@ -17,7 +19,7 @@ internal sealed class HttpBudgets(HttpOptions options)
     public UnreadAnswers Unread { get; } = new(options.UnreadAnswerBytes);
 
     /// <summary>Limits the bodies of long transactions in memory.</summary>
-    public OutputBudget LongTransactions { get; } = new(TxnBuffer.MaxBytes);
+    public OutputBudget LongTransactions { get; } = new(LongTransactionBytes);
 
     /// <summary>Limits the large requests that are passed on at a time. Each needs a connection; a server allows 100 by default.</summary>
     public SemaphoreSlim LargeRequests { get; } = new(32);

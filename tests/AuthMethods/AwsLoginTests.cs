@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;
 
@@ -134,7 +135,7 @@ public class AwsLoginTests
         Assert.Equal(expected, Show(await LoginAsync(Token(request => request.Url = url), aws)));
         // Without an endpoint the token is only parsed, so that a fault in the check cannot make this test call that host.
         string token = Token(request => request.Url = url);
-        Assert.Equal(expected, Assert.Throws<LoginRefusedException>(() => AwsRequest.GetCallerIdentity(token, "", [])).Message);
+        Assert.Equal(expected, Assert.Throws<AuthRefusedException>(() => AwsRequest.GetCallerIdentity(token, "", [])).Message);
         Assert.Empty(aws.Requests);
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.AuthMethods;
@@ -50,7 +50,7 @@ public class KeyCacheTests
     public async Task Keys_in_use_stay_while_the_provider_fails_and_are_replaced_soon_after_it_is_back()
     {
         VerificationKeys first = await GetAsync();
-        _answer = Task.FromException<VerificationKeys>(new LoginRefusedException("down"));
+        _answer = Task.FromException<VerificationKeys>(new AuthRefusedException("down"));
         for (int hour = 0; hour < 50; hour++)
         {
             _time.Advance(TimeSpan.FromHours(1));

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Runtime.Outbound;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;

@@ -1,4 +1,4 @@
-using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Tests.Agent.Checks;

@@ -44,14 +44,25 @@ public class RoomOrderTests
         ("transport", "Gateways"),
 
         ("api", "."),
-        ("api", "Client Dns Shapes Integrations/Otlp Integrations/Statsd"),
-        ("api", "RemoteExec Integrations/CloudJoin"),
-        ("api", "AuthMethods"),
+        ("api", "Client Dns Jwt Shapes Integrations/Otlp Integrations/Statsd"),
+        ("api", "RemoteExec Integrations/CloudCredentials"),
+        ("api", "AuthMethods Integrations/CloudJoin"),
         ("api", "Config"),
         ("api", "Logging Watches"),
         ("api", "Proxy"),
         ("api", "ProxyFeed Integrations/Vault"),
-        ("api", "Http"),
+
+        // Pipeline is one room with the top of Http: a request holds its route, and the route's rules read the request.
+        ("api/Http", "."),
+        ("api/Http", "Fairness"),
+        ("api/Http", "Connections Reads"),
+        ("api/Http", "Forwarding"),
+        ("api/Http", "Acl Catalog Connect Coordinates Description Doctor Event Kv Session Snapshot Status"),
+        ("api/Http", "ConfigEntries Health Intentions Operator Peering PreparedQueries Txn"),
+        ("api/Http", "Mesh Watch"),
+        ("api/Http", "Ui Views"),
+        ("api/Http", "Agent"),
+
         ("api", "Grpc/Protos Grpc/Schema Grpc/Xds"),
         ("api", "Grpc/Patches Grpc/Serving"),
         ("api", "Grpc/Ads Grpc/Bootstrap"),
@@ -66,6 +77,11 @@ public class RoomOrderTests
     [
         ("engine/Core/State", "engine/Core/Mesh",
             "Config entries are a table of the state, and apply validates them by compiling chains and intentions from that state."),
+        ("api/Http", "api/Http/Fairness",
+            "A request carries its bill and books it at its end, and the bill reads the request to find its client."),
+        ("api/Http", "api/Http/Forwarding",
+            "A route passes requests for other datacenters on, and a request gives its answer to a forwarded call without a copy. "
+            + "Interfaces in between would add a dispatch to every answer."),
     ];
 
     private static readonly Lazy<Arrow[]> s_compiled = new(() => [.. RoomOrder.CompiledArrows()]);
@@ -78,6 +94,11 @@ public class RoomOrderTests
             .Select(found => RoomOrder.Describe(found.Arrow)).Order(StringComparer.Ordinal)];
         Assert.True(against.Length == 0, $"Against the order of rooms:\n{string.Join('\n', against)}");
     }
+
+    /// <summary>The order alone allows it, because the proxy's log needs the configuration, which checks the settings of logins.</summary>
+    [Fact]
+    public void The_proxy_does_not_use_auth_methods() =>
+        Assert.Empty(new RoomOrder([("api", "AuthMethods Proxy")]).Against(s_compiled.Value.Concat(RoomOrder.WrittenArrows())));
 
     [Fact]
     public void Every_exception_is_still_needed()

@@ -90,7 +90,7 @@ public partial class TreeTests
     {
         string[] without = [.. new[] { "engine/Core/Codec", "engine/Core/Consensus", "engine/Core/Filtering", "engine/Core/Mvcc", "engine/Core/Ports", "engine/Core/State",
             "engine/Storage", "engine/Runtime", "engine/Runtime/Agent", "transport", "api/Http", "api/Dns", "api/Cli", "api/Config",
-            "api/AuthMethods", "api/Integrations/CloudJoin", "bench", "load", "tests" }
+            "api/AuthMethods", "api/Jwt", "api/Integrations/CloudCredentials", "api/Integrations/CloudJoin", "bench", "load", "tests" }
             .Where(room => !File.Exists(Path.Combine(Top(), room, "README.md")))];
         Assert.Empty(without);
     }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Enrollment;

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Runtime.Gossip;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;

@@ -1,5 +1,5 @@
 using Praetor.Api.Config;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.Vault;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Ports;

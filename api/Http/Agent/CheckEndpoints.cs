@@ -1,5 +1,4 @@
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;

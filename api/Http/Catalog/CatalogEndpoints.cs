@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;

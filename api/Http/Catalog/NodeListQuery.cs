@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Filtering;

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Filtering;
 
 namespace Praetor.Api.Http.Catalog;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using Praetor.Api.Http.Catalog;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;

@@ -1,4 +1,5 @@
 using Praetor.Api.Http.Catalog;
+using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.State;

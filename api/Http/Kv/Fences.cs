@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
@@ -10,9 +11,6 @@ namespace Praetor.Api.Http.Kv;
 /// <summary>The parameters <c>fence</c> and <c>fence-key</c> (leases 2). No state.</summary>
 internal static class Fences
 {
-    /// <summary>True if the request has one of the parameters.</summary>
-    public static bool AreIn(QueryParameters query) => query.Has("fence") || query.Has("fence-key");
-
     /// <summary>Reads the fence. An empty one is refused, because an unset shell variable must not lead to a write without a fence.</summary>
     /// <param name="query">The parameters.</param>
     /// <param name="written">The lock, unless the query names one; empty if the write has no single key.</param>
@@ -21,7 +19,7 @@ internal static class Fences
     public static bool TryRead(QueryParameters query, ReadOnlySpan<byte> written, out Fence? fence, out Refusal refusal)
     {
         (fence, refusal) = (null, default);
-        if (!AreIn(query))
+        if (!CommonParameters.HasFence(query))
             return true;
         byte[] key = query.TryGet("fence-key", out string? named) ? Encoding.UTF8.GetBytes(named) : written.ToArray();
         fence = query.Get("fence").Split(':', 4) switch

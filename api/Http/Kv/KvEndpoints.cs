@@ -10,16 +10,18 @@ public static class KvEndpoints
     /// <summary>Maps the routes.</summary>
     public static void Map(RouteTable routes)
     {
-        RouteRules write = RouteRules.State with { TakesFence = true, IsQuick = static _ => true };
-        routes.Map("GET", Path, GetAsync, RouteRules.State with { IsQuick = IsOfOneKey });
+        var waits = new KvListWaits();
+        RouteRules keys = RouteRules.State with { KeyCheck = KeyNames.Apply };
+        RouteRules write = keys with { TakesFence = true, IsQuick = static _ => true };
+        routes.Map("GET", Path, request => GetAsync(request, waits), keys with { IsQuick = IsOfOneKey });
         routes.Map("PUT", Path, KvPut.AnswerAsync, write.Leasing("ttl"));
         routes.Map("DELETE", Path, KvDelete.AnswerAsync, write);
     }
 
-    private static ValueTask GetAsync(ApiRequest request) => IsOfOneKey(request) ? KvEntryGet.AnswerAsync(request)
+    private static ValueTask GetAsync(ApiRequest request, KvListWaits waits) => IsOfOneKey(request) ? KvEntryGet.AnswerAsync(request)
         : KvPastGet.IsAsked(request) ? KvPastGet.AnswerAsync(request)
-        : request.Query.Has("keys") ? KvKeysGet.AnswerAsync(request)
-        : KvListGet.AnswerAsync(request);
+        : request.Query.Has("keys") ? KvKeysGet.AnswerAsync(request, waits)
+        : KvListGet.AnswerAsync(request, waits);
 
     private static bool IsOfOneKey(ApiRequest request) =>
         request.Query.Count == 0 || !(KvPastGet.IsAsked(request) || request.Query.Has("keys") || request.Query.Has("recurse"));

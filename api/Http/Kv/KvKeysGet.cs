@@ -1,5 +1,4 @@
 using System.Text;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 
@@ -8,12 +7,12 @@ namespace Praetor.Api.Http.Kv;
 /// <summary>GET with <c>?keys</c> (http-core 5.1): the keys under a prefix, cut at a separator if one is given.</summary>
 internal static class KvKeysGet
 {
-    public static async ValueTask AnswerAsync(ApiRequest request)
+    public static async ValueTask AnswerAsync(ApiRequest request, KvListWaits waits)
     {
         QueryOptions options = request.ReadOptions;
         VisibleKeys visible = VisibleKeys.Below(request, request.TailBytes);
         var read = new KvPrefixRead(request.TailBytes.ToArray());
-        StateRoot root = await KvListWaits.ReadAsync(request, read).ConfigureAwait(false);
+        StateRoot root = await waits.ReadAsync(request, read).ConfigureAwait(false);
         request.SetMetadata(read.IndexOf(root), options, effectiveConsistency: false);
         visible.SetHeader(request, root, read.Prefix);
         byte[] separator = Encoding.UTF8.GetBytes(request.Query.Get(request.Query.Has("separator") ? "separator" : "seperator"));

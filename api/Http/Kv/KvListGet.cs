@@ -1,4 +1,3 @@
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -24,7 +23,7 @@ internal static class KvListGet
         Gone,
     }
 
-    public static async ValueTask AnswerAsync(ApiRequest request)
+    public static async ValueTask AnswerAsync(ApiRequest request, KvListWaits waits)
     {
         if (!KvPage.TryRead(request, out KvPage page, out Refusal refusal))
         {
@@ -34,7 +33,7 @@ internal static class KvListGet
 
         VisibleKeys visible = VisibleKeys.Below(request, page.Prefix);
         var read = new KvPrefixRead(page.Prefix);
-        StateRoot root = await KvListWaits.ReadAsync(request, read).ConfigureAwait(false);
+        StateRoot root = await waits.ReadAsync(request, read).ConfigureAwait(false);
         using StreamedJson body = request.StreamJson();
         for (int restarts = 0; ; restarts++)
         {

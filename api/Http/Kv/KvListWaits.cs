@@ -9,23 +9,24 @@ namespace Praetor.Api.Http.Kv;
 /// waits on its folders one after the other, and needs that to reach the next. A client that comes back with the index of such an answer
 /// gets the next a second later at the earliest. Thread-safe.
 /// </summary>
-internal sealed class KvListWaits(TimeProvider time)
+internal sealed class KvListWaits
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
 
     /// <summary>When a wait has ended, by a hash of prefix and index. A collision only delays another prefix without keys.</summary>
-    private readonly long[] _endedAt = new long[4096];
+    private long[] EndedAt => field ??= new long[4096];
 
     /// <summary>Returns the state for the answer.</summary>
-    public static ValueTask<StateRoot> ReadAsync(ApiRequest request, KvPrefixRead read) =>
+    public ValueTask<StateRoot> ReadAsync(ApiRequest request, KvPrefixRead read) =>
         request.ReadOptions.Index > 0 && KvNeighbours.IsUnused(request.State.Root.Kv, read.Prefix)
-            ? request.Services.ListWaits.ReadUnusedAsync(request, read)
+            ? ReadUnusedAsync(request, read)
             : BlockingQueryRunner.ReadAsync(request, read, request.ReadOptions);
 
     private async ValueTask<StateRoot> ReadUnusedAsync(ApiRequest request, KvPrefixRead read)
     {
+        TimeProvider time = request.Services.Time;
         QueryOptions options = request.ReadOptions;
-        long endedAt = Volatile.Read(ref _endedAt[SlotOf(read.Prefix, options.Index)]);
+        long endedAt = Volatile.Read(ref EndedAt[SlotOf(read.Prefix, options.Index)]);
         TimeSpan quiet = endedAt == 0 ? TimeSpan.Zero : s_period - time.GetElapsedTime(endedAt);
         if (quiet > TimeSpan.Zero)
         {
@@ -38,7 +39,7 @@ internal sealed class KvListWaits(TimeProvider time)
         WatchableQuery awaited = request.State is ServerState ? new NeighboursRead(read) : read;
         StateRoot root = await BlockingQueryRunner.ReadAsync(request, awaited, options).ConfigureAwait(false);
         if (read.IndexOf(root) > options.Index && KvNeighbours.IsUnused(root.Kv, read.Prefix))
-            Volatile.Write(ref _endedAt[SlotOf(read.Prefix, read.IndexOf(root))], time.GetTimestamp());
+            Volatile.Write(ref EndedAt[SlotOf(read.Prefix, read.IndexOf(root))], time.GetTimestamp());
         return root;
     }
 
@@ -46,7 +47,7 @@ internal sealed class KvListWaits(TimeProvider time)
     {
         HashCode hash = default;
         hash.AddBytes(prefix);
-        return (int)((ulong)((uint)hash.ToHashCode() + index) % (ulong)_endedAt.Length);
+        return (int)((ulong)((uint)hash.ToHashCode() + index) % (ulong)EndedAt.Length);
     }
 
     private sealed class OwnKeysRead(KvPrefixRead read) : WatchableQuery

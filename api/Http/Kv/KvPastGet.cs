@@ -1,5 +1,4 @@
 using System.Globalization;
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.State;
 using Praetor.Core.State.History;

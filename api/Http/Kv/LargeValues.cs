@@ -1,6 +1,5 @@
 using System.Buffers;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Ports;
 using Praetor.Core.State;

@@ -3,7 +3,6 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Intentions;
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Http.Forwarding;
-using Praetor.Api.Http.Kv;
 using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -164,8 +163,8 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
             return request.RespondStatusAsync(500);
         }
         // Before the blocked paths, because the key may change. The agent that a client has asked decides.
-        if (_options.ValidatesKeys is { } isEnforced && path.All[0].Path == KvEndpoints.Path && !request.IsForwarded
-            && KeyNames.Apply(request, isEnforced) is { } problem)
+        if (_options.ValidatesKeys is { } isEnforced && path.All[0].Rules.KeyCheck is { } check && !request.IsForwarded
+            && check(request, isEnforced) is { } problem)
             return request.RespondErrorAsync(500, problem);
         if (_options.BlockEndpoints.Count > 0 && IsBlocked(request.Path))
             return request.RespondErrorAsync(403, "Endpoint is blocked by agent configuration");

@@ -21,6 +21,9 @@ internal static class CommonParameters
             && (!hasParameters || TryReadWait(request, ref options, out refusal));
     }
 
+    /// <summary>True if the query has a parameter of a fence (leases 2).</summary>
+    public static bool HasFence(QueryParameters query) => query.Has("fence") || query.Has("fence-key");
+
     /// <summary>Refuses the enterprise parameters.</summary>
     public static bool TryReadScopes(ApiRequest request, ScopeRefusals scopes, out Refusal refusal)
     {

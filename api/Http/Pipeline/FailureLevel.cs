@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
 using Praetor.Runtime;

@@ -1,6 +1,5 @@
 using System.Net;
 using Praetor.Api.Config;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.State.Catalog;
 using Praetor.Transport.Sockets;
 

@@ -1,4 +1,3 @@
-using Praetor.Api.Http.Kv;
 using Praetor.Core.Acl;
 using Praetor.Core.Fairness;
 
@@ -64,6 +63,12 @@ public sealed record RouteRules
     /// <summary>The handler honours a fence. Other routes refuse one, because its sender relies on it (leases 2).</summary>
     public bool TakesFence { get; init; }
 
+    /// <summary>
+    /// Checks the key in the path, and returns why it is refused, or null. With false it only warns (http-core 5.5). It runs before the
+    /// method is looked at, so all routes of a path must have the same.
+    /// </summary>
+    public Func<ApiRequest, bool, string?>? KeyCheck { get; init; }
+
     /// <summary>The answer to an unknown token, if it is not the usual 403 (acl 4).</summary>
     public Refusal? UnknownToken { get; init; }
 
@@ -102,6 +107,7 @@ public sealed record RouteRules
         IsLimited = IsLimited,
         IsCheckedByServer = !IsPublic,
         HasErrorMetadata = HasErrorMetadata,
+        KeyCheck = KeyCheck,
         IsQuick = IsQuick,
     };
 
@@ -121,7 +127,7 @@ public sealed record RouteRules
         request.ReadOptions = options;
         if (HasDatacenter && request.Query.Count > 0 && !request.TryReachDatacenter(CommonParameters.DatacenterOf(request.Query), out refusal))
             return false;
-        if (request.Query.Count > 0 && !TakesFence && !IsPublic && Fences.AreIn(request.Query))
+        if (request.Query.Count > 0 && !TakesFence && !IsPublic && CommonParameters.HasFence(request.Query))
         {
             refusal = new Refusal(400, "Only writes of keys and transactions can have a fence");
             return false;

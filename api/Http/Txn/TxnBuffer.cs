@@ -11,8 +11,8 @@ namespace Praetor.Api.Http.Txn;
 /// </summary>
 internal sealed class TxnBuffer(OutputBudget budget) : IBufferWriter<byte>, IDisposable
 {
-    /// <summary>Longest body, whatever the settings, and the budget of all. The longest value fits in base64.</summary>
-    public const int MaxBytes = UploadLimits.MaxValueBytes / 2 * 3;
+    /// <summary>Longest body, whatever the settings: the whole budget.</summary>
+    public const int MaxBytes = HttpBudgets.LongTransactionBytes;
 
     private readonly PooledBuffer _bytes = new();
     private int _reserved;

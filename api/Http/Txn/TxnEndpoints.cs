@@ -41,7 +41,7 @@ public static class TxnEndpoints
             await RespondAsync(request, options, new TxnOutcome([], refused), body.IsRead).ConfigureAwait(false);
         else if (request.Query.HasValue("ttl"))
             await request.RespondErrorAsync(400, "A transaction cannot have a ttl: lease each key with PUT /v1/kv").ConfigureAwait(false);
-        else if (body.IsRead && Fences.AreIn(request.Query))
+        else if (body.IsRead && CommonParameters.HasFence(request.Query))
             await request.RespondErrorAsync(400, "A transaction without writes cannot have a fence: use the verb check-session").ConfigureAwait(false);
         else if (body.IsRead)
             await ReadStateAsync(request, options, ForCaller(request, body.Ops)).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using Praetor.Api.Http.Reads;
 using Praetor.Api.Shapes;
 using Praetor.Core.Json;
 using Praetor.Core.State.Txn;

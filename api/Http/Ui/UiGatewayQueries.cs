@@ -1,5 +1,4 @@
 using Praetor.Api.Http.Intentions;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Intentions;

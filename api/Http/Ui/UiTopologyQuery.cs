@@ -1,4 +1,3 @@
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;

@@ -1,4 +1,3 @@
-using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.Views;

@@ -1,3 +1,5 @@
+using Praetor.Api.Integrations.CloudCredentials;
+
 namespace Praetor.Api.Integrations.CloudJoin;
 
 /// <summary>Instances of Amazon EC2 that run and have a tag (DescribeInstances, version 2016-11-15), or such tasks of ECS.</summary>

@@ -1,3 +1,4 @@
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Runtime.Gossip;
 
 namespace Praetor.Api.Integrations.CloudJoin;

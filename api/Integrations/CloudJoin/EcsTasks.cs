@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Integrations.CloudJoin;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Api.Client;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Codec;
 using Praetor.Core.Filtering;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Praetor.Api.Client;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core;
 
 namespace Praetor.Api.Integrations.CloudJoin;

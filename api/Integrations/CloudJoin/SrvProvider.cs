@@ -5,6 +5,7 @@ using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Recursion;
 using Praetor.Api.Dns.Wire;
+using Praetor.Api.Integrations.CloudCredentials;
 
 namespace Praetor.Api.Integrations.CloudJoin;
 

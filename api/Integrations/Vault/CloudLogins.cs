@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Praetor.Api.Client;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Runtime.Mesh;

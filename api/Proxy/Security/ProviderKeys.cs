@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime.Outbound;
 
@@ -25,10 +25,11 @@ internal static class ProviderKeys
             using var document = JsonDocument.Parse(local is { Filename.Length: > 0 } ? Encoding.UTF8.GetBytes(KeyFiles.Read(local.Filename)) : Convert.FromBase64String(local?.Jwks ?? ""));
             return VerificationKeys.FromKeySet(document.RootElement);
         }
-        catch (Exception error) when (error is LoginRefusedException or JsonException or FormatException or OperationCanceledException || Credential.IsUnreadable(error))
+        catch (Exception error) when (error is AuthRefusedException or JsonException or FormatException or OperationCanceledException
+            || Credential.IsUnreadable(error))
         {
             ProxyLog.Unusable(log, $"jwt-provider/{provider.Name}", error.Message);
-            throw new LoginRefusedException(error.Message);
+            throw new AuthRefusedException(error.Message);
         }
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
-using Praetor.Api.AuthMethods;
+using Praetor.Api.Jwt;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Runtime.Outbound;
@@ -97,7 +97,7 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
 
             return _known[text] = new VerifiedToken(provider.Name, claims, token.EncodedPayload, signer);
         }
-        catch (LoginRefusedException)
+        catch (AuthRefusedException)
         {
             return null;
         }

@@ -1,6 +1,5 @@
 using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
-using Praetor.Api.Http.Reads;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Catalog;

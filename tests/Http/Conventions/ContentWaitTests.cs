@@ -1,4 +1,5 @@
 using System.Text;
+using Praetor.Api.Http;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Json;

@@ -1,4 +1,4 @@
-using Praetor.Api.Http.Reads;
+using Praetor.Api.Http;
 using Praetor.Core.State;
 using Praetor.Tests.Http.Catalog;
 using Praetor.Tests.Support;

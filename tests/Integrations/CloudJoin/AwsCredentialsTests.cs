@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Tests.Agent.Checks;
 
 namespace Praetor.Tests.Integrations.CloudJoin;

@@ -1,4 +1,4 @@
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Tests.Agent.Checks;
 
 namespace Praetor.Tests.Integrations.CloudJoin;

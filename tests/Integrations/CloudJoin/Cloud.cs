@@ -1,6 +1,7 @@
 using System.Collections.Specialized;
 using System.Text;
 using System.Web;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.CloudJoin;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Support;

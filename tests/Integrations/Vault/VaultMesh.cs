@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.Vault;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Praetor.Api.Cli.Flags;
-using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Core.Json;
 
 namespace Praetor.Api.Cli.Commands.Acl.Logins;

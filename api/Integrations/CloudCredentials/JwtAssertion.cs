@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Praetor.Core.Json;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>A JSON Web Token with which a client proves to a token server that it has an RSA key (RFC 7523).</summary>
 internal static class JwtAssertion

@@ -3,7 +3,7 @@ using Praetor.Core.Views;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Http;
 
 /// <summary>The state that a read is answered from: all of a server's, or one view of a client agent.</summary>
 internal interface IReadState

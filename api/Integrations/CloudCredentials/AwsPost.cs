@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using Praetor.Core.Json;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>A request to AWS, to be sent or handed to a server that sends it. A class and no record: its headers hold secrets.</summary>
 internal sealed class AwsPost(Uri url, string body, List<(string Name, string Value)> headers)

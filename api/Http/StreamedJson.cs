@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using Praetor.Core.Json;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Http;
 
 /// <summary>
 /// A JSON answer of any length. A short one is sent as a whole with its Content-Length, a long one in pieces as fast as the client reads,

@@ -1,6 +1,6 @@
 using System.Xml;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>An element of a small XML answer, without namespaces and attributes.</summary>
 internal sealed class XmlTree(string name)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Signs requests to AWS (Signature Version 4).</summary>
 internal static class AwsSignature

@@ -1,4 +1,4 @@
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>What an EC2 instance can ask about itself: version 2 of the instance metadata service, else version 1.</summary>
 /// <param name="client">Sends the requests.</param>

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Access tokens of Microsoft Entra ID. Every failure is an <see cref="IOException"/> without secrets.</summary>
 internal sealed class AzureToken(CloudClient client)

@@ -9,7 +9,7 @@ using System.Xml;
 using Praetor.Runtime.Outbound;
 using Praetor.Runtime.Processes;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>The one way in which providers reach the world: environment variables, files, commands, requests. Thread-safe.</summary>
 internal sealed partial class CloudClient(

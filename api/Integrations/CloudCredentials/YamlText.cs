@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Turns the first document of a YAML text into JSON nodes, with the parser of YamlDotNet. All scalars are strings.</summary>
 internal sealed class YamlText

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Json;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Access tokens of Google. Every failure is an <see cref="IOException"/> without secrets.</summary>
 internal static class GoogleToken

@@ -1,6 +1,6 @@
 using Praetor.Core.State;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Http;
 
 /// <summary>Limits the memory of shared answers. The oldest are dropped, and their next reader renders them again. Thread-safe.</summary>
 /// <param name="maxBytes">The limit. The newest answer is kept whatever its size, because its readers are about to share it.</param>

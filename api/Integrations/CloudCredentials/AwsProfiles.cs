@@ -1,4 +1,4 @@
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>The profiles in the shared files of AWS, <c>config</c> and <c>credentials</c>.</summary>
 internal sealed class AwsProfiles

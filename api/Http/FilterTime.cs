@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Praetor.Core.Filtering;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Http;
 
 /// <summary>
 /// Limits the time for the filter of one answer. Clients choose both regular expressions and texts, so a match may take seconds. An answer is first rendered with a short

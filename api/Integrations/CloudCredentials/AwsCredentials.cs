@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Client;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>A key of AWS. A class and no record: a record would show its secret.</summary>
 internal sealed class AwsCredentials(string accessKeyId, string secretAccessKey, string sessionToken)

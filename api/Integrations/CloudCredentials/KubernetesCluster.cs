@@ -5,7 +5,7 @@ using Praetor.Api.Client;
 using Praetor.Core;
 using Praetor.Runtime.Processes;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Where a cluster's API is and how to speak to it: by a kubeconfig, or as a pod of it. A class and no record: a record would show its token.</summary>
 internal sealed class KubernetesCluster

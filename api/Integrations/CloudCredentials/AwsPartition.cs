@@ -1,4 +1,4 @@
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>A group of AWS regions with a domain and an IAM of its own.</summary>
 /// <param name="Prefix">How the names of its regions begin.</param>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Praetor.Api.AuthMethods;
+namespace Praetor.Api.Jwt;
 
 /// <summary>Parses signed JSON Web Tokens. Do not trust their content before the signature is verified.</summary>
 internal static class SignedToken
@@ -13,42 +13,46 @@ internal static class SignedToken
     /// <summary>Parses a token.</summary>
     /// <param name="text">The token.</param>
     /// <param name="about">Prefix of the error text, which never contains the token.</param>
-    /// <exception cref="LoginRefusedException">The token is malformed.</exception>
+    /// <exception cref="AuthRefusedException">The token is malformed.</exception>
     public static JsonWebToken Parse(string text, string about)
     {
         if (text.Length > MaxChars)
-            throw new LoginRefusedException($"{about}: the token is too long");
+            throw new AuthRefusedException($"{about}: the token is too long");
         if (text.AsSpan().Count('.') != 2)
-            throw new LoginRefusedException($"{about}: a signed JWT has three parts");
+            throw new AuthRefusedException($"{about}: a signed JWT has three parts");
         try
         {
             var token = new JsonWebToken(text);
             // A token with unknown critical headers must be refused (RFC 7515, 4.1.11), and no such header is supported.
-            return token.TryGetHeaderValue("crit", out object _) ? throw new LoginRefusedException($"{about}: it has a critical header that is not supported") : token;
+            return token.TryGetHeaderValue("crit", out object _)
+                ? throw new AuthRefusedException($"{about}: it has a critical header that is not supported")
+                : token;
         }
         catch (Exception malformed) when (malformed is ArgumentException or SecurityTokenException or JsonException or FormatException or InvalidOperationException)
         {
-            throw new LoginRefusedException($"{about}: header or claims are malformed");
+            throw new AuthRefusedException($"{about}: header or claims are malformed");
         }
     }
 
     /// <summary>Returns the claims.</summary>
-    /// <exception cref="LoginRefusedException">The claims are malformed.</exception>
+    /// <exception cref="AuthRefusedException">The claims are malformed.</exception>
     public static JsonElement Claims(JsonWebToken token) => Claims(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
 
     /// <inheritdoc cref="Claims(JsonWebToken)"/>
     public static JsonElement Claims(byte[] json)
     {
         if (json.Length > MaxChars)
-            throw new LoginRefusedException("error parsing token: the claims are too long");
+            throw new AuthRefusedException("error parsing token: the claims are too long");
         try
         {
             using var document = JsonDocument.Parse(json);
-            return document.RootElement.ValueKind == JsonValueKind.Object ? document.RootElement.Clone() : throw new LoginRefusedException("error parsing token: the claims are not a JSON object");
+            return document.RootElement.ValueKind == JsonValueKind.Object
+                ? document.RootElement.Clone()
+                : throw new AuthRefusedException("error parsing token: the claims are not a JSON object");
         }
         catch (JsonException)
         {
-            throw new LoginRefusedException("error parsing token: the claims are not a JSON object");
+            throw new AuthRefusedException("error parsing token: the claims are not a JSON object");
         }
     }
 }

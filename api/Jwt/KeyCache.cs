@@ -1,7 +1,7 @@
 using Microsoft.IdentityModel.JsonWebTokens;
 using Praetor.Core;
 
-namespace Praetor.Api.AuthMethods;
+namespace Praetor.Api.Jwt;
 
 /// <summary>
 /// Caches the published keys of a provider. A token whose key is cached never waits: a timer refreshes the keys in the background, and
@@ -47,17 +47,17 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
     /// <summary>Returns the keys. Waits for the provider only if none are cached, or if the cached ones are insufficient.</summary>
     /// <param name="insufficient">Keys without a match for the token, or null. They are returned again if there are no newer ones.</param>
     /// <param name="cancellation">Ends the wait. The request continues, because other tokens wait for the same keys.</param>
-    /// <exception cref="LoginRefusedException">No keys are available.</exception>
+    /// <exception cref="AuthRefusedException">No keys are available.</exception>
     public async Task<VerificationKeys> GetAsync(VerificationKeys? insufficient, CancellationToken cancellation)
     {
         if (GetCached() is { } keys && keys != insufficient)
             return keys;
         await FetchAsync(Pause).WaitAsync(cancellation).ConfigureAwait(false);
-        return _keys ?? throw new LoginRefusedException(_error);
+        return _keys ?? throw new AuthRefusedException(_error);
     }
 
     /// <summary>Returns the keys of which one has signed a token; null if none has.</summary>
-    /// <exception cref="LoginRefusedException">No keys are available.</exception>
+    /// <exception cref="AuthRefusedException">No keys are available.</exception>
     public async Task<VerificationKeys?> FindSignerAsync(JsonWebToken token, CancellationToken cancellation)
     {
         VerificationKeys keys = await GetAsync(null, cancellation).ConfigureAwait(false);
@@ -104,7 +104,7 @@ internal sealed class KeyCache(TimeProvider time, Func<Task<VerificationKeys>> f
         {
             fetched = await fetch().ConfigureAwait(false);
         }
-        catch (LoginRefusedException failed)
+        catch (AuthRefusedException failed)
         {
             _error = failed.Message;
         }

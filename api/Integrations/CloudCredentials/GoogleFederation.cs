@@ -4,7 +4,7 @@ using Praetor.Api.Client;
 using Praetor.Core.Json;
 using Praetor.Runtime.Processes;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>Workload identity federation: exchanges the token of another system for one of Google (RFC 8693).</summary>
 /// <param name="file">A credentials file of the type <c>external_account</c>.</param>

@@ -2,7 +2,7 @@ using System.Globalization;
 using Praetor.Api.Client;
 using Praetor.Runtime.Processes;
 
-namespace Praetor.Api.Integrations.CloudJoin;
+namespace Praetor.Api.Integrations.CloudCredentials;
 
 /// <summary>
 /// Finds the region, the credentials and the endpoints of AWS where its SDKs look for them. It serves one attempt, so that rotated files

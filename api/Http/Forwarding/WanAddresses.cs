@@ -2,7 +2,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 
-namespace Praetor.Api.Http.Catalog;
+namespace Praetor.Api.Http.Forwarding;
 
 /// <summary>
 /// Addresses for clients in another datacenter (datacenters 2.7). The agent that was asked decides (translate_wan_addrs) and adds its datacenter to the query; the

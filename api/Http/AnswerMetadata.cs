@@ -2,7 +2,7 @@ using Praetor.Core.Json;
 using Praetor.Runtime;
 using Praetor.Runtime.Server;
 
-namespace Praetor.Api.Http.Reads;
+namespace Praetor.Api.Http;
 
 /// <summary>Metadata of a read at the end of the body. Only a few answers have it (http-core 6.1, 9.3, 10).</summary>
 internal static class AnswerMetadata

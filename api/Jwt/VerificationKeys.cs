@@ -6,7 +6,7 @@ using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Org.BouncyCastle.Math.EC.Rfc8032;
 
-namespace Praetor.Api.AuthMethods;
+namespace Praetor.Api.Jwt;
 
 /// <summary>
 /// Public keys for the signatures of tokens. Only asymmetric algorithms are allowed. Otherwise, a client could use a public key as a shared secret. Thread-safe.
@@ -46,12 +46,13 @@ internal sealed class VerificationKeys
     public static IReadOnlyList<string> Algorithms { get; } = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
     /// <summary>Reads public keys or certificates in PEM form.</summary>
-    /// <exception cref="LoginRefusedException">A text contains no key.</exception>
+    /// <exception cref="AuthRefusedException">A text contains no key.</exception>
     public static VerificationKeys FromPem(string[] texts) => new([.. texts.Select(static (text, at) =>
-        FromPem(text) ?? throw new LoginRefusedException($"error parsing public key JWTValidationPubKeys[{at}]: no RSA, ECDSA or Ed25519 key in PEM form"))]);
+        FromPem(text) ?? throw new AuthRefusedException(
+            $"error parsing public key JWTValidationPubKeys[{at}]: no RSA, ECDSA or Ed25519 key in PEM form"))]);
 
     /// <summary>Reads a JSON Web Key Set.</summary>
-    /// <exception cref="LoginRefusedException">Not a key set.</exception>
+    /// <exception cref="AuthRefusedException">Not a key set.</exception>
     public static VerificationKeys FromKeySet(JsonElement json)
     {
         try
@@ -60,7 +61,7 @@ internal sealed class VerificationKeys
         }
         catch (Exception malformed) when (malformed is ArgumentException or FormatException or JsonException)
         {
-            throw new LoginRefusedException("the answer is not a JSON Web Key Set");
+            throw new AuthRefusedException("the answer is not a JSON Web Key Set");
         }
     }
 
