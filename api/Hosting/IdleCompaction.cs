@@ -15,7 +15,7 @@ namespace Praetor.Api.Hosting;
 /// <param name="sweep">Collects garbage in the background; counts as a collection.</param>
 /// <param name="compact">Compacts the heap; counts as a collection.</param>
 /// <param name="processorTime">Returns the processor time of the process so far.</param>
-/// <param name="releasePages">Releases the pages of the program, and the free ones of malloc.</param>
+/// <param name="releasePages">Releases the free pages of malloc.</param>
 internal sealed partial class IdleCompaction(
     Func<int> collections, Func<long> heapBytes, Action sweep, Action compact, Func<TimeSpan> processorTime, Action releasePages)
 {
@@ -53,11 +53,7 @@ internal sealed partial class IdleCompaction(
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false),
             static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
             static () => Environment.CpuUsage.TotalTime,
-            static () =>
-            {
-                TrimMalloc();
-                ProgramPages.Release();
-            });
+            TrimMalloc);
         return compaction.Start(time);
     }
 
@@ -93,9 +89,6 @@ internal sealed partial class IdleCompaction(
         {
             _isReleaseDue = false;
             releasePages();
-
-            // Reading the list of mappings leaves garbage, with many threads enough to ask for the next compaction.
-            _settledBytes = heapBytes();
         }
     }
 

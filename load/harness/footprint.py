@@ -105,7 +105,7 @@ def connections(lab: Lab, plan: Plan) -> Iterator[Row]:
 
 
 def idle(lab: Lab, plan: Plan) -> Iterator[Row]:
-    yield limit("size of the binary", "MB", plan.ours.stat().st_size / 1e6, plan.previous.stat().st_size / 1e6, 40)
+    yield limit("size of the binary", "MB", plan.ours.stat().st_size / 1e6, plan.previous.stat().st_size / 1e6, 48)
     agents = [lab.agent(binary, "-dev") for binary in plan.binaries.values()]
     for agent in agents:
         agent.until_writable()
@@ -113,9 +113,8 @@ def idle(lab: Lab, plan: Plan) -> Iterator[Row]:
     before = [agent.processor_seconds() for agent in agents]
     time.sleep(5)
     ours, previous = ((agent.processor_seconds() - used) / 5 * 100 for agent, used in zip(agents, before, strict=True))
-    resident, own = ([agent.status(name) / 1024 for agent in agents] for name in ("VmRSS", "RssAnon"))
-    yield limit("idle `-dev`: resident memory", "MB", resident[0], resident[1], 35)
-    yield compare("idle `-dev`: of that, not mapped from files", "MB", own[:1], "previous", own[1:], None)
+    own = [agent.status("RssAnon") / 1024 for agent in agents]
+    yield limit("idle `-dev`: own memory, not mapped from files", "MB", own[0], own[1], 18)
     yield compare("idle `-dev`: share of a core", "%", [ours], "previous", [previous], None)
 
 

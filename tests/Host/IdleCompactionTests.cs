@@ -10,7 +10,6 @@ public sealed class IdleCompactionTests
     private int _compactions;
     private int _sweeps;
     private int _releases;
-    private long _garbageOfRelease;
     private TimeSpan _worked;
     private TimeSpan _workPerLook;
     private long _heapBytes = 1 << 20;
@@ -75,7 +74,6 @@ public sealed class IdleCompactionTests
     public void The_first_check_after_the_start_compacts_and_releases_pages_once()
     {
         _collections = 3;
-        _garbageOfRelease = 2 * IdleCompaction.MinGrowthBytes;
         using ITimer timer = Start();
         LookAgain(1);
         Assert.Equal((1, 1), (_compactions, _releases));
@@ -115,11 +113,7 @@ public sealed class IdleCompactionTests
 
     private ITimer Start() => new IdleCompaction(() => _collections, () => _heapBytes, Sweep, Compact, () => _worked, Release).Start(_time);
 
-    private void Release()
-    {
-        _releases++;
-        _heapBytes += _garbageOfRelease;
-    }
+    private void Release() => _releases++;
 
     private void Sweep()
     {
