@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Praetor.Tests.Executable;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Browser;
 
@@ -134,7 +135,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     [Fact]
     public async Task A_server_without_a_cluster_says_how_many_it_waits_for()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchAgent(address, ["-server", "-ui", "-bootstrap-expect=3", $"-data-dir={cluster.Data}/alone", $"-bind={address}", $"-client={address}"]);
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Length > 0, "an answer");
         await chromium.WalkAsync(UiOf(agent), static async person =>
@@ -147,7 +148,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
     [Fact]
     public async Task An_archive_of_Consul_is_restored_with_a_list_of_what_is_left_out()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchAgent(address, ["-dev", $"-bind={address}", $"-client={address}"]);
         await agent.WaitAsync(async () => (await agent.Http.GetStringAsync("/v1/status/leader")).Length > 3, "leader");
         await chromium.WalkAsync(UiOf(agent), async person =>
@@ -190,7 +191,7 @@ public sealed class ClusterTests(Chromium chromium, ClusterTests.ThreeServers cl
 
         public async ValueTask InitializeAsync()
         {
-            string prefix = string.Join('.', AgentProcess.FreshAddress().Split('.').Take(3));
+            string prefix = string.Join('.', Loopback.FreshAddress().Split('.').Take(3));
             for (int i = 0; i < Servers.Length; i++)
             {
                 string address = $"{prefix}.{i + 1}";

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Praetor.Tests.Executable;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Browser;
 
@@ -23,7 +24,7 @@ public class DevAgent : IAsyncLifetime
 
     public virtual async ValueTask InitializeAsync()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         var flags = new List<string> { "-dev", $"-bind={address}", $"-client={address}", "-node=n1" };
         if (Configuration.Length > 0)
             flags.Add($"-hcl={Configuration}");

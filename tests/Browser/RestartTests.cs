@@ -1,11 +1,12 @@
 using Praetor.Tests.Executable;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Browser;
 
 /// <summary>What pages show after their agent has started again (ui 2.3, ui 4.8).</summary>
 public sealed class RestartTests(Chromium chromium) : IDisposable
 {
-    private readonly string _address = AgentProcess.FreshAddress();
+    private readonly string _address = Loopback.FreshAddress();
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory();
     private AgentProcess? _agent;
 

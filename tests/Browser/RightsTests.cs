@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Praetor.Tests.Executable;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Browser;
 
@@ -178,7 +179,7 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         string rules = DevAgent.TextOf("""service "pay" { policy = "read" } node_prefix "" { policy = "read" }""");
         await server.PutAsync("acl/policy", $$"""{"Name": "pay", "Rules": {{rules}}}""");
         using JsonDocument made = JsonDocument.Parse(await server.PutAsync("acl/token", """{"Policies": [{"Name": "pay"}]}"""));
-        string address = AgentProcess.FreshAddress(), data = Directory.CreateTempSubdirectory("praetor-browser-").FullName;
+        string address = Loopback.FreshAddress(), data = Directory.CreateTempSubdirectory("praetor-browser-").FullName;
         string[] flags =
         [
             "-ui", $"-data-dir={data}", $"-bind={address}", $"-client={address}", "-node=c1", $"-retry-join={server.Process.Address}",

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Praetor.Tests.Executable;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Browser;
 
@@ -301,7 +302,7 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
     [Fact]
     public async Task A_reload_shows_what_waits_for_a_restart()
     {
-        string address = AgentProcess.FreshAddress(), file = Path.GetTempFileName();
+        string address = Loopback.FreshAddress(), file = Path.GetTempFileName();
         try
         {
             using AgentProcess other = AgentProcess.LaunchAgent(address, ["-dev", $"-bind={address}", $"-client={address}", "-config-format=hcl", $"-config-file={file}"]);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -29,11 +30,6 @@ public sealed partial class AgentProcess : IDisposable
         Http = new HttpClient { BaseAddress = new Uri($"http://{address}:8500"), Timeout = TimeSpan.FromSeconds(60) };
     }
 
-    /// <summary>The executable under test: the one that PRAETOR_BINARY names, such as the native binary, or that of this build.</summary>
-    public static string Program { get; } = Environment.GetEnvironmentVariable("PRAETOR_BINARY") is { Length: > 0 } named
-        ? named
-        : Path.Combine(AppContext.BaseDirectory, "praetor");
-
     /// <summary>127.x.y.z, where HTTP is on 8500 and DNS on 8600.</summary>
     public string Address { get; }
 
@@ -50,17 +46,10 @@ public sealed partial class AgentProcess : IDisposable
         }
     }
 
-    /// <summary>An address that no other test of this run and, with all likelihood, no other process uses.</summary>
-    public static string FreshAddress()
-    {
-        byte[] bytes = Guid.NewGuid().ToByteArray();
-        return $"127.{(bytes[0] % 200) + 20}.{bytes[1]}.{(bytes[2] % 250) + 1}";
-    }
-
     /// <summary>Starts a server on a data directory and does not wait.</summary>
     public static AgentProcess Launch(string dataDirectory, string? address = null, params string[] more)
     {
-        address ??= FreshAddress();
+        address ??= Loopback.FreshAddress();
         return LaunchAgent(address, ["-server", "-bootstrap-expect=1", $"-data-dir={dataDirectory}", $"-bind={address}", $"-client={address}", "-node=n1", .. more]);
     }
 
@@ -69,7 +58,7 @@ public sealed partial class AgentProcess : IDisposable
 
     /// <summary>The same through another command, which must become the agent (prlimit and the like).</summary>
     public static AgentProcess LaunchThrough(IReadOnlyList<string> command, string address, IEnumerable<string> flags, params (string Name, string Value)[] environment) =>
-        Launch([.. command, Program, "agent", .. flags], address, environment);
+        Launch([.. command, Repository.Program, "agent", .. flags], address, environment);
 
     /// <summary>The same with the executable of another release: its native binary, or the launcher beside its praetor.dll.</summary>
     public static AgentProcess LaunchRelease(string program, string address, IEnumerable<string> flags) =>
@@ -77,13 +66,13 @@ public sealed partial class AgentProcess : IDisposable
 
     /// <summary>Starts another command than <c>agent</c> as a service manager does, without a terminal.</summary>
     public static AgentProcess LaunchService(string address, params string[] words) =>
-        Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Program, .. words], address, [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
+        Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Repository.Program, .. words], address, [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
 
-    /// <summary>Starts a command with <see cref="StartupHook"/>. The native binary loads no hook, so this is always the build's.</summary>
+    /// <summary>Starts a command with StartupHook. The native binary loads no hook, so this is always the build's.</summary>
     public static AgentProcess LaunchWithFault(string address, params string[] words) => Launch(
         [Path.Combine(AppContext.BaseDirectory, "praetor"), .. words],
         address,
-        [("CONSUL_HTTP_ADDR", $"{address}:8500"), ("DOTNET_STARTUP_HOOKS", typeof(StartupHook).Assembly.Location)]);
+        [("CONSUL_HTTP_ADDR", $"{address}:8500"), ("DOTNET_STARTUP_HOOKS", typeof(AgentProcess).Assembly.Location)]);
 
     private static AgentProcess Launch(string[] words, string address, (string Name, string Value)[] environment)
     {

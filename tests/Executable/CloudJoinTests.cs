@@ -1,6 +1,7 @@
 using System.Text;
 using Praetor.Tests.Agent.Checks;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -25,7 +26,7 @@ public sealed class CloudJoinTests : IDisposable
         await File.WriteAllTextAsync(kubeconfig, $$$"""
             {"current-context":"x","contexts":[{"name":"x","context":{"cluster":"x","user":"x"}}],"clusters":[{"name":"x","cluster":{"server":"{{{cloud.Url}}}"}}],"users":[{"name":"x","user":{"token":"{{{Secret}}}"}}]}
             """, TestContext.Current.CancellationToken);
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
 
         using AgentProcess client = AgentProcess.LaunchAgent(address,
             [$"-data-dir={_data.Path}/client", $"-bind={address}", $"-client={address}", "-node=c1", "-retry-interval=200ms", "-log-level=trace", "-retry-join", $"provider=k8s kubeconfig={kubeconfig} password={Secret}"]);

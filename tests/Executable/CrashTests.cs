@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -59,7 +60,7 @@ public sealed class CrashTests : IDisposable
     [Fact]
     public async Task Acknowledged_writes_survive_kill_9_under_load()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         var keys = new List<int>();
         var nodes = new List<int>();
         for (int round = 0; round < 2; round++)
@@ -150,7 +151,7 @@ public sealed class CrashTests : IDisposable
     [InlineData(false)]
     public async Task The_failure_of_a_vital_task_is_reported_and_ends_the_process(bool isAgent)
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchWithFault(address, "agent", "-dev", $"-bind={address}", $"-client={address}");
         await agent.WaitAsync(() => agent.PutAsync("/v1/kv/a", "1"), "write");
         using AgentProcess? watch = isAgent ? null : AgentProcess.LaunchWithFault(address, "watch", "-type=key", "-key=a", "echo handled");
@@ -167,7 +168,7 @@ public sealed class CrashTests : IDisposable
     public async Task Watchers_that_have_gone_make_room_at_the_limit_of_open_files()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/usr/bin/prlimit"), "needs prlimit");
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchThrough(["prlimit", "--nofile=256:256"], address,
             ["-dev", $"-bind={address}", $"-client={address}", "-hcl=limits { http_max_conns_per_client = -1 }"]);
         await agent.WaitAsync(() => agent.PutAsync("/v1/kv/a", "1"), "write");
@@ -203,7 +204,7 @@ public sealed class CrashTests : IDisposable
     public async Task Too_many_connections_stop_neither_writes_nor_snapshots_nor_later_clients(string useLoops)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists("/usr/bin/prlimit"), "needs prlimit");
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchThrough(["prlimit", "--nofile=256:256"], address,
             ["-server", "-bootstrap-expect=1", $"-data-dir={_data.Path}", $"-bind={address}", $"-client={address}",
                 "-hcl=raft_snapshot_threshold = 100", "-hcl=raft_snapshot_interval = \"1s\"",

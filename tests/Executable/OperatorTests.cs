@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
 
@@ -100,9 +101,9 @@ public sealed class OperatorTests : IDisposable
     [Fact]
     public async Task An_agent_exits_with_1_after_its_last_attempt_to_join()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchAgent(address,
-            [$"-data-dir={Data}", $"-bind={address}", $"-client={address}", "-node=c1", $"-retry-join={AgentProcess.FreshAddress()}", "-retry-max=2", "-retry-interval=100ms"]);
+            [$"-data-dir={Data}", $"-bind={address}", $"-client={address}", "-node=c1", $"-retry-join={Loopback.FreshAddress()}", "-retry-max=2", "-retry-interval=100ms"]);
 
         Assert.Equal(1, await agent.ExitAsync());
         Assert.Contains("agent: Retry join failed: error=\"agent: max join LAN retry exhausted, exiting\"", agent.Output, StringComparison.Ordinal);
@@ -137,7 +138,7 @@ public sealed class OperatorTests : IDisposable
     [Fact]
     public async Task An_address_in_use_prevents_the_start_and_is_named()
     {
-        string address = AgentProcess.FreshAddress();
+        string address = Loopback.FreshAddress();
         using var taken = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         taken.Bind(new IPEndPoint(IPAddress.Parse(address), 8500));
         taken.Listen();
@@ -155,5 +156,26 @@ public sealed class OperatorTests : IDisposable
 
         Assert.Equal(1, await agent.ExitAsync());
         Assert.Contains("agent: Error starting agent: error=\"Failed to register service \\\"\\\": Service name missing\"", agent.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_log_can_be_streamed()
+    {
+        using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
+        using HttpResponseMessage monitor = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=debug&logjson", HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+        Assert.Equal(HttpStatusCode.OK, monitor.StatusCode);
+        using var lines = new StreamReader(await monitor.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
+
+        await agent.Http.PutAsync("/v1/agent/service/register", new StringContent("""{"Name": "seen"}"""), TestContext.Current.CancellationToken);
+
+        string line;
+        do
+        {
+            line = (await lines.ReadLineAsync(TestContext.Current.CancellationToken))!;
+            Assert.True(JsonDocument.Parse(line).RootElement.TryGetProperty("@message", out _), line);
+        }
+        while (!line.Contains("seen", StringComparison.Ordinal));
+        using HttpResponseMessage unknown = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=x", TestContext.Current.CancellationToken);
+        Assert.Equal((HttpStatusCode.BadRequest, "Unknown log level: x"), (unknown.StatusCode, await unknown.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)));
     }
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Praetor.Tests.Executable.Datacenters;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable;
 
@@ -20,7 +21,7 @@ public sealed partial class SignalTests
         await agent.UntilAsync("GET health/node/n1", "serfHealth");
         string held = Path.Combine(data.Path, "held");
         // As shells do it for jobs that end in '&'.
-        string script = $"trap '' INT; exec '{AgentProcess.Program}' lock -http-addr={agent.Address}:8500 job 'touch {held}; sleep 600'";
+        string script = $"trap '' INT; exec '{Repository.Program}' lock -http-addr={agent.Address}:8500 job 'touch {held}; sleep 600'";
         using Process command = Process.Start("sh", ["-c", script]);
         await agent.WaitAsync(() => Task.FromResult(File.Exists(held)), "child");
         Assert.Equal(HttpStatusCode.OK, (await agent.Http.GetAsync("/v1/kv/job/.lock")).StatusCode);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Tidy;
 
@@ -6,7 +7,7 @@ namespace Praetor.Tests.Tidy;
 public partial class CitationTests
 {
     private static readonly Dictionary<string, HashSet<string>> s_sections =
-        Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), "api", "Reference"), "*.md").ToDictionary(path => Path.GetFileNameWithoutExtension(path), Sections);
+        Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Reference"), "*.md").ToDictionary(path => Path.GetFileNameWithoutExtension(path), Sections);
 
     [Fact]
     public void Every_citation_names_a_section_that_exists()
@@ -56,11 +57,11 @@ public partial class CitationTests
 
     /// <summary>Each line of every Markdown file, and each comment of every source file, with its place.</summary>
     private static IEnumerable<(string Place, string Text)> Prose() =>
-        from path in TreeTests.Files("*.cs").Concat(TreeTests.Files("*.md"))
+        from path in Repository.Files("*.cs").Concat(Repository.Files("*.md"))
         from line in File.ReadLines(path).Index()
         let begin = path.EndsWith(".md", StringComparison.Ordinal) ? 0 : line.Item.IndexOf("//", StringComparison.Ordinal)
         where begin >= 0
-        select ($"{Path.GetRelativePath(TreeTests.Top(), path)}:{line.Index + 1}", line.Item[begin..]);
+        select ($"{Path.GetRelativePath(Repository.Top(), path)}:{line.Index + 1}", line.Item[begin..]);
 
     /// <summary>(http-core 5.2), (http-core 2.3, 5.1, dns 7), (gossip-raft 2; words).</summary>
     [GeneratedRegex(@"\((?<item>[a-z]+(?:-[a-z]+)* \d+(?:\.\d+)*)(?:, (?<item>(?:[a-z]+(?:-[a-z]+)* )?\d+(?:\.\d+)*))*(?=[);])")]

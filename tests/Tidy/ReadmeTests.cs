@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Praetor.Runtime.Consensus;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Tidy;
 
@@ -9,14 +10,14 @@ public partial class ReadmeTests
     [Fact]
     public void Names_in_readmes_exist_in_the_code()
     {
-        string[] sources = [.. TreeTests.Files("*.cs")];
+        string[] sources = [.. Repository.Files("*.cs")];
         HashSet<string> known = [.. sources.SelectMany(path => Word().Matches(File.ReadAllText(path)).Select(word => word.Value)), .. sources.SelectMany(path => Path.GetFileName(path).Split('.'))];
         IEnumerable<string> unknown =
-            from path in TreeTests.Files("README.md").Concat(TreeTests.Files("map.md"))
+            from path in Repository.Files("README.md").Concat(Repository.Files("map.md"))
             where !path.Contains("/Reference/", StringComparison.Ordinal)
             from Match name in Name().Matches(File.ReadAllText(path))
             where !Word().Matches(name.Groups[1].Value).All(word => known.Contains(word.Value))
-            select $"{Path.GetRelativePath(TreeTests.Top(), path)}: {name.Groups[1].Value}";
+            select $"{Path.GetRelativePath(Repository.Top(), path)}: {name.Groups[1].Value}";
         Assert.Empty(unknown);
     }
 

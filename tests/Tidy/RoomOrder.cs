@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Tidy;
 
@@ -33,8 +34,8 @@ internal sealed partial class RoomOrder((string Project, string Rooms)[] layers)
     public IEnumerable<string> Rooms => _layerOf.Keys;
 
     /// <summary>The product's source files, from the top of the repository.</summary>
-    public static IEnumerable<string> Sources() => TreeTests.Files("*.cs")
-        .Select(path => Path.GetRelativePath(TreeTests.Top(), path))
+    public static IEnumerable<string> Sources() => Repository.Files("*.cs")
+        .Select(path => Path.GetRelativePath(Repository.Top(), path))
         .Where(path => s_projects.Any(project => path.StartsWith(project.Folder + "/", StringComparison.Ordinal)));
 
     /// <summary>The arrows in the compiled product.</summary>
@@ -51,7 +52,7 @@ internal sealed partial class RoomOrder((string Project, string Rooms)[] layers)
     public static IEnumerable<Arrow> WrittenArrows() =>
         from path in Sources()
         where path != "api/Program.cs"
-        from Match directive in Using().Matches(File.ReadAllText(Path.Combine(TreeTests.Top(), path)))
+        from Match directive in Using().Matches(File.ReadAllText(Path.Combine(Repository.Top(), path)))
         let used = FolderOf(directive.Groups[1].Value)
         where used is not null
         select new Arrow(Path.GetDirectoryName(path)!, Path.GetFileName(path), used, directive.Value);
@@ -77,7 +78,7 @@ internal sealed partial class RoomOrder((string Project, string Rooms)[] layers)
     public static string Describe(Arrow arrow)
     {
         var declaration = new Regex($@"\b(class|struct|record|interface|enum|delegate .*) {Regex.Escape(arrow.Source)}\b");
-        IEnumerable<string> files = Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), arrow.From), "*.cs")
+        IEnumerable<string> files = Directory.EnumerateFiles(Path.Combine(Repository.Top(), arrow.From), "*.cs")
             .Where(path => Path.GetFileName(path) == arrow.Source || declaration.IsMatch(File.ReadAllText(path)))
             .Select(path => $"{arrow.From}/{Path.GetFileName(path)}").Order(StringComparer.Ordinal);
         return $"{string.Join(", ", files)}: {arrow.Source} > {arrow.Target} ({arrow.To})";

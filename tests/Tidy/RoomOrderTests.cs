@@ -1,3 +1,5 @@
+using Praetor.Tests.Support;
+
 namespace Praetor.Tests.Tidy;
 
 /// <summary>
@@ -113,7 +115,7 @@ public class RoomOrderTests
 
     [Fact]
     public void Every_room_of_the_order_exists() =>
-        Assert.DoesNotContain(s_order.Rooms, room => !Directory.Exists(Path.Combine(TreeTests.Top(), room)));
+        Assert.DoesNotContain(s_order.Rooms, room => !Directory.Exists(Path.Combine(Repository.Top(), room)));
 
     /// <summary>That file has no using directive for the type, and calls it only inside a method.</summary>
     [Fact]

@@ -1,40 +1,26 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Tidy;
 
 /// <summary>Rules about the tree itself: references between projects, places and lengths of files.</summary>
 public partial class TreeTests
 {
-    private static readonly string[] s_rooms = ["api", "bench", "engine", "load", "tests", "transport"];
-
-    internal static string Top() => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(ThisFile())!, "..", ".."));
-
-    private static string ThisFile([CallerFilePath] string path = "") => path;
-
-    /// <summary>All files of the repository with such names, those of the top level included.</summary>
-    internal static IEnumerable<string> Files(string pattern) =>
-        Directory.EnumerateFiles(Top(), pattern).Concat(Files(pattern, s_rooms));
-
-    private static IEnumerable<string> Files(string pattern, string[] folders) =>
-        folders.SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Top(), folder), pattern, SearchOption.AllDirectories))
-            .Where(path => !path.Contains("/obj/", StringComparison.Ordinal) && !path.Contains("/bin/", StringComparison.Ordinal));
-
-    private static IEnumerable<string> Sources(params string[] folders) => Files("*.cs", folders);
+    private static IEnumerable<string> Sources(params string[] folders) => Repository.Files("*.cs", folders);
 
     /// <summary>New files belong in one of the rooms. Files that .gitignore names may lie at the top level.</summary>
     [Fact]
     public void The_top_level_contains_only_the_known_folders_and_files()
     {
-        IEnumerable<string> entries = Directory.EnumerateFileSystemEntries(Top()).Select(path => Path.GetFileName(path))
-            .Except(File.ReadAllLines(Path.Combine(Top(), ".gitignore")).Select(line => line.Trim('/')))
+        IEnumerable<string> entries = Directory.EnumerateFileSystemEntries(Repository.Top()).Select(path => Path.GetFileName(path))
+            .Except(File.ReadAllLines(Path.Combine(Repository.Top(), ".gitignore")).Select(line => line.Trim('/')))
             .Where(name => !name.StartsWith('.'));
         string[] files = ["Directory.Build.props", "Directory.Packages.props", "Engine.sln", "LICENSE", "README.md", "global.json"];
-        Assert.Equal(s_rooms.Concat(files).Order(StringComparer.Ordinal), entries.Order(StringComparer.Ordinal));
+        Assert.Equal(Repository.Rooms.Concat(files).Order(StringComparer.Ordinal), entries.Order(StringComparer.Ordinal));
     }
 
     private static string[] ProjectReferences(string project) =>
-        [.. Reference().Matches(File.ReadAllText(Path.Combine(Top(), project))).Select(match => Path.GetFileNameWithoutExtension(match.Groups[1].Value)).Order()];
+        [.. Reference().Matches(File.ReadAllText(Path.Combine(Repository.Top(), project))).Select(match => Path.GetFileNameWithoutExtension(match.Groups[1].Value)).Order()];
 
     [Theory]
     [InlineData("engine/Core/Praetor.Core.csproj", "")]
@@ -42,6 +28,7 @@ public partial class TreeTests
     [InlineData("engine/Runtime/Praetor.Runtime.csproj", "Praetor.Core")]
     [InlineData("transport/Praetor.Transport.csproj", "Praetor.Core")]
     [InlineData("api/Praetor.Api.csproj", "Praetor.Core Praetor.Runtime Praetor.Storage Praetor.Transport")]
+    [InlineData("tests/Engine/Praetor.Engine.Tests.csproj", "Praetor.Runtime Praetor.Storage Praetor.Transport")]
     public void Project_references_point_one_way(string project, string expected) =>
         Assert.Equal(expected, string.Join(' ', ProjectReferences(project)));
 
@@ -91,21 +78,21 @@ public partial class TreeTests
         string[] without = [.. new[] { "engine/Core/Codec", "engine/Core/Consensus", "engine/Core/Filtering", "engine/Core/Mvcc", "engine/Core/Ports", "engine/Core/State",
             "engine/Storage", "engine/Runtime", "engine/Runtime/Agent", "transport", "api/Http", "api/Dns", "api/Cli", "api/Config",
             "api/AuthMethods", "api/Jwt", "api/Integrations/CloudCredentials", "api/Integrations/CloudJoin", "bench", "load", "tests" }
-            .Where(room => !File.Exists(Path.Combine(Top(), room, "README.md")))];
+            .Where(room => !File.Exists(Path.Combine(Repository.Top(), room, "README.md")))];
         Assert.Empty(without);
     }
 
     [Fact]
     public void No_source_file_is_too_long()
     {
-        string[] longer = [.. Sources(s_rooms).Where(path => File.ReadLines(path).Count() > 500)];
+        string[] longer = [.. Sources(Repository.Rooms).Where(path => File.ReadLines(path).Count() > 500)];
         Assert.Empty(longer);
     }
 
     [Fact]
     public void No_folder_holds_more_than_25_source_files()
     {
-        string?[] larger = [.. Sources(s_rooms).GroupBy(static path => Path.GetDirectoryName(path)).Where(static folder => folder.Count() > 25).Select(static folder => folder.Key)];
+        string?[] larger = [.. Sources(Repository.Rooms).GroupBy(static path => Path.GetDirectoryName(path)).Where(static folder => folder.Count() > 25).Select(static folder => folder.Key)];
         Assert.Empty(larger);
     }
 
@@ -124,7 +111,7 @@ public partial class TreeTests
     [Fact]
     public void Sources_are_ascii()
     {
-        string[] others = [.. Sources(s_rooms).Where(path => File.ReadAllText(path).Any(c => c > 127))];
+        string[] others = [.. Sources(Repository.Rooms).Where(path => File.ReadAllText(path).Any(c => c > 127))];
         Assert.Empty(others);
     }
 
@@ -136,7 +123,7 @@ public partial class TreeTests
             .OrderBy(name => name.Split('.')[0] != "System")
             .ThenBy(name => name.Replace('.', ' '), StringComparer.OrdinalIgnoreCase));
 
-        string[] unsorted = [.. Sources(s_rooms)
+        string[] unsorted = [.. Sources(Repository.Rooms)
             .Where(path => !IsSorted([.. Using().Matches(File.ReadAllText(path)).Select(match => match.Groups[1].Value)]))];
         Assert.Empty(unsorted);
     }
@@ -160,8 +147,10 @@ public partial class TreeTests
         {
             foreach (string path in Sources(folder))
             {
-                string inside = Path.GetRelativePath(Path.Combine(Top(), folder), Path.GetDirectoryName(path)!).Replace('/', '.');
+                string inside = Path.GetRelativePath(Path.Combine(Repository.Top(), folder), Path.GetDirectoryName(path)!).Replace('/', '.');
                 string expected = inside == "." ? root : $"{root}.{inside}";
+                // The tests of a room have one namespace, in whichever project they are.
+                expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api)\b", "Praetor.Tests");
                 Match stated = Namespace().Match(File.ReadAllText(path));
                 if (stated.Success && stated.Groups[1].Value != expected)
                     wrong.Add($"{path}: {stated.Groups[1].Value}, not {expected}");

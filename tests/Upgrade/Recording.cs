@@ -5,7 +5,7 @@ using System.Text.Json;
 using Praetor.Tests.Executable;
 using Praetor.Tests.Host;
 using Praetor.Tests.Storage;
-using Praetor.Tests.Tidy;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Upgrade;
 
@@ -42,7 +42,7 @@ internal sealed class Recording : IDisposable
     /// <summary>Kinds of objects that need a higher level are newer than the release.</summary>
     public int FeatureLevel => _facts.GetProperty(nameof(FeatureLevel)).GetInt32();
 
-    private static string Folder => Path.Combine(TreeTests.Top(), "tests", "Upgrade");
+    private static string Folder => Path.Combine(Repository.Top(), "tests", "Upgrade");
 
     public void Dispose() => _files.Dispose();
 
@@ -57,7 +57,7 @@ internal sealed class Recording : IDisposable
     /// </summary>
     public async Task<HostedAgent> StartAsync(string agent, string? directory = null, string more = "")
     {
-        (string address, string data) = (AgentProcess.FreshAddress(), PathOf(directory ?? agent));
+        (string address, string data) = (Loopback.FreshAddress(), PathOf(directory ?? agent));
         JsonElement settings = Fact(agent, "Settings");
         string place = $"bind_addr = \"{address}\", client_addr = \"{address}\", data_dir = \"{data}\"\n{more}";
         var clock = new ShiftedClock(DateTimeOffset.FromUnixTimeSeconds(_facts.GetProperty("Time").GetInt64() + 1) - DateTimeOffset.UtcNow);

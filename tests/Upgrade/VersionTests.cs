@@ -5,7 +5,7 @@ using Praetor.Api.Cli.Commands;
 using Praetor.Core;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Executable;
-using Praetor.Tests.Tidy;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Upgrade;
 
@@ -45,10 +45,10 @@ public sealed class VersionTests
     [Fact]
     public async Task The_executable_has_the_stamp_of_its_build()
     {
-        using Process process = Process.Start(new ProcessStartInfo(AgentProcess.Program, "version") { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(new ProcessStartInfo(Repository.Program, "version") { RedirectStandardOutput = true })!;
         string shown = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
 
-        string commit = Path.Exists(Path.Combine(TreeTests.Top(), ".git")) ? "[0-9a-f]{8}(-dirty)?" : ".+";
+        string commit = Path.Exists(Path.Combine(Repository.Top(), ".git")) ? "[0-9a-f]{8}(-dirty)?" : ".+";
         Assert.Matches($"\nBuild Date 2[^\n]+Z\n[^\n]+\nPraetor v{ProductVersion.Own}\nRevision {commit}\n", shown);
     }
 

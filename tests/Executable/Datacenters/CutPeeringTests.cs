@@ -1,5 +1,6 @@
 using Praetor.Load.Relaying;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable.Datacenters;
 
@@ -38,13 +39,13 @@ public sealed class CutPeeringTests
 
         AgentProcess Launch(string name)
         {
-            string address = AgentProcess.FreshAddress();
+            string address = Loopback.FreshAddress();
             return AgentProcess.LaunchAgent(address, ["-server", "-bootstrap-expect=1", $"-node={name}", $"-data-dir={Path.Combine(data.Path, name)}", $"-bind={address}", $"-client={address}"]);
         }
 
         async Task<string> PeerAsync(AgentProcess east)
         {
-            string outside = AgentProcess.FreshAddress();
+            string outside = Loopback.FreshAddress();
             relay.Add("east", east.Address, outside, 8503);
             string token = await east.UntilAsync("POST peering/token", "Token\":\"(.+)\"", $$"""{"PeerName": "west", "ServerExternalAddresses": ["{{outside}}:8503"]}""");
             string body = $$"""{"PeerName": "east", "PeeringToken": "{{token}}"}""";

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Praetor.Load.Relaying;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 using Praetor.Tests.Transport;
 
 namespace Praetor.Tests.Executable.Datacenters;
@@ -97,7 +98,7 @@ public sealed class Sites : IAsyncDisposable
 
     private (string Bound, string Advertised) AddressesOf(string place)
     {
-        if (_addresses.TryAdd(place, (AgentProcess.FreshAddress(), AgentProcess.FreshAddress())))
+        if (_addresses.TryAdd(place, (Loopback.FreshAddress(), Loopback.FreshAddress())))
             Relay.Add(place.Split('.')[1], _addresses[place].Bound, _addresses[place].Advertised, 8300, 8302);
         return _addresses[place];
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable.Disk;
 
@@ -36,7 +37,7 @@ internal sealed class DiskServer(FailingDisk disk) : IDisposable
     private string? _nodeId;
     private int _names;
 
-    public string Address { get; } = AgentProcess.FreshAddress();
+    public string Address { get; } = Loopback.FreshAddress();
 
     /// <summary>True to limit the memory so far that the heap keeps only 16 MiB of values in it.</summary>
     public bool HasLittleMemory { get; init; }

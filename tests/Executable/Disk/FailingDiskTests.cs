@@ -1,3 +1,5 @@
+using Praetor.Tests.Support;
+
 namespace Praetor.Tests.Executable.Disk;
 
 /// <summary>
@@ -61,7 +63,7 @@ public sealed class FailingDiskTests : IAsyncLifetime
         {
             _disk.Fail(rule);
             (int code, string errors) =
-                await FailingDisk.RunAsync(AgentProcess.Program, ["snapshot", "save", .. server.ClientFlags, archive], _disk.Environment);
+                await FailingDisk.RunAsync(Repository.Program, ["snapshot", "save", .. server.ClientFlags, archive], _disk.Environment);
 
             Assert.True(code == 1 && errors.Contains(archive, StringComparison.Ordinal), $"{rule}: exit code {code}, {errors}");
             Assert.Equal(rule != rules[^1], await File.ReadAllTextAsync(archive) == "previous");

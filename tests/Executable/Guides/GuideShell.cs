@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
-using Praetor.Tests.Tidy;
 
 namespace Praetor.Tests.Executable.Guides;
 
@@ -25,7 +24,7 @@ internal sealed class GuideShell : IDisposable
         File.WriteAllText(praetor, $"""
             #!/bin/sh
             case "$*" in *-dev*) set -- "$@" -bind={_network}1 -client={_network}1 ;; esac
-            exec '{AgentProcess.Program}' "$@"
+            exec '{Repository.Program}' "$@"
             """);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(praetor, UnixFileMode.UserRead | UnixFileMode.UserExecute);
@@ -37,7 +36,7 @@ internal sealed class GuideShell : IDisposable
         };
         start.Environment["PATH"] = tools + ":" + start.Environment["PATH"];
         start.Environment["CONSUL_HTTP_ADDR"] = _network + "1:8500";
-        start.Environment["CHECKOUT"] = TreeTests.Top();
+        start.Environment["CHECKOUT"] = Repository.Top();
         _bash = Process.Start(start)!;
 
         // A failure counts wherever it happens: in a pipeline, in a function, or before a semicolon.

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Praetor.Tests.Grpc.Proxyless;
-using Praetor.Tests.Tidy;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable.Guides;
 
@@ -14,7 +14,7 @@ public sealed class GuideTests
     public static TheoryData<string> Pages() =>
     [
         "README.md",
-        .. Directory.EnumerateFiles(Path.Combine(TreeTests.Top(), "api", "Guides"), "*.md")
+        .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md")
             .Where(static path => Path.GetFileName(path) is not ("nomad.md" or "production.md" or "containers.md" or "windows.md"))
             .Select(Relative),
     ];
@@ -26,7 +26,7 @@ public sealed class GuideTests
         string[] missing = [.. GuideShell.Tools.Where(tool => !GuideShell.IsInstalled(tool))];
         Assert.SkipWhen(missing.Length > 0, "needs " + string.Join(' ', missing));
         Assert.SkipWhen(Path.GetFileName(page) == "grpc.md" && !RealClient.HasPython, "needs python3-grpcio");
-        List<GuideStep> steps = GuideStep.Parse(await File.ReadAllLinesAsync(Path.Combine(TreeTests.Top(), page)));
+        List<GuideStep> steps = GuideStep.Parse(await File.ReadAllLinesAsync(Path.Combine(Repository.Top(), page)));
         Assert.NotEmpty(steps);
 
         using var shell = new GuideShell();
@@ -61,5 +61,5 @@ public sealed class GuideTests
             """);
     }
 
-    private static string Relative(string path) => Path.GetRelativePath(TreeTests.Top(), path);
+    private static string Relative(string path) => Path.GetRelativePath(Repository.Top(), path);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Praetor.Tests.Host;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable.Handover;
 
@@ -16,7 +17,7 @@ public sealed class HandoverTests : IDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly NamedApp _app = new("app");
     private readonly List<AgentProcess> _agents = [];
-    private readonly IPEndPoint _port = IPEndPoint.Parse($"{AgentProcess.FreshAddress()}:21500");
+    private readonly IPEndPoint _port = IPEndPoint.Parse($"{Loopback.FreshAddress()}:21500");
 
     private string PidFile => Path.Combine(_directory.Path, "pid");
 

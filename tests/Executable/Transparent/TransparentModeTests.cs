@@ -1,3 +1,4 @@
+using Praetor.Tests.Support;
 using static Praetor.Tests.Executable.Transparent.TwoMachines;
 using static Praetor.Tests.Host.Gateways.GatewaySteps;
 
@@ -84,7 +85,7 @@ public sealed class TransparentModeTests(TwoMachines machines) : IClassFixture<T
         Assert.Equal($"{Applied}\nb'x'", await fresh.RunAsync($"""
             python3 -c 'import os, socket
             server = socket.create_server(("127.0.0.2", 80)); client = socket.create_connection(("127.0.0.2", 80)); accepted = server.accept()[0]
-            os.system("{AgentProcess.Program} connect redirect-traffic -proxy-uid=77 -proxy-inbound-port=1")
+            os.system("{Repository.Program} connect redirect-traffic -proxy-uid=77 -proxy-inbound-port=1")
             client.send(b"x"); accepted.settimeout(20); print(accepted.recv(1))'
             """));
     }

@@ -1,4 +1,5 @@
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 using static Praetor.Tests.Host.Gateways.GatewaySteps;
 
 namespace Praetor.Tests.Executable.Transparent;
@@ -38,7 +39,7 @@ public sealed class TwoMachines : IAsyncLifetime
         Assert.Equal("", await Pod.RunAsync("ip address add 10.9.0.2/24 dev cable; ip link set cable up; ip route add default via 10.9.0.1"));
         Node.Start(App.Replace("NAME", "node", StringComparison.Ordinal));
         Pod.Start(App.Replace("NAME", "pod", StringComparison.Ordinal));
-        Node.Start($"{AgentProcess.Program} agent -dev -node=node -bind=10.9.0.1 -client=10.9.0.1");
+        Node.Start($"{Repository.Program} agent -dev -node=node -bind=10.9.0.1 -client=10.9.0.1");
         await WriteAsync("{'Kind':'mesh'}");
         foreach (string service in new[]
         {
@@ -53,7 +54,7 @@ public sealed class TwoMachines : IAsyncLifetime
             Assert.Equal("", await PutAsync("agent/service/register", service));
         }
 
-        Pod.Start($"{AgentProcess.Program} connect proxy {Agent} -proxy-id=web-proxy");
+        Pod.Start($"{Repository.Program} connect proxy {Agent} -proxy-id=web-proxy");
         await UntilAsync("pod from 127.0.0.1", () => CallAsync(Node, "127.0.0.1:9000"));
     }
 
@@ -71,7 +72,7 @@ public sealed class TwoMachines : IAsyncLifetime
     /// <summary>Runs the command on the node for the pod. It finds only one of the two tools.</summary>
     internal async Task RedirectAsync(string tool, string flags) => Assert.Equal(Applied, await Node.RunAsync($"""
         tools={_directory.Path}/{tool}; mkdir -p $tools; for name in nsenter {tool} {(tool == "nft" ? "" : "iptables-restore")}; do ln -sf $(command -v $name) $tools; done
-        PATH=$tools {AgentProcess.Program} connect redirect-traffic {Agent} -netns={Pod.Path} -proxy-uid=0 {flags}
+        PATH=$tools {Repository.Program} connect redirect-traffic {Agent} -netns={Pod.Path} -proxy-uid=0 {flags}
         """));
 
     internal Task WriteAsync(string entry) => UntilAsync("true", () => PutAsync("config", entry));

@@ -1,0 +1,5 @@
+namespace Praetor.Tests.Support;
+
+/// <summary>Tests that measure or burden the whole process: they run while no other test does.</summary>
+[CollectionDefinition(DisableParallelization = true)]
+public sealed class Alone;
