@@ -45,8 +45,8 @@ internal static class ServerHealthEvaluator
     public static JudgedServer? ToReplace(AutopilotState state, AutopilotConfig rules, JudgedServer newcomer)
     {
         List<JudgedServer> voters = [.. state.Servers.Where(static server => server.IsVoter)];
-        // One whose address is taken cannot return, whatever the rules. A new leader need not wait for its silence.
-        return voters.Find(voter => voter.Address == newcomer.Address && (IsGone(voter) || (IsDeadInGossip(voter) && voter.LastIndex == 0)))
+        // One whose address is taken cannot return, whatever the rules. The newcomer answers there, so no silence is awaited.
+        return voters.Find(voter => voter.Address == newcomer.Address && IsDeadInGossip(voter))
             ?? (rules.CleanupDeadServers && (ulong)voters.Count >= rules.MinQuorum ? voters.Find(IsGone) : null);
     }
 

@@ -102,7 +102,7 @@ public sealed class ServerHealthEvaluatorTests
     [Theory]
     [InlineData("c:8300", MemberStatus.None, 5000, 1000, false, 5, "c")]
     [InlineData("c:8300", MemberStatus.None, 50, 0, true, 3, "c")]
-    [InlineData("c:8300", MemberStatus.None, 50, 1000, true, 3, null)]
+    [InlineData("c:8300", MemberStatus.None, 50, 1000, true, 3, "c")]
     [InlineData("c:8300", MemberStatus.Alive, 5000, 0, true, 3, null)]
     [InlineData("n:8300", MemberStatus.Failed, 5000, 1000, true, 3, "c")]
     [InlineData("n:8300", MemberStatus.Failed, 5000, 1000, true, 4, null)]
