@@ -53,34 +53,34 @@ public sealed class ClusterSimulationTests
         });
 
     [Theory]
-    [InlineData(Sabotage.VoteNotPersisted)]
-    [InlineData(Sabotage.AckedBeforeSync)]
-    [InlineData(Sabotage.TruncationLost)]
-    [InlineData(Sabotage.SyncedEntryLost)]
-    [InlineData(Sabotage.AppliedBeforeCommit)]
-    [InlineData(Sabotage.ReadWithoutQuorum)]
-    [InlineData(Sabotage.LeaseTooLong)]
-    [InlineData(Sabotage.OwnLeaseTrusted)]
-    [InlineData(Sabotage.ClocksBeyondBound)]
-    [InlineData(Sabotage.StaleReadAsDefault)]
-    [InlineData(Sabotage.AppliedTakenForCommitted)]
-    [InlineData(Sabotage.ToldBeforePublished)]
-    [InlineData(Sabotage.TermStartIgnored)]
-    [InlineData(Sabotage.AnswerOlderThanQuestion)]
-    [InlineData(Sabotage.CoveredTakenForDropped)]
-    [InlineData(Sabotage.AppliedTwice)]
-    [InlineData(Sabotage.SnapshotTooOld)]
-    [InlineData(Sabotage.CallersKept)]
-    [InlineData(Sabotage.ForwardedUnchecked)]
-    [InlineData(Sabotage.OlderRightsChecked)]
-    [InlineData(Sabotage.SessionsEndEarly)]
-    [InlineData(Sabotage.SessionTimesOutliveTerms)]
-    [InlineData(Sabotage.RenewedByDeposed)]
-    [InlineData(Sabotage.RenewedWhileEnding)]
-    [InlineData(Sabotage.LockDelayForgotten)]
-    public void Every_sabotage_is_found(Sabotage sabotage)
+    [InlineData(Sabotage.VoteNotPersisted, 572)]
+    [InlineData(Sabotage.AckedBeforeSync, 95)]
+    [InlineData(Sabotage.TruncationLost, 5)]
+    [InlineData(Sabotage.SyncedEntryLost, 4)]
+    [InlineData(Sabotage.AppliedBeforeCommit, 1)]
+    [InlineData(Sabotage.ReadWithoutQuorum, 27)]
+    [InlineData(Sabotage.LeaseTooLong, 13)]
+    [InlineData(Sabotage.OwnLeaseTrusted, 71)]
+    [InlineData(Sabotage.ClocksBeyondBound, 21)]
+    [InlineData(Sabotage.StaleReadAsDefault, 1)]
+    [InlineData(Sabotage.AppliedTakenForCommitted, 8)]
+    [InlineData(Sabotage.ToldBeforePublished, 126)]
+    [InlineData(Sabotage.TermStartIgnored, 5)]
+    [InlineData(Sabotage.AnswerOlderThanQuestion, 3)]
+    [InlineData(Sabotage.CoveredTakenForDropped, 132)]
+    [InlineData(Sabotage.AppliedTwice, 1)]
+    [InlineData(Sabotage.SnapshotTooOld, 1)]
+    [InlineData(Sabotage.CallersKept, 1)]
+    [InlineData(Sabotage.ForwardedUnchecked, 1)]
+    [InlineData(Sabotage.OlderRightsChecked, 1)]
+    [InlineData(Sabotage.SessionsEndEarly, 1)]
+    [InlineData(Sabotage.SessionTimesOutliveTerms, 1)]
+    [InlineData(Sabotage.RenewedByDeposed, 152)]
+    [InlineData(Sabotage.RenewedWhileEnding, 16)]
+    [InlineData(Sabotage.LockDelayForgotten, 1)]
+    public void Every_sabotage_is_found(Sabotage sabotage, int knownSeed)
     {
-        for (int seed = 1; seed <= MaxSeedsOfSabotage; seed++)
+        foreach (int seed in SeedsOfSabotage(knownSeed))
         {
             try
             {
@@ -95,6 +95,9 @@ public sealed class ClusterSimulationTests
 
         Assert.Fail($"{MaxSeedsOfSabotage} seeds live with {sabotage}");
     }
+
+    /// <summary>First the seed that is known to find a fault. If the simulation has changed, the search goes on.</summary>
+    internal static IEnumerable<int> SeedsOfSabotage(int knownSeed) => Enumerable.Range(1, MaxSeedsOfSabotage).Prepend(knownSeed);
 
     internal static int Setting(string name, int otherwise) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), NumberStyles.None, CultureInfo.InvariantCulture, out int value) ? value : otherwise;

@@ -19,16 +19,16 @@ public sealed class DiskSimulationTests
     }
 
     [Theory]
-    [InlineData(Sabotage.LostEntriesIgnored)]
-    [InlineData(Sabotage.RecoveringServerVotes)]
-    [InlineData(Sabotage.CaughtUpTooEarly)]
-    [InlineData(Sabotage.DamageTakenForCrash)]
-    [InlineData(Sabotage.DamagedSnapshotKept)]
-    public void Every_missing_repair_is_found(Sabotage sabotage)
+    [InlineData(Sabotage.LostEntriesIgnored, 9)]
+    [InlineData(Sabotage.RecoveringServerVotes, 11)]
+    [InlineData(Sabotage.CaughtUpTooEarly, 48)]
+    [InlineData(Sabotage.DamageTakenForCrash, 3)]
+    [InlineData(Sabotage.DamagedSnapshotKept, 119)]
+    public void Every_missing_repair_is_found(Sabotage sabotage, int knownSeed)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>
         {
-            for (int seed = 1; seed <= 1000; seed++)
+            foreach (int seed in SeedsOfSabotage(knownSeed))
                 SimulatedCluster.RunWithDiskFaults(seed, sabotage);
         });
 

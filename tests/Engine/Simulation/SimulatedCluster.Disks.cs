@@ -27,7 +27,8 @@ internal sealed partial class SimulatedCluster
         {
             cluster.TraceServers();
             throw new SimulationException($"disks {seed}, {cluster._nowMs} ms: {found.Message}\nsee it again: PRAETOR_SIM_FROM={seed} "
-                + "PRAETOR_SIM_SEEDS=1 PRAETOR_SIM_TRACE=1 dotnet test tests -c Release --filter FullyQualifiedName~DiskSimulation", found);
+                + "PRAETOR_SIM_SEEDS=1 PRAETOR_SIM_TRACE=1 "
+                + "dotnet test tests/Engine -c Release --filter FullyQualifiedName~DiskSimulation", found);
         }
     }
 

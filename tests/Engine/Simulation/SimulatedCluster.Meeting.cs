@@ -41,7 +41,7 @@ internal sealed partial class SimulatedCluster
         catch (Exception found)
         {
             throw new SimulationException($"meeting {seed}, {nowMs} ms: {found.Message}\nsee it again: PRAETOR_SIM_FROM={seed} PRAETOR_SIM_SEEDS=1 "
-                + "dotnet test tests -c Release --filter FullyQualifiedName~ClusterSimulationTests.Two_clusters", found);
+                + "dotnet test tests/Engine -c Release --filter FullyQualifiedName~ClusterSimulationTests.Two_clusters", found);
         }
     }
 

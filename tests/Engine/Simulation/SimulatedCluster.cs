@@ -88,7 +88,7 @@ internal sealed partial class SimulatedCluster
         catch (Exception found) when (found is not SimulationException)
         {
             throw new SimulationException($"seed {_seed}, {_nowMs} ms: {found.Message}\nsee it again: PRAETOR_SIM_FROM={_seed} PRAETOR_SIM_SEEDS=1 PRAETOR_SIM_TRACE=1 "
-                + "dotnet test tests -c Release --filter FullyQualifiedName~ClusterSimulationTests.No_seed", found);
+                + "dotnet test tests/Engine -c Release --filter FullyQualifiedName~ClusterSimulationTests.No_seed", found);
         }
     }
 

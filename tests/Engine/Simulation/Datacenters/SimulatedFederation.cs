@@ -55,7 +55,7 @@ internal sealed class SimulatedFederation(int seed, WanSabotage sabotage = WanSa
         catch (Exception found)
         {
             throw new SimulationException($"federation {seed}, {Primary.NowMs} ms: {found.Message}\nsee it again: PRAETOR_SIM_FROM={seed} PRAETOR_SIM_SEEDS=1 "
-                + "dotnet test tests -c Release --filter FullyQualifiedName~FederationSimulationTests.Datacenters", found);
+                + "dotnet test tests/Engine -c Release --filter FullyQualifiedName~FederationSimulationTests.Datacenters", found);
         }
         finally
         {
