@@ -8,20 +8,39 @@ namespace Praetor.Tests.Executable.Guides;
 /// Runs the README and the guides as a reader does. Each command must print what the page shows, and end with the exit code that it names.
 /// A read is repeated until its answer is there. Every other command runs once.
 /// </summary>
-public sealed class GuideTests
+public static class GuideTests
 {
     /// <summary>Some pages need root or Windows: tests/Neighbours runs that about Nomad, and tests/Release tries the others.</summary>
-    public static TheoryData<string> Pages() =>
+    public static TheoryData<string> Pages(int part) =>
     [
-        "README.md",
-        .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md")
+        .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md").Order(StringComparer.Ordinal)
             .Where(static path => Path.GetFileName(path) is not ("nomad.md" or "production.md" or "containers.md" or "windows.md"))
-            .Select(Relative),
+            .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
     ];
 
-    [Theory]
-    [MemberData(nameof(Pages))]
-    public async Task Commands_do_what_the_page_shows(string page)
+    // The rows of one class run one after another, so three classes share the pages.
+    public sealed class First
+    {
+        [Theory]
+        [MemberData(nameof(Pages), 0, MemberType = typeof(GuideTests))]
+        public Task Commands_do_what_the_page_shows(string page) => TypeAsync(page);
+    }
+
+    public sealed class Second
+    {
+        [Theory]
+        [MemberData(nameof(Pages), 1, MemberType = typeof(GuideTests))]
+        public Task Commands_do_what_the_page_shows(string page) => TypeAsync(page);
+    }
+
+    public sealed class Third
+    {
+        [Theory]
+        [MemberData(nameof(Pages), 2, MemberType = typeof(GuideTests))]
+        public Task Commands_do_what_the_page_shows(string page) => TypeAsync(page);
+    }
+
+    private static async Task TypeAsync(string page)
     {
         string[] missing = [.. GuideShell.Tools.Where(tool => !GuideShell.IsInstalled(tool))];
         Assert.SkipWhen(missing.Length > 0, "needs " + string.Join(' ', missing));

@@ -69,7 +69,8 @@ public abstract class HalfClosedTests(EveryListener listeners, bool useLoops) : 
     [Fact]
     public async Task What_an_HTTP_2_client_wrote_is_stored_though_it_closes_its_sending_side_at_once()
     {
-        for (char key = 'a'; key <= 'z'; key++)
+        // Each connection takes a second to close, so they overlap.
+        await Task.WhenAll("abcdefghijklmnopqrstuvwxyz".Select(async key =>
         {
             using RawConnection connection = await listeners.ConnectAsync(useLoops ? "tls" : "runtime tls", "h2");
             // Method, scheme, path and host as literals of HPACK (RFC 7541 6.2.2), then the body with the end of the stream.
@@ -79,7 +80,7 @@ public abstract class HalfClosedTests(EveryListener listeners, bool useLoops) : 
             while (!await connection.IsClosedAsync())
             {
             }
-        }
+        }));
 
         using RawConnection reader = await listeners.ConnectAsync("tcp");
         await reader.SendAsync("GET /v1/kv/two/?keys HTTP/1.1\r\nHost: a\r\n\r\n");
