@@ -38,8 +38,6 @@ internal sealed record MigrationMark(long SourceIndex, long TargetIndex, bool Is
 
     public static string DigestOf(AclToken kept) => DigestOf($"token {KeptTokens.AccessorOf(kept.SecretId)}");
 
-    public static string DigestOf(ulong keptQuorum) => DigestOf($"\0quorum {keptQuorum}");
-
     /// <summary>Covers what the end of a session leaves unchanged.</summary>
     public static string DigestOf(string key, KvEntry entry) => DigestOf($"{key}\0{entry.CreateIndex} {entry.LockIndex} {entry.Flags} {entry.ValueLength} {entry.ValueSum}");
 

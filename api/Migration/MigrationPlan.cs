@@ -36,11 +36,10 @@ internal sealed class MigrationPlan
         [
             .. Kept.Select(static each => each.AccessorId), .. KeptTokens.PoliciesOf(Kept, ours, theirs).Select(static each => each.Id),
         ];
-        ulong quorum = (isBack ? source : target).State.Root.Autopilot?.MinQuorum ?? 0;
-        KeptQuorum = (_last?.Digests.Contains(MigrationMark.DigestOf(quorum)) ?? !isBack) ? quorum : 0;
+        ulong quorum = target.State.Root.Autopilot?.MinQuorum ?? 0;
         Autopilot = source.State.Root.Autopilot;
-        if (KeptQuorum > 0 && Autopilot is not null)
-            Autopilot = Autopilot with { MinQuorum = target.State.Root.Autopilot?.MinQuorum ?? 0 };
+        if ((isBack || quorum > 0) && Autopilot is not null)
+            Autopilot = Autopilot with { MinQuorum = quorum };
         List<Difference> all = StateComparison.Between(target.State, source.State, omitted, Autopilot);
         var writes = new TargetWrites(target.State, _last, all);
         foreach (Difference each in all)
@@ -79,10 +78,7 @@ internal sealed class MigrationPlan
     /// <summary>The new cluster's tokens of <c>acl.initial_tokens</c>. They stay there with their policies, and never go back.</summary>
     public List<AclToken> Kept { get; }
 
-    /// <summary>The new cluster's <c>MinQuorum</c> before the first run. It stays there, and never goes back. 0 for none.</summary>
-    public ulong KeptQuorum { get; }
-
-    /// <summary>The settings that the target gets. Null if the source has none.</summary>
+    /// <summary>The settings that the target gets; null if the source has none. A target's <c>MinQuorum</c> stays.</summary>
     public AutopilotConfig? Autopilot { get; }
 
     /// <summary>True if the caller's token is not among those that a restore gives the target.</summary>

@@ -22,8 +22,6 @@ internal static class StateWrite
         // After a restore, indexes continue above those of both states.
         long index = Math.Max(from.Root.ClientIndex, to.Index);
         HashSet<string> digests = [.. MigrationMark.DigestsOf(from.Root), .. plan.Kept.Select(MigrationMark.DigestOf)];
-        if (plan.KeptQuorum > 0)
-            digests.Add(MigrationMark.DigestOf(plan.KeptQuorum));
         byte[] mark = new MigrationMark(from.Index, index, IsBack: false, digests).Encode(source);
         StateRoot root = from.Machine.WithKey(Encoding.UTF8.GetBytes(MigrationMark.Key), mark, index);
         KvTable? part = PartialKeys.Of(root.Kv, to.Root.Kv, (wanted, present) => from.ValueOf(wanted).Span.SequenceEqual(to.ValueOf(present).Span));

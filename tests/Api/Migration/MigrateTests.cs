@@ -34,7 +34,7 @@ public sealed class MigrateTests
 
         await pair.ForwardAsync();
         string later = await pair.ForwardAsync(), carried = await SendAsync(pair.New, $"GET {Settings}");
-        await SendAsync(pair.New, $$"""PUT {{Settings}} {"MaxTrailingLogs":400,"MinQuorum":3}""");
+        await SendAsync(pair.New, $$"""PUT {{Settings}} {"MaxTrailingLogs":400,"MinQuorum":4}""");
         await pair.BackAsync();
 
         Assert.Contains(Nothing, later, StringComparison.Ordinal);
