@@ -27,9 +27,19 @@ internal sealed partial class CelSyntax
         return operators <= MaxOperators && syntax.Expression() && syntax.Take("");
     }
 
-    private static bool IsSmallPattern(string literal) => PlainPattern().IsMatch(literal)
-        && literal.Length + (10 * (literal.AsSpan().Count('.') + literal.AsSpan().Count("[^"))) <= MaxPatternCost
-        && GoRegex.TryCompile(literal[1..^1], out _, out _);
+    private static bool IsSmallPattern(string literal)
+    {
+        // In a text that is not raw, each backslash of the pattern is written twice.
+        string? pattern = literal switch
+        {
+            ['r' or 'R', '\'' or '"', .. var raw, _] => raw,
+            ['\'' or '"', .. var text, _] when !text.Replace(@"\\", "", StringComparison.Ordinal).Contains('\\') =>
+                text.Replace(@"\\", @"\", StringComparison.Ordinal),
+            _ => null,
+        };
+        return pattern is not null && PlainPattern().IsMatch(pattern) && GoRegex.TryCompile(pattern, out _, out _)
+            && pattern.Length + (10 * Costly().Count(pattern)) <= MaxPatternCost;
+    }
 
     private bool Expression() => Operation() && (!Take("?") || (Operation() && Take(":") && Expression()));
 
@@ -37,7 +47,9 @@ internal sealed partial class CelSyntax
 
     private bool Operand()
     {
-        _ = Take("!") || Take("-");
+        string sign = _tokens[_at];
+        while (sign is "!" or "-" && _tokens[_at] == sign)
+            _at++;
         return Primary() && Selections();
     }
 
@@ -84,11 +96,13 @@ internal sealed partial class CelSyntax
     }
 
     [GeneratedRegex("""
-        '(?:[^'\\\r\n]|\\[\\'"nrt])*' | "(?:[^"\\\r\n]|\\[\\'"nrt])*" | [0-9]+\.[0-9]+ | [A-Za-z0-9_]+ | [<>=!]= | && | \|\| | [^\x20\t]
+        [rR]'[^'\r\n]*' | [rR]"[^"\r\n]*" | '(?:[^'\\\r\n]|\\[\\'"nrt])*' | "(?:[^"\\\r\n]|\\[\\'"nrt])*"
+        | [0-9]+(?:\.[0-9]+)?[eE][-+]?[0-9]+ | [0-9]+\.[0-9]+ | [A-Za-z0-9_]+ | [<>=!]= | && | \|\| | [^\x20\t]
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Token();
 
-    [GeneratedRegex("""^(?:['"].+|[0-9]{1,18}(?:u|\.[0-9]+)?|true|false|null)\z""")]
+    [GeneratedRegex(
+        """^(?:[rR]?['"].+|[0-9]{1,18}(?:[uU]|(?:\.[0-9]+)?(?:[eE][-+]?[0-9]{1,2})?)|0x[0-9a-fA-F]{1,15}[uU]?|true|false|null)\z""")]
     private static partial Regex Literal();
 
     [GeneratedRegex("""
@@ -113,7 +127,10 @@ internal sealed partial class CelSyntax
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Method();
 
-    /// <summary>A text in ASCII without escapes, counts and flags.</summary>
-    [GeneratedRegex("""^['"](?!.*\(\?)[ -\[\]-z|~]+\z""")]
+    /// <summary>ASCII without counts and flags. It may escape punctuation, and have the classes of digits, words and spaces.</summary>
+    [GeneratedRegex(@"^(?!.*\(\?)(?:[ -\[\]-z|~]|\\[dws!-/:-@\[-^{-~])+\z")]
     private static partial Regex PlainPattern();
+
+    [GeneratedRegex(@"\.|\[\^|\\[ws]")]
+    private static partial Regex Costly();
 }

@@ -56,6 +56,7 @@ public sealed class FormatsTests
     [InlineData("%CEL(size(request.path))% %TYPED_CEL(request.headers['x-a']):5%")]
     [InlineData("""%CEL(has(request.id) && !(response.code in [200, 204]) ? "a\"b" : -1.5 * 2u)%""")]
     [InlineData("%TYPED_CEL({'a': request.path.startsWith('/a'), 'b': request.time.getHours(), 'c': a.matches('^/v[12]/.*')})%")]
+    [InlineData(@"%CEL(!!a.matches('^/\\d+\\.js$') && b.matches(r'\w+') && 0x1F < 1e3 + 2.5E-2)%")]
     public void A_log_keeps_a_well_formed_expression(string text) => Assert.Equal(text, Formats.Common.OfLog(text));
 
     [Theory]
@@ -76,6 +77,12 @@ public sealed class FormatsTests
     [InlineData("has(a)")]
     [InlineData("a.all(b, b)")]
     [InlineData("a.matches('[')")]
+    [InlineData(@"a.matches('\d')")]
+    [InlineData(@"a.matches(r'\pL')")]
+    [InlineData("a.matches(r)")]
+    [InlineData("!-a")]
+    [InlineData("0x")]
+    [InlineData("1e999")]
     [InlineData("a.matches('b{500}')")]
     [InlineData("a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]")]
     public void A_log_loses_an_expression_that_Envoy_could_refuse(string expression) =>
