@@ -66,7 +66,8 @@ public sealed partial class AgentProcess : IDisposable
 
     /// <summary>Starts another command than <c>agent</c> as a service manager does, without a terminal.</summary>
     public static AgentProcess LaunchService(string address, params string[] words) =>
-        Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Repository.Program, .. words], address, [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
+        Launch(["sh", "-c", "exec \"$@\" </dev/null", "sh", Repository.Program, .. words], address,
+            [("CONSUL_HTTP_ADDR", $"{address}:8500")]);
 
     /// <summary>Starts a command with StartupHook. The native binary loads no hook, so this is always the build's.</summary>
     public static AgentProcess LaunchWithFault(string address, params string[] words) => Launch(

@@ -103,7 +103,8 @@ public sealed class OperatorTests : IDisposable
     {
         string address = Loopback.FreshAddress();
         using AgentProcess agent = AgentProcess.LaunchAgent(address,
-            [$"-data-dir={Data}", $"-bind={address}", $"-client={address}", "-node=c1", $"-retry-join={Loopback.FreshAddress()}", "-retry-max=2", "-retry-interval=100ms"]);
+            [$"-data-dir={Data}", $"-bind={address}", $"-client={address}", "-node=c1", $"-retry-join={Loopback.FreshAddress()}",
+                "-retry-max=2", "-retry-interval=100ms"]);
 
         Assert.Equal(1, await agent.ExitAsync());
         Assert.Contains("agent: Retry join failed: error=\"agent: max join LAN retry exhausted, exiting\"", agent.Output, StringComparison.Ordinal);
@@ -162,11 +163,12 @@ public sealed class OperatorTests : IDisposable
     public async Task The_log_can_be_streamed()
     {
         using AgentProcess agent = await AgentProcess.StartAsync(_data.Path);
-        using HttpResponseMessage monitor = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=debug&logjson", HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+        using HttpResponseMessage monitor =
+            await agent.Http.GetAsync("/v1/agent/monitor?loglevel=debug&logjson", HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(HttpStatusCode.OK, monitor.StatusCode);
         using var lines = new StreamReader(await monitor.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
 
-        await agent.Http.PutAsync("/v1/agent/service/register", new StringContent("""{"Name": "seen"}"""), TestContext.Current.CancellationToken);
+        await agent.Http.PutAsync("/v1/agent/service/register", new StringContent("""{"Name": "seen"}"""));
 
         string line;
         do
@@ -175,7 +177,7 @@ public sealed class OperatorTests : IDisposable
             Assert.True(JsonDocument.Parse(line).RootElement.TryGetProperty("@message", out _), line);
         }
         while (!line.Contains("seen", StringComparison.Ordinal));
-        using HttpResponseMessage unknown = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=x", TestContext.Current.CancellationToken);
-        Assert.Equal((HttpStatusCode.BadRequest, "Unknown log level: x"), (unknown.StatusCode, await unknown.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)));
+        using HttpResponseMessage unknown = await agent.Http.GetAsync("/v1/agent/monitor?loglevel=x");
+        Assert.Equal((HttpStatusCode.BadRequest, "Unknown log level: x"), (unknown.StatusCode, await unknown.Content.ReadAsStringAsync()));
     }
 }

@@ -7,7 +7,8 @@ namespace Praetor.Tests.Tidy;
 public partial class CitationTests
 {
     private static readonly Dictionary<string, HashSet<string>> s_sections =
-        Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Reference"), "*.md").ToDictionary(path => Path.GetFileNameWithoutExtension(path), Sections);
+        Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Reference"), "*.md")
+            .ToDictionary(path => Path.GetFileNameWithoutExtension(path), Sections);
 
     [Fact]
     public void Every_citation_names_a_section_that_exists()

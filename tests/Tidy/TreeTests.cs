@@ -20,7 +20,8 @@ public partial class TreeTests
     }
 
     private static string[] ProjectReferences(string project) =>
-        [.. Reference().Matches(File.ReadAllText(Path.Combine(Repository.Top(), project))).Select(match => Path.GetFileNameWithoutExtension(match.Groups[1].Value)).Order()];
+        [.. Reference().Matches(File.ReadAllText(Path.Combine(Repository.Top(), project)))
+            .Select(match => Path.GetFileNameWithoutExtension(match.Groups[1].Value)).Order()];
 
     [Theory]
     [InlineData("engine/Core/Praetor.Core.csproj", "")]
@@ -92,7 +93,8 @@ public partial class TreeTests
     [Fact]
     public void No_folder_holds_more_than_25_source_files()
     {
-        string?[] larger = [.. Sources(Repository.Rooms).GroupBy(static path => Path.GetDirectoryName(path)).Where(static folder => folder.Count() > 25).Select(static folder => folder.Key)];
+        string?[] larger = [.. Sources(Repository.Rooms).GroupBy(static path => Path.GetDirectoryName(path))
+            .Where(static folder => folder.Count() > 25).Select(static folder => folder.Key)];
         Assert.Empty(larger);
     }
 
@@ -147,7 +149,7 @@ public partial class TreeTests
         {
             foreach (string path in Sources(folder))
             {
-                string inside = Path.GetRelativePath(Path.Combine(Repository.Top(), folder), Path.GetDirectoryName(path)!).Replace('/', '.');
+                string inside = Path.GetRelativePath(Repository.PathOf(folder), Path.GetDirectoryName(path)!).Replace('/', '.');
                 string expected = inside == "." ? root : $"{root}.{inside}";
                 // The tests of a room have one namespace, in whichever project they are.
                 expected = Regex.Replace(expected, @"^Praetor\.Tests\.(Engine|Api)\b", "Praetor.Tests");

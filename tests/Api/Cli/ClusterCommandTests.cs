@@ -1,6 +1,9 @@
 namespace Praetor.Tests.Cli;
 
-/// <summary>join, force-leave, reload, keygen, keyring, event, rtt and operator autopilot (cli 8.4, 8.5, 8.7, 8.8, 8.9, 8.17, 8.18, 8.20): what they ask, what they say, how they end. Over whole clusters: tests/Api/Host.</summary>
+/// <summary>
+/// join, force-leave, reload, keygen, keyring, event, rtt and operator autopilot (cli 8.4, 8.5, 8.7, 8.8, 8.9, 8.17, 8.18, 8.20): what they
+/// ask, what they say, how they end. Over whole clusters: tests/Api/Host.
+/// </summary>
 public sealed class ClusterCommandTests
 {
     [Theory]

@@ -52,7 +52,8 @@ public sealed class GatedDatacenters : IAsyncLifetime
         _clusters.Add(await AgentCluster.StartAsync(primaryServers, settings: Settings("dc1", "")));
         await AddGatewayAsync(Primary);
         _clusters.Add(await AgentCluster.StartAsync(servers: 1, settings:
-            Settings("dc2", $",'primary_gateways':['{Primary.Address}','{Primary.Address}:{GatewayPort + 1}'],'advertise_addr_wan':'{Loopback.FreshAddress()}'")));
+            Settings("dc2", $",'primary_gateways':['{Primary.Address}','{Primary.Address}:{GatewayPort + 1}'],"
+                + $"'advertise_addr_wan':'{Loopback.FreshAddress()}'")));
         await UntilReachesAsync(Secondary, "dc1");
     }
 
