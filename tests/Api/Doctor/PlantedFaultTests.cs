@@ -93,6 +93,8 @@ public sealed class PlantedFaultTests : IAsyncLifetime
         await _cluster["s1"].StopAsync();
         await _cluster["s2"].StopAsync();
         Directory.Delete(_cluster.PathOf("s2/raft"), recursive: true);
+        // While s3 still leads, it would give s2 the roots again.
+        await _cluster["s3"].UntilBodyAsync("/v1/status/leader", "\"\"");
 
         await _cluster.StartAsync("s2");
 
