@@ -10,7 +10,7 @@ namespace Praetor.Tests.Host.Proxies;
 /// Traffic through sidecars and through an ingress, a terminating and two mesh gateways, while instances come and go. Each minute, and once in a short run, the root
 /// changes and the leader stops without leaving. PRAETOR_CHAOS_SECONDS makes it last. It runs alone, because it measures the whole process.
 /// </summary>
-[Collection<Alone>]
+[Collection(Alone.Name)]
 public sealed class MeshSoakTests : IAsyncLifetime
 {
     private const int DefaultSeconds = 6;
