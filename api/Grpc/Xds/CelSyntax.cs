@@ -4,82 +4,87 @@ using Praetor.Core.Filtering;
 namespace Praetor.Api.Grpc.Xds;
 
 /// <summary>
-/// Recognizes the expressions of CEL that may stand in the format of a log (dataplane 5.7). Envoy refuses a listener for a wrong syntax,
-/// an unknown function or a comprehension, so only a part of the language passes. Use once.
+/// Finds the expressions of CEL for which Envoy would refuse a listener (dataplane 5.7): a wrong syntax, a function that it lacks, a
+/// comprehension, or a pattern that does not compile. Use once.
 /// </summary>
 internal sealed partial class CelSyntax
 {
-    /// <summary>Keeps an expression within the depth that Envoy's parser allows.</summary>
-    private const int MaxOperators = 30;
+    /// <summary>More than Envoy's parser allows.</summary>
+    private const int MaxDepth = 250;
 
-    /// <summary>Envoy allows a regular expression 100 instructions. A dot or a negated class takes about ten.</summary>
-    private const int MaxPatternCost = 80;
+    private const string Escape = """\\(?:[\\'"`?abfnrtv]|[0-3][0-7]{2}|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})""";
 
     private readonly string[] _tokens;
     private int _at;
+    private int _depth;
 
     private CelSyntax(string text) => _tokens = [.. Token().Matches(text).Select(static found => found.Value), ""];
 
     public static bool IsAccepted(string text)
     {
         var syntax = new CelSyntax(text);
-        int operators = syntax._tokens.Count(static token => token is "." or "(" or "[" or "{" or "?" or "!" || Binary().IsMatch(token));
-        return operators <= MaxOperators && syntax.Expression() && syntax.Take("");
+        return syntax.Expression() && syntax.Take("");
     }
 
-    private static bool IsSmallPattern(string literal)
+    /// <summary>Judges only a literal that is raw, or has no escape but that of the backslash.</summary>
+    private static bool IsBrokenPattern(string literal) => literal switch
     {
-        // In a text that is not raw, each backslash of the pattern is written twice.
-        string? pattern = literal switch
-        {
-            ['r' or 'R', '\'' or '"', .. var raw, _] => raw,
-            ['\'' or '"', .. var text, _] when !text.Replace(@"\\", "", StringComparison.Ordinal).Contains('\\') =>
-                text.Replace(@"\\", @"\", StringComparison.Ordinal),
-            _ => null,
-        };
-        return pattern is not null && PlainPattern().IsMatch(pattern) && GoRegex.TryCompile(pattern, out _, out _)
-            && pattern.Length + (10 * Costly().Count(pattern)) <= MaxPatternCost;
+        ['r' or 'R', '\'' or '"', not ('\'' or '"'), .., _] => !GoRegex.TryCompile(literal[2..^1], out _, out _),
+        ['\'' or '"', not ('\'' or '"'), .., _] when !literal.Replace(@"\\", "", StringComparison.Ordinal).Contains('\\') =>
+            !GoRegex.TryCompile(literal[1..^1].Replace(@"\\", @"\", StringComparison.Ordinal), out _, out _),
+        _ => false,
+    };
+
+    private bool Expression()
+    {
+        bool isGood = ++_depth <= MaxDepth && Operation() && (!Take("?") || (Operation() && Take(":") && Expression()));
+        _depth--;
+        return isGood;
     }
 
-    private bool Expression() => Operation() && (!Take("?") || (Operation() && Take(":") && Expression()));
+    private bool Operation()
+    {
+        while (Operand())
+        {
+            if (!Take(Binary()))
+                return true;
+        }
 
-    private bool Operation() => Operand() && (!Take(Binary()) || Operation());
+        return false;
+    }
 
     private bool Operand()
     {
         string sign = _tokens[_at];
         while (sign is "!" or "-" && _tokens[_at] == sign)
             _at++;
-        return Primary() && Selections();
+        bool isGood = Primary();
+        while (isGood && _tokens[_at] is "[" or "." or "{")
+            isGood = Take("[") ? Expression() && Take("]") : Take(".") ? Member() : Take("{") && Items("}");
+        return isGood;
     }
 
     private bool Primary() => Take("(") ? Expression() && Take(")")
-        : Take("[") ? Take("]") || (Items(arePairs: false) && Take("]"))
-        : Take("{") ? Take("}") || (Items(arePairs: true) && Take("}"))
+        : Take("[") ? Items("]")
+        : Take("{") ? Items("}")
         : TakeCall(Function()) ? Expression() && Take(")")
-        : TakeCall(Macro()) ? Take(Name()) && Take(".") && Fields() && Take(")")
-        : Take(Literal()) || Take(Name());
+        : TakeCall(Has()) ? Expression() && _tokens[_at - 2] == "." && Take(")")
+        : TakeCall(TextTest()) ? Expression() && Take(",") && Expression() && Take(")")
+        : Take(Literal()) || Take(Name()) || (Take(".") && Take(Name()));
 
-    private bool Selections() => Take("[") ? Expression() && Take("]") && Selections() : !Take(".") || (Member() && Selections());
+    private bool Member() =>
+        TakeCall(TextTest()) ? !(_tokens[_at - 2] == "matches" && IsBrokenPattern(_tokens[_at])) && Expression() && Take(")")
+        : TakeCall(Method()) ? Take(")") || (_tokens[_at - 2] != "size" && Expression() && Take(")"))
+        : Take(Name());
 
-    private bool Member() => !TakeCall(Method()) ? Take(Name()) : _tokens[_at - 2] switch
+    private bool Items(string end)
     {
-        "size" => Take(")"),
-        "matches" => IsSmallPattern(_tokens[_at]) && Take(Literal()) && Take(")"),
-        ['g', ..] when Take(")") => true,
-        _ => Expression() && Take(")"),
-    };
-
-    private bool Fields() => Take(Name()) && (!Take(".") || Fields());
-
-    private bool Items(bool arePairs)
-    {
-        do
+        while (!Take(end))
         {
-            if (!Expression() || (arePairs && !(Take(":") && Expression())))
+            if (!Expression() || (end == "}" && !(Take(":") && Expression())) || !(Take(",") || _tokens[_at] == end))
                 return false;
         }
-        while (Take(","));
+
         return true;
     }
 
@@ -95,42 +100,35 @@ internal sealed partial class CelSyntax
         return count > 0;
     }
 
-    [GeneratedRegex("""
-        [rR]'[^'\r\n]*' | [rR]"[^"\r\n]*" | '(?:[^'\\\r\n]|\\[\\'"nrt])*' | "(?:[^"\\\r\n]|\\[\\'"nrt])*"
-        | [0-9]+(?:\.[0-9]+)?[eE][-+]?[0-9]+ | [0-9]+\.[0-9]+ | [A-Za-z0-9_]+ | [<>=!]= | && | \|\| | [^\x20\t]
-        """, RegexOptions.IgnorePatternWhitespace)]
+    [GeneratedRegex($$""""
+        [bB]?[rR](?:'''.*?''' | """.*?""" | '[^'\r\n]*' | "[^"\r\n]*")
+        | [bB]?(?:'''(?:[^\\]|{{Escape}})*?''' | """(?:[^\\]|{{Escape}})*?""" | '(?:[^'\\\r\n]|{{Escape}})*' | "(?:[^"\\\r\n]|{{Escape}})*")
+        | [0-9]*\.[0-9]+(?:[eE][-+]?[0-9]+)? | [0-9]+[eE][-+]?[0-9]+ | [A-Za-z0-9_]+ | [<>=!]= | && | \|\| | [^\x20\t]
+        """", RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Token();
 
-    [GeneratedRegex(
-        """^(?:[rR]?['"].+|[0-9]{1,18}(?:[uU]|(?:\.[0-9]+)?(?:[eE][-+]?[0-9]{1,2})?)|0x[0-9a-fA-F]{1,15}[uU]?|true|false|null)\z""")]
+    [GeneratedRegex("""
+        ^(?:[bB]?[rR]?['"].+ | [0-9]{1,19} | [0-9]{1,20}[uU] | (?:[0-9]*\.[0-9]+|[0-9]+(?=[eE]))(?:[eE](?:-[0-9]+|\+?[0-3]?[0-9]{1,2}))?
+        | 0x[0-9a-fA-F]{1,16}[uU]? | true | false | null)\z
+        """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Literal();
 
-    [GeneratedRegex("""
-        ^(?!(?:as|break|const|continue|else|false|for|function|if|import|in|let|loop|namespace|null|package|return|true|var|void|while)\z)
-        [A-Za-z_][A-Za-z0-9_]*\z
-        """, RegexOptions.IgnorePatternWhitespace)]
+    [GeneratedRegex(@"^(?!(?:false|in|null|true)\z)[A-Za-z_][A-Za-z0-9_]*\z")]
     private static partial Regex Name();
 
     [GeneratedRegex(@"^(?:[-+*/%<>]|[<>=!]=|&&|\|\||in)\z")]
     private static partial Regex Binary();
 
     /// <summary>Envoy switches the conversion to a string off.</summary>
-    [GeneratedRegex(@"^(?:size|int|uint|double|bytes|duration|timestamp|type|dyn)\z")]
+    [GeneratedRegex(@"^(?:size|bool|int|uint|double|bytes|duration|timestamp|type|dyn)\z")]
     private static partial Regex Function();
 
     [GeneratedRegex(@"^has\z")]
-    private static partial Regex Macro();
+    private static partial Regex Has();
 
-    [GeneratedRegex("""
-        ^(?:size|matches|contains|startsWith|endsWith
-        |get(?:FullYear|Month|Date|DayOfMonth|DayOfWeek|DayOfYear|Hours|Minutes|Seconds|Milliseconds))\z
-        """, RegexOptions.IgnorePatternWhitespace)]
+    [GeneratedRegex(@"^(?:matches|contains|startsWith|endsWith)\z")]
+    private static partial Regex TextTest();
+
+    [GeneratedRegex(@"^(?:size|get(?:FullYear|Month|Date|DayOfMonth|DayOfWeek|DayOfYear|Hours|Minutes|Seconds|Milliseconds))\z")]
     private static partial Regex Method();
-
-    /// <summary>ASCII without counts and flags. It may escape punctuation, and have the classes of digits, words and spaces.</summary>
-    [GeneratedRegex(@"^(?!.*\(\?)(?:[ -\[\]-z|~]|\\[dws!-/:-@\[-^{-~])+\z")]
-    private static partial Regex PlainPattern();
-
-    [GeneratedRegex(@"\.|\[\^|\\[ws]")]
-    private static partial Regex Costly();
 }

@@ -57,6 +57,10 @@ public sealed class FormatsTests
     [InlineData("""%CEL(has(request.id) && !(response.code in [200, 204]) ? "a\"b" : -1.5 * 2u)%""")]
     [InlineData("%TYPED_CEL({'a': request.path.startsWith('/a'), 'b': request.time.getHours(), 'c': a.matches('^/v[12]/.*')})%")]
     [InlineData(@"%CEL(!!a.matches('^/\\d+\\.js$') && b.matches(r'\w+') && 0x1F < 1e3 + 2.5E-2)%")]
+    [InlineData(@"%CEL(a.matches(r'(?i)\pL{2,3}') || a.matches(b) || matches(a, 'b'))%")]
+    [InlineData(@"%CEL(b'\x00\377' + bytes('\u00e4\a') == b'''it's''')%")]
+    [InlineData("%CEL(.request.size > .5 && bool('true') && 9223372036854775807 in [1, 2,])%")]
+    [InlineData("%CEL(has(a['b'].namespace) ? google.protobuf.Int64Value{value: 1} : 0)%")]
     public void A_log_keeps_a_well_formed_expression(string text) => Assert.Equal(text, Formats.Common.OfLog(text));
 
     [Theory]
@@ -69,7 +73,6 @@ public sealed class FormatsTests
     [InlineData("a['b]")]
     [InlineData("'")]
     [InlineData(@"'\q'")]
-    [InlineData("a.if")]
     [InlineData("99999999999999999999")]
     [InlineData("nope(a)")]
     [InlineData("size(a, b)")]
@@ -78,15 +81,18 @@ public sealed class FormatsTests
     [InlineData("a.all(b, b)")]
     [InlineData("a.matches('[')")]
     [InlineData(@"a.matches('\d')")]
-    [InlineData(@"a.matches(r'\pL')")]
-    [InlineData("a.matches(r)")]
     [InlineData("!-a")]
     [InlineData("0x")]
     [InlineData("1e999")]
-    [InlineData("a.matches('b{500}')")]
-    [InlineData("a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a[a]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]")]
-    public void A_log_loses_an_expression_that_Envoy_could_refuse(string expression) =>
+    public void A_log_loses_an_expression_that_Envoy_would_refuse(string expression) =>
         Assert.Equal("a b", Formats.Common.OfLog($"a%CEL({expression})% %TYPED_CEL({expression}):5%b"));
+
+    [Fact]
+    public void An_expression_may_be_long_but_not_nested_without_end()
+    {
+        Assert.True(CelSyntax.IsAccepted(string.Join(" || ", Enumerable.Repeat("a.b == 1", 10_000))));
+        Assert.False(CelSyntax.IsAccepted(new string('(', 100_000) + "a" + new string(')', 100_000)));
+    }
 
     private static Scene Routed(string value) => Scene.Sidecar().Speaks("http").Entry("service-router", "db",
         $"'Routes':[{{'Match':{{'HTTP':{{'PathPrefix':'/'}}}},'Destination':{{'RequestHeaders':{{'Set':{{'x-a':'{value}'}}}}}}}}]");
