@@ -155,8 +155,8 @@ public sealed partial class AgentProcess : IDisposable
 
     public void Dispose()
     {
-        if (!_process.HasExited)
-            Kill();
+        _process.Kill();
+        _process.WaitForExit();
         _process.Dispose();
         Http.Dispose();
     }

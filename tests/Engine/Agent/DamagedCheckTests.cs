@@ -6,11 +6,16 @@ using Praetor.Tests.Storage;
 namespace Praetor.Tests.Agent;
 
 /// <summary>A check whose file is unreadable fails, so that its service does not pass unchecked (http-agent 2.11).</summary>
-public sealed class DamagedCheckTests : IDisposable
+public sealed class DamagedCheckTests : IAsyncDisposable
 {
     private readonly TemporaryDirectory _data = new();
+    private FileAgentStore? _store;
 
-    public void Dispose() => _data.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await CloseStoreAsync();
+        _data.Dispose();
+    }
 
     [Theory]
     [InlineData("", 0, "web")]
@@ -39,7 +44,14 @@ public sealed class DamagedCheckTests : IDisposable
         Assert.Equal("ttl", Assert.Single(agent.Agent.Snapshot.Checks.Values).Record.Type);
     }
 
-    private Task<AgentHarness> StartAsync() => AgentHarness.StartAsync(store: new FileAgentStore(_data.Path, NullLogger.Instance));
+    private async Task<AgentHarness> StartAsync()
+    {
+        await CloseStoreAsync();
+        return await AgentHarness.StartAsync(store: _store = new FileAgentStore(_data.Path, NullLogger.Instance));
+    }
+
+    /// <summary>The store has a thread that may still be writing when its agent has stopped.</summary>
+    private ValueTask CloseStoreAsync() => _store?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private string CheckFile() => Directory.GetFiles(Path.Join(_data.Path, "checks")).Single();
 
@@ -47,6 +59,7 @@ public sealed class DamagedCheckTests : IDisposable
     {
         await using (AgentHarness first = await StartAsync())
             await first.RegisterAsync(AgentHarness.Service("web", AgentHarness.Ttl(600) with { CheckId = id }));
+        await CloseStoreAsync();
         using FileStream file = File.OpenWrite(CheckFile());
         file.SetLength(keptBytes);
     }
