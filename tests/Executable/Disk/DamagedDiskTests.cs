@@ -31,6 +31,8 @@ public sealed class DamagedDiskTests
             await WriteAsync(cluster, 3);
             await UntilHealthyAsync(cluster, server);
             Assert.DoesNotContain(ClusterOfProcesses.NameOf(server), await DamagedAsync(cluster.Agents[3], finding));
+            if (fault == "a damaged snapshot")
+                await UntilSnapshotAsync(cluster, server);
             string term = await TermAsync(cluster.Agents[server]);
 
             cluster.Agents[server].Kill();
@@ -125,6 +127,7 @@ public sealed class DamagedDiskTests
         int leader = await cluster.LeaderAsync(), follower = (leader + 1) % 3;
         cluster.Agents[follower].Kill();
         await WriteAsync(cluster, 60);
+        await UntilSnapshotAsync(cluster, leader);
 
         FlipLastByte(Newest(RaftOf(cluster, leader), "snapshots", "*.snapshot"));
         cluster.Start(follower);
@@ -154,6 +157,9 @@ public sealed class DamagedDiskTests
     }
 
     private static string RaftOf(ClusterOfProcesses cluster, int server) => Path.Combine(cluster.DataOf(server), "raft");
+
+    private static Task UntilSnapshotAsync(ClusterOfProcesses cluster, int server) => cluster.Agents[server].WaitAsync(
+        () => Task.FromResult(Directory.GetFiles(Path.Combine(RaftOf(cluster, server), "snapshots"), "*.snapshot").Length > 0), "snapshot");
 
     private static string Newest(string raft, string folder, string pattern) =>
         Directory.GetFiles(Path.Combine(raft, folder), pattern).Max(StringComparer.Ordinal)!;

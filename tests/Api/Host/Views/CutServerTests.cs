@@ -58,7 +58,7 @@ public sealed class CutServerTests
         await using AgentCluster cluster = await AgentCluster.StartAsync(2, 1, """{"performance": {"rpc_hold_timeout": "2s"}}""");
         (HostedAgent server, HostedAgent client) = (cluster.Agents[0], cluster.Agents[2]);
         await RegisterAsync(client, "10.0.0.1");
-        string wait = $"{Web}?index={(await client.GetAsync($"{Web}?cached")).Index}";
+        string wait = $"{Web}?index={(await client.UntilBodyAsync($"{Web}?cached", "10.0.0.1")).Index}";
         Task<Reply>[] waits = [server.GetAsync(wait), client.GetAsync(wait), client.GetAsync($"{wait}&near=s1")];
         Task<Reply> stale = server.GetAsync($"{wait}&stale");
 
