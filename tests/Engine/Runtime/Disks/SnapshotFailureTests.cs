@@ -56,10 +56,12 @@ public sealed class SnapshotFailureTests
         await using ServerRuntime server = Start(new MemoryLog(), log, time: time);
         await WriteAsync(server, 10);
         await log.UntilAsync("failed to take snapshot");
+        await EndOfTurnAsync(server);
         Assert.Equal(ServerFaults.SnapshotsFail, (await server.ConfigurationAsync(true, CancellationToken.None)).Servers[0].Faults);
 
         _store.IsFull = false;
         await AdvanceUntilAsync(time, log, "snapshot complete");
+        await EndOfTurnAsync(server);
 
         Assert.Equal(ServerFaults.None, (await server.FaultsAsync())[0].Faults);
     }
@@ -82,6 +84,9 @@ public sealed class SnapshotFailureTests
         using ISnapshotSource source = _store.OpenLatest()!;
         Assert.Equal((server.Root.Index, server.Status.Term), (source.Meta.Index, source.Meta.Term));
     }
+
+    /// <summary>A turn of Raft that is already running may have read the faults before they changed.</summary>
+    private static async Task EndOfTurnAsync(ServerRuntime server) => await server.FaultsAsync();
 
     private static async Task AdvanceUntilAsync(ManualTime time, RecordedLog log, string line)
     {
