@@ -9,10 +9,11 @@ namespace Praetor.Api.Proxy.Routing;
 /// expressions of RE2 for the whole text. The built-in proxy and Envoy use the same ones. Pure.
 /// </summary>
 /// <param name="anyText">The expression for any bytes. In some Envoys a dot stops at invalid UTF-8.</param>
-internal sealed partial class Spellings(string anyText)
+/// <param name="anyPath">The expression for what precedes the query. In Envoy's RE2, none takes all bytes but the question mark.</param>
+internal sealed partial class Spellings(string anyText, string anyPath)
 {
-    public static readonly Spellings BuiltIn = new("(?s:.*)");
-    public static readonly Spellings Envoy = new(@"\C*");
+    public static readonly Spellings BuiltIn = new("(?s:.*)", "[^?]*");
+    public static readonly Spellings Envoy = new(@"\C*", @"\C*");
 
     /// <summary>Joined lines of a header that were only one. A line never begins with a space, and Envoy joins with a bare comma.</summary>
     public const string OneLine = "(?:[^,]|, )*";
@@ -120,7 +121,7 @@ internal sealed partial class Spellings(string anyText)
     {
         string wanted = value is not { Text.Length: > 0 and <= MaxLength } ? $"(?:={anyText})?"
             : $"(?:=(?:{InQuery(value)})){(value.Regex.Length > 0 ? "?" : "")}";
-        return $@"{anyText}\?(?:{anyText}[&;])?{InQuery(new TextRule(name, ""))}{wanted}(?:[&;#]{anyText})?";
+        return $@"{anyPath}\?(?:{anyText}[&;])?{InQuery(new TextRule(name, ""))}{wanted}(?:[&;#]{anyText})?";
     }
 
     /// <summary>For the path with its query: one of these parameters occurs twice.</summary>
@@ -128,7 +129,7 @@ internal sealed partial class Spellings(string anyText)
     {
         IEnumerable<string> twice = names.Select(static name => InQuery(new TextRule(name, "")))
             .Select(name => $"{name}(?:[=&;]{anyText})?[&;]{name}");
-        return $@"{anyText}\?(?:{anyText}[&;])?(?:{string.Join('|', twice)})(?:[=&;#]{anyText})?";
+        return $@"{anyPath}\?(?:{anyText}[&;])?(?:{string.Join('|', twice)})(?:[=&;#]{anyText})?";
     }
 
     /// <summary>A class takes any escape, and assertions are dropped: both only widen the test.</summary>

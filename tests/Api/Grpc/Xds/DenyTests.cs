@@ -182,6 +182,13 @@ public sealed class DenyTests
         Assert.All(others.Split(' '), query => Assert.Equal(Passes, gateway.Verdicts(new Call($"/?{query}"))));
     }
 
+    [Fact]
+    public void At_the_built_in_gateway_a_question_mark_in_a_value_begins_no_parameter()
+    {
+        Assert.DoesNotMatch($"^(?:{Api.Proxy.Routing.Spellings.BuiltIn.OfParameter("as")})$", "/?next=/x?as");
+        Assert.Matches($"^(?:{Api.Proxy.Routing.Spellings.BuiltIn.OfParameter("as")})$", "/?next=/x?&%61s");
+    }
+
     [Theory]
     [InlineData("as=guest&as=admin", Denied)]
     [InlineData("as=guest&b&%61s=admin", Denied)]
