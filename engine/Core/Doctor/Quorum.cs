@@ -56,7 +56,8 @@ internal sealed class Quorum
 
     /// <summary>True if a finding about the quorum names this server, so that others need not.</summary>
     public bool Misses(SeenAgent agent) => agent.IsServer && !agent.IsForeign
-        && (_missing.Exists(voter => voter.Id == agent.Id) || !_servers.Exists(static server => server.HasAnswered));
+        && (_missing.Exists(voter => voter.Id == agent.Id) || (!_hasLeader && Replaces(agent))
+            || !_servers.Exists(static server => server.HasAnswered));
 
     public void Check(FindingList found)
     {
@@ -95,6 +96,10 @@ internal sealed class Quorum
     private static bool RefusesCertificate(SeenAgent server) =>
         server.Silence.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal);
 
+    /// <summary>A server whose whole directory was emptied returns at its address, with a new id.</summary>
+    private bool Replaces(SeenAgent server) =>
+        !server.HasFailed && _missing.Exists(voter => voter.Address == server.Address && voter.Id != server.Id);
+
     private bool IsUnheard(SeenAgent server) => Newest!.Report!.Unheard.Contains(server.Id);
 
     private bool Has(SeenAgent server, ServerFaults faults) =>
@@ -125,6 +130,14 @@ internal sealed class Quorum
         {
             found.Add(true, Topics.Quorum, [.. _missing, .. recovering],
                 $"{figures}. Lost data, and cannot vote until a leader exists: {Labels(recovering)}. Missing: {Labels(_missing)}.",
+                StartMissing);
+        }
+        else if (present < needed && _servers.FindAll(Replaces) is { Count: > 0 } emptied)
+        {
+            List<SeenAgent> down = _missing.FindAll(voter => !emptied.Exists(server => server.Address == voter.Address));
+            found.Add(true, Topics.Quorum, [.. down, .. emptied],
+                $"{figures}. Lost data, and running with a new id that cannot vote: {Labels(emptied)}."
+                + (down.Count > 0 ? $" Missing: {Labels(down)}." : ""),
                 StartMissing);
         }
         else if (present < needed && _missing.FindAll(RefusesCertificate) is { Count: > 0 } refusing)

@@ -50,6 +50,9 @@ public sealed class DiagnosisTests
         ["snapshots fail"] = (Faulty("s1", "s1", ServerFaults.SnapshotsFail), "warning quorum s1: (s1:8300). 1 more may fail"),
         ["the majority needs a server that has lost data"] = (agent => Faulty("s3", "s3", ServerFaults.Recovering)(
             Reporting(report => report with { LeaderId = "" })(Gone("s4 s5")(agent)!)!), "critical quorum s4 s5 s3: cannot vote until"),
+        ["the majority needs a server that has a new id"] = (agent => Only("s3", static emptied => emptied with { Id = "new" })(
+            Reporting(report => report with { LeaderId = "" })(Gone("s3 s4 s5")(agent)!)!),
+            "critical quorum s4 s5 s3: new id that cannot vote: s3 (s3:8300). Missing: s4 (s4:8300), s5"),
         ["a server refuses the certificate"] = (agent =>
             Only("s3", static silent => silent with { Silence = Core.CertificateFault.CallerRefused })(
                 Reporting(report => report with { LeaderId = "" })(Gone("s3 s4 s5")(agent)!)!),
