@@ -20,7 +20,7 @@ TOO_LITTLE = "too little done"
 
 # Seconds that a change may take to show in reads that are not consistent.
 LAG = 3
-# Seconds that a program may go without a success. A lock's delay and a restart fit in.
+# Seconds that a program may go without a success.
 LONGEST_SILENCE = 60
 
 # How many successes of which operation each program needs, before the first restart and again after the last.

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from history import Failure
 
 HTTP_PORT, HTTPS_PORT, DNS_PORT = 8500, 8501, 8600
-TIMEOUT = 20
+TIMEOUT, DNS_TIMEOUT = 20, 10
 SERVFAIL, NXDOMAIN = 2, 3
 
 
@@ -78,14 +78,14 @@ def value_of(answer):
     return json.loads(base64.b64decode(answer.body[0]["Value"]))
 
 
-def resolve(name, transport, address="127.0.0.1", timeout=TIMEOUT):
+def resolve(name, transport, address="127.0.0.1"):
     """The addresses of a name, over `udp` or `tcp`. EDNS asks for all of them in one datagram."""
     identity = random.randbytes(2)
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
     edns = b"\0" + struct.pack("!HHIH", 41, 4096, 0, 0)
     query = identity + struct.pack("!5H", 0x0100, 1, 0, 0, 1) + labels + struct.pack("!HH", 1, 1) + edns
     with network_failures(), socket.socket(type=socket.SOCK_DGRAM if transport == "udp" else socket.SOCK_STREAM) as channel:
-        channel.settimeout(timeout)
+        channel.settimeout(DNS_TIMEOUT)
         channel.connect((address, DNS_PORT))
         if transport == "udp":
             channel.send(query)

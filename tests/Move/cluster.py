@@ -113,7 +113,7 @@ class Cluster:
             self.repeat_raced_start(host)
             self.require_running(host)
             self.api(host).get(f"{JOURNAL}?consistent")
-            return resolve("consul.service.consul", "tcp", host.address, timeout=10)
+            return resolve("consul.service.consul", "tcp", host.address)
 
         eventually(f"the agent of {host.name}", ready)
 

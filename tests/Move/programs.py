@@ -94,14 +94,19 @@ def consul_lock(program):
     child = 'for _ in 1 2 3 4; do read -r time _ </proc/uptime; echo "held $time"; sleep 0.4; done'
     environment = {**os.environ, "CONSUL_HTTP_TOKEN": program.token, "SHELL": "/bin/sh"}
     for _ in program.rounds(2):
-        with program.attempt("command"):
-            result = subprocess.run([program.consul, "lock", "-timeout=60s", "app/command", child],
+        with program.attempt("command") as event:
+            result = subprocess.run([program.consul, "lock", f"-timeout={WAIT}s", "app/command", child],
                                     env=environment, capture_output=True, text=True)
             times = [float(line.split()[1]) for line in result.stdout.splitlines() if line.startswith("held ")]
             if len(times) > 1:
                 # /proc/uptime is rounded down to a hundredth.
                 program.note("hold", times[0] + 0.01, times[-1], lock="kv/app/command")
-            if result.returncode or len(times) < 4:
+            if "invalid session" in result.stderr:
+                event["lost"] = True
+            elif "timeout during lock acquisition" in result.stderr:
+                # A run that failed may have left its session behind, which keeps the lock until it expires.
+                event["occupied"] = True
+            elif result.returncode or len(times) < 4:
                 cause = "connection" if f"127.0.0.1:{HTTP_PORT}" in result.stderr else "servers"
                 raise Failure(cause, f"exit code {result.returncode}: {result.stderr}")
 

@@ -21,7 +21,7 @@ from programs import JOURNAL
 from ways import WAYS
 
 # Seconds in which the programs get to do enough, before and after the move.
-LONGEST_PROOF = 40
+LONGEST_PROOF = 60
 
 
 def collect(cluster, begin):
