@@ -68,13 +68,15 @@ internal sealed class LinuxChild : ChildProcess
         return Reap();
     }
 
-    public override void SignalGroup(int signal)
+    public override void SignalGroup(int signal) => Signal(signal, isForGroup: true);
+
+    public void Signal(int signal, bool isForGroup = false)
     {
         lock (_gate)
         {
             // The command is reaped last of all: until then its id, and so the group's, cannot belong to anybody else.
             if (!_reaped)
-                Native.Kill(-_pid, signal);
+                Native.Kill(isForGroup ? -_pid : _pid, signal);
         }
     }
 
