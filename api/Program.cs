@@ -2,9 +2,12 @@ using Praetor.Api.Cli;
 using Praetor.Api.Cli.Agent;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Core;
+using Praetor.Runtime.Processes;
 
 if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(time).ConfigureAwait(false))
     return 0;
+if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])
+    return CliIo.OfProcess().Fail($"==> {TiedProcess.Become(parent, withheld, args[3..])}");
 var io = CliIo.OfProcess(OperatingSystem.IsWindows() && args is ["agent", ..] ? WindowsService.Begin() : null);
 OpenSsl.Guard(args, io.Error);
 // An agent replaces this with its log.

@@ -74,7 +74,7 @@ public static class CliApp
         }
 
         var normalised = GoFlagSyntax.Normalise(
-            words, command.Flags.ToDictionary(flag => flag.Name, StringComparer.Ordinal), command.TakesFlagsAnywhere);
+            command.Select(words, io), command.Flags.ToDictionary(flag => flag.Name, StringComparer.Ordinal), command.TakesFlagsAnywhere);
         if (normalised.Error is { } error)
         {
             io.Error.WriteLine(error);

@@ -49,6 +49,9 @@ public abstract class CliCommand
     /// <summary>True if flags may also follow positional words.</summary>
     public virtual bool TakesFlagsAnywhere => false;
 
+    /// <summary>Returns the words that are parsed. A command that hands its words to another program may leave some out.</summary>
+    public virtual IReadOnlyList<string> Select(IReadOnlyList<string> words, CliIo io) => words;
+
     /// <summary>Exit code after a flag error.</summary>
     public virtual int FlagErrorCode => ExitCode.Failure;
 

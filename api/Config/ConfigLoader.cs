@@ -7,6 +7,14 @@ namespace Praetor.Api.Config;
 /// <summary>Loads the agent's configuration. Entry of this room.</summary>
 public static class ConfigLoader
 {
+    /// <summary>The top-level keys that say where the agent listens for clients, and whom it lets in.</summary>
+    private static readonly HashSet<string> s_listenerKeys =
+    [
+        "addresses", "alt_domain", "auto_config", "auto_encrypt", "auto_reload_config", "ca_file", "ca_path", "cert_file", "client_addr",
+        "data_dir", "domain", "http_config", "key_file", "limits", "log_json", "log_level", "pid_file", "ports", "tls", "tls_cipher_suites",
+        "tls_min_version", "unix_sockets", "verify_incoming", "verify_incoming_https",
+    ];
+
     /// <summary>Reads all sources, merges and validates them. No file stays open.</summary>
     public static ConfigLoad Load(ConfigInput input, HostFacts host)
     {
@@ -14,6 +22,24 @@ public static class ConfigLoader
         AgentConfig? config = null;
         var error = ConfigSources.Merge(input, warnings, out var merged) ?? Read(new ConfigReader(merged, input.DevMode, host, warnings), out config);
         return new ConfigLoad(error is null ? config : null, error, warnings);
+    }
+
+    /// <summary>Reads only the settings of the listeners for clients (cli 7.5). Other keys cannot make it fail.</summary>
+    public static ConfigLoad LoadListeners(ConfigInput input, HostFacts host)
+    {
+        if (ConfigSources.Merge(input with { OnlyKeys = s_listenerKeys }, [], out ConfigValue merged) is { } unreadable)
+            return new ConfigLoad(null, unreadable, []);
+        // No listener needs the address of the node, so none is looked for.
+        merged.Set("bind_addr", ConfigValue.Of(Core.Hosts.Loopback4));
+        var keys = new ConfigReader(merged, input.DevMode, host, []);
+        var ports = new PortSettings(keys);
+        string? error = AddressSettings.Read(keys, ports, out AddressSettings? addresses);
+        AgentConfig? config = error is null ? new AgentConfig(keys, ports, addresses!) : null;
+        // A network that is left out could leave the list empty, which allows all.
+        if (keys.BadNetwork("http_config.allow_write_http_from") is { } network)
+            keys.Report($"allow_write_http_from: invalid cidr: {network}");
+        error ??= keys.Errors.Count > 0 ? ServiceRules.Combine(keys.Errors) : null;
+        return new ConfigLoad(error is null ? config : null, error, []);
     }
 
     /// <summary>The configuration that is in effect when an agent that started with one has reloaded another.</summary>

@@ -34,17 +34,14 @@ internal sealed class AgentCertificates
 
     /// <summary>Loads the configured files.</summary>
     /// <exception cref="AgentStartException">A file is missing or invalid.</exception>
-    public static AgentCertificates Load(AgentConfig config)
-    {
-        try
-        {
-            return new AgentCertificates(config);
-        }
-        catch (TlsSettingsException cause)
-        {
-            throw new AgentStartException($"Failed to load TLS material: {cause.Message}", cause);
-        }
-    }
+    public static AgentCertificates Load(AgentConfig config) => Loaded(() => new AgentCertificates(config));
+
+    /// <summary>Loads only the files of HTTPS.</summary>
+    /// <exception cref="AgentStartException">A file is missing or invalid.</exception>
+    public static TlsContext LoadHttps(AgentConfig config) => Loaded(() => TlsContext.Load(HttpsSettings(config)));
+
+    /// <summary>Returns the settings of HTTPS with a certificate from files.</summary>
+    public static TlsSettings HttpsSettings(AgentConfig config) => Settings(config, config.Tls.Https, enrolls: false);
 
     /// <summary>Returns why <see cref="Load"/> would fail whatever the files hold, or null.</summary>
     public static string? Refusal(AgentConfig config)
@@ -92,6 +89,18 @@ internal sealed class AgentCertificates
             : !config.Tls.VerifyServerHostname
                 ? "tls.internal_rpc.verify_server_hostname is not set: every holder of a certificate of the CA can act as a server of this datacenter, and read and change all its data"
                 : null;
+
+    private static T Loaded<T>(Func<T> load)
+    {
+        try
+        {
+            return load();
+        }
+        catch (TlsSettingsException cause)
+        {
+            throw new AgentStartException($"Failed to load TLS material: {cause.Message}", cause);
+        }
+    }
 
     private static TlsSettings RpcSettings(AgentConfig config, bool enrolls) => Settings(config, config.Tls.InternalRpc, enrolls) with
     {

@@ -109,7 +109,7 @@ public sealed class AgentHost : IAsyncDisposable
             if (!config.DisableCoordinates)
                 context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
             enrollment?.StartRenewal(datacenter);
-            autoReload.Start(reload);
+            autoReload.Start(reload.RunAsync);
             proxies?.PassOnAtStop();
             return new AgentHost(context, http, leave, reload, telemetry.Store) { Proxies = proxies };
         }

@@ -14,14 +14,17 @@ internal sealed class AutoReload(AgentContext context)
 
     private readonly FileStamps? _atStart = context.Config.AutoReload ? FileStamps.Of(WatchedFiles(context)) : null;
 
+    /// <summary>Loads the configuration, and applies what <paramref name="restrict"/> leaves of it. Returns null or the error.</summary>
+    public delegate Task<string?> Reload(Func<AgentConfig, AgentConfig> restrict, CancellationToken cancellation);
+
     /// <summary>Starts to watch the files if configured.</summary>
-    public void Start(ConfigReload reload)
+    public void Start(Reload reload)
     {
         if (_atStart is { } loaded)
             context.RunInBackground("auto reload", cancellation => WatchFilesAsync(loaded, reload, cancellation));
     }
 
-    private async Task WatchFilesAsync(FileStamps loaded, ConfigReload reload, CancellationToken cancellation)
+    private async Task WatchFilesAsync(FileStamps loaded, Reload reload, CancellationToken cancellation)
     {
         FileStamps before = loaded;
         while (true)
@@ -34,7 +37,7 @@ internal sealed class AutoReload(AgentContext context)
             if (!isStill || now.Equals(loaded))
                 continue;
             loaded = now;
-            if (await reload.RunAsync(WithoutSecurityChanges, cancellation).ConfigureAwait(false) is { } error)
+            if (await reload(WithoutSecurityChanges, cancellation).ConfigureAwait(false) is { } error)
                 HostLog.AutoReloadFailed(context.Log, error);
         }
     }

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Grpc.Patches;
@@ -17,6 +16,7 @@ using Praetor.Api.Ui;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Events;
 using Praetor.Transport.Sockets;
+using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting;
 
@@ -61,23 +61,29 @@ internal sealed class HttpApi
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
         var server = new HttpServer(services, routes);
+        Listen(context, server, config.Addresses.Https, certificates.Https);
+        return new HttpApi(context, server, services, routes);
+    }
+
+    /// <summary>Binds the plain addresses of the configuration and these with TLS, and starts to answer.</summary>
+    /// <exception cref="AgentStartException">An address cannot be bound.</exception>
+    public static void Listen(AgentContext context, HttpServer server, IReadOnlyList<ListenAddress> https, TlsContext? tls)
+    {
+        IReadOnlyList<ListenAddress> http = context.Config.Addresses.Http;
         try
         {
-            EndPoint[] plain = [.. config.Addresses.Http.Select(static each => each.ToEndPoint())];
-            EndPoint[] secured = [.. config.Addresses.Https.Select(static each => each.ToEndPoint())];
-            server.Start(plain, secured, certificates.Https);
+            server.Start([.. http.Select(static each => each.ToEndPoint())], [.. https.Select(static each => each.ToEndPoint())], tls);
         }
         catch (Exception cause) when (cause is IOException or SocketException or UnauthorizedAccessException)
         {
-            throw new AgentStartException(BindErrors.Explain(cause, [.. config.Addresses.Http, .. config.Addresses.Https]), cause);
+            throw new AgentStartException(BindErrors.Explain(cause, [.. http, .. https]), cause);
         }
 
-        foreach (ListenAddress listener in config.Addresses.Http)
+        foreach (ListenAddress listener in http)
             HostLog.StartingServer(context.Log, listener.ToString(), listener.Network, "http");
-        foreach (ListenAddress listener in config.Addresses.Https)
+        foreach (ListenAddress listener in https)
             HostLog.StartingServer(context.Log, listener.ToString(), listener.Network, "https");
         context.OnReload(changed => server.Connections.MaxPerAddress = changed.Limits.HttpMaxConnsPerClient);
-        return new HttpApi(context, server, services, routes);
     }
 
     /// <summary>Returns the HTTP settings of a configuration.</summary>
@@ -117,11 +123,14 @@ internal sealed class HttpApi
     };
 
     /// <summary>Stops listening, and waits briefly for running requests.</summary>
-    public async Task StopAsync()
+    public Task StopAsync() => StopAsync(_server, _context.Time);
+
+    /// <inheritdoc cref="StopAsync()"/>
+    public static async Task StopAsync(HttpServer server, TimeProvider time)
     {
-        using (var limit = new CancellationTokenSource(s_drainLimit, _context.Time))
-            await _server.StopAsync(limit.Token).ConfigureAwait(false);
-        await _server.DisposeAsync().ConfigureAwait(false);
+        using (var limit = new CancellationTokenSource(s_drainLimit, time))
+            await server.StopAsync(limit.Token).ConfigureAwait(false);
+        await server.DisposeAsync().ConfigureAwait(false);
     }
 
     private static FairGate OpenFairness(AgentContext context)

@@ -92,6 +92,9 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     /// <summary>Passes requests for other datacenters on; null if there are none.</summary>
     internal DatacenterForwarder? Datacenters { get; init; }
 
+    /// <summary>Takes every request in place of the routes; null unless the agent runs in front of Consul.</summary>
+    internal ApiHandler? PassAll { get; init; }
+
     /// <summary>The views of a client agent; null on a server, and while they are off.</summary>
     internal ViewFollower? Views { get; init; }
 

@@ -69,7 +69,7 @@ public class RoomOrderTests
         ("api", "Grpc/Patches Grpc/Serving"),
         ("api", "Grpc/Ads Grpc/Bootstrap"),
         ("api", "Grpc/Dataplane Grpc/Proxyless"),
-        ("api", "Migration Ui"),
+        ("api", "Migration Move Ui"),
         ("api", "Hosting"),
         ("api", "Cli"),
     ]);

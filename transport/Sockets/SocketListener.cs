@@ -125,7 +125,8 @@ public sealed class SocketListener : IDisposable
         }
     }
 
-    private static AcceptedSocket? Adopt(Socket socket, bool useLoops, TimeProvider time)
+    /// <summary>Puts a connection on a loop, or on the sockets of the runtime. Null if it has already ended.</summary>
+    public static AcceptedSocket? Adopt(Socket socket, bool useLoops, TimeProvider time)
     {
         try
         {

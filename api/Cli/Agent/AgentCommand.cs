@@ -1,8 +1,10 @@
+using Praetor.Api.Cli.Flags;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Logging;
+using Praetor.Api.Move;
 
 namespace Praetor.Api.Cli.Agent;
 
@@ -12,6 +14,8 @@ internal sealed class AgentCommand : CliCommand
     private const string ErrorPrefix = "==> ";
 
     private readonly AgentFlags _flags = new();
+    private readonly List<string> _unknownFlags = [];
+    private IReadOnlyList<string> _words = [];
 
     /// <summary>Declares the flags.</summary>
     public AgentCommand()
@@ -36,6 +40,31 @@ internal sealed class AgentCommand : CliCommand
     /// <inheritdoc/>
     public override string? FlagErrorTrailer(string error) => $"{ErrorPrefix}error parsing flags: {error}";
 
+    /// <summary>In front of Consul, a flag that only Consul knows is left out with its value (cli 7.5).</summary>
+    public override IReadOnlyList<string> Select(IReadOnlyList<string> words, CliIo io)
+    {
+        _words = words;
+        if (io.Environment(ChildPlan.Variable) is null)
+            return words;
+        List<string> known = [];
+        for (int at = 0; at < words.Count; at++)
+        {
+            string[] parts = words[at].TrimStart('-').Split('=', 2);
+            CliFlag? flag = Flags.FirstOrDefault(each => each.Name == parts[0]);
+            bool isUnknown = flag is null && words[at] is ['-', _, ..], mayTakeNext = parts.Length == 1 && at + 1 < words.Count;
+            if (isUnknown)
+                _unknownFlags.Add(parts[0]);
+            else
+                known.Add(words[at]);
+            if (mayTakeNext && flag is { IsBoolean: false })
+                known.Add(words[++at]);
+            else if (mayTakeNext && isUnknown && !words[at + 1].StartsWith('-'))
+                at++;
+        }
+
+        return known;
+    }
+
     /// <inheritdoc/>
     public override Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
@@ -44,6 +73,8 @@ internal sealed class AgentCommand : CliCommand
         if (call.Arguments.Count > 0)
             return Fail(call, $"Unexpected extra arguments: [{string.Join(' ', call.Arguments.Select(static argument => argument.Split('=')[0]))}]");
         var input = _flags.ToInput(call.Flags);
+        if (call.Io.Environment(ChildPlan.Variable) is { } consul)
+            return new FrontProcess(consul, _words, input, _unknownFlags).RunAsync(call.Io);
         var load = Load();
         if (load.Config is not { } config)
             return Fail(call, load.Error ?? "");

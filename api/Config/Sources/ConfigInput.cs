@@ -19,6 +19,9 @@ public sealed record ConfigInput
     /// <summary>-hcl fragments in order.</summary>
     public IReadOnlyList<string> Fragments { get; init; } = [];
 
+    /// <summary>If set, only these top-level keys are read, and unknown keys in them are no error.</summary>
+    internal IReadOnlySet<string>? OnlyKeys { get; init; }
+
     /// <summary>Deprecations of flags and the like, reported before all others.</summary>
     public IReadOnlyList<string> FlagWarnings { get; init; } = [];
 }

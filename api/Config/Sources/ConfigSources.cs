@@ -17,20 +17,20 @@ internal static class ConfigSources
         var files = new List<ConfigSource>();
         if (ConfigFiles.Read(input.Paths, input.Format, files, warnings) is { } fileError)
             return fileError;
-        merged = ConfigMerge.Merge(merged, Pick(input.Flags, key => s_listFlags.Contains(key)), AgentSchema.Root);
+        merged = ConfigMerge.Merge(merged, Pick(Wanted(input.Flags, input), s_listFlags.Contains), AgentSchema.Root);
         var fragments = input.Fragments.Select((text, i) => new ConfigSource($"flags-{i}.hcl", ConfigSource.Hcl, text));
         foreach (var source in files)
         {
-            if (Add(source, warnings, ref merged) is { } error)
+            if (Add(source, input, warnings, ref merged) is { } error)
                 return error;
         }
 
-        var flags = Pick(input.Flags, key => !s_listFlags.Contains(key));
+        var flags = Pick(Wanted(input.Flags, input), key => !s_listFlags.Contains(key));
         DeprecatedKeys.Apply(flags, warnings);
         merged = ConfigMerge.Merge(merged, flags, AgentSchema.Root);
         foreach (var source in fragments)
         {
-            if (Add(source, warnings, ref merged) is { } error)
+            if (Add(source, input, warnings, ref merged) is { } error)
                 return error;
         }
 
@@ -38,21 +38,24 @@ internal static class ConfigSources
         if (AutoConfigFile.SourceFor(merged) is not { } saved)
             return null;
         var received = ConfigValue.NewObject();
-        var savedError = Add(saved, warnings, ref received);
+        var savedError = Add(saved, input, warnings, ref received);
         merged = ConfigMerge.Merge(received, merged, AgentSchema.Root);
         return savedError;
     }
 
-    private static string? Add(ConfigSource source, List<string> warnings, ref ConfigValue merged)
+    private static string? Add(ConfigSource source, ConfigInput input, List<string> warnings, ref ConfigValue merged)
     {
         if (source.Parse(out var raw) is { } syntaxError)
             return $"failed to parse {source.Name}: {syntaxError}";
         var decoder = new ConfigDecoder();
-        var decoded = decoder.DecodeBlock(raw, AgentSchema.Root, "");
+        var decoded = decoder.DecodeBlock(Wanted(raw, input), AgentSchema.Root, "");
         if (decoder.TypeError is { } typeError)
             return $"failed to parse {source.Name}: {typeError}";
-        if (CheckUnknown(decoder.UnknownKeys, warnings) is { } unknown)
+        if (input.OnlyKeys is null && CheckUnknown(decoder.UnknownKeys, warnings) is { } unknown)
             return $"failed to parse {source.Name}: {unknown}";
+        // Before Consul 1.12, this key could not switch verify_incoming off. The version is unknown, so the stricter reading holds.
+        if (input.OnlyKeys is not null && decoded.Find("verify_incoming_https") is { AsBool: false })
+            decoded.Remove("verify_incoming_https");
         DeprecatedKeys.Apply(decoded, warnings);
         Pluralise(decoded, "service", "services");
         Pluralise(decoded, "check", "checks");
@@ -77,6 +80,9 @@ internal static class ConfigSources
         source.Remove(one);
         source.Set(many, ConfigValue.OfList([.. source.Find(many)?.Items ?? [], single]));
     }
+
+    private static ConfigValue Wanted(ConfigValue source, ConfigInput input) =>
+        input.OnlyKeys is { } only ? Pick(source, key => only.Contains(AgentSchema.Root.Find(key)?.Name ?? "")) : source;
 
     private static ConfigValue Pick(ConfigValue flags, Func<string, bool> wanted) =>
         ConfigValue.OfMembers(flags.Members.Where(member => wanted(member.Key)));

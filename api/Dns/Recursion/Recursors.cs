@@ -170,7 +170,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
         }
     }
 
-    private static async ValueTask<byte[]> AskByTcpAsync(IPEndPoint target, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+    internal static async ValueTask<byte[]> AskByTcpAsync(IPEndPoint target, ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
         using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
@@ -197,7 +197,7 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     }
 
     /// <summary>True if the reply has the same id, is a response, and repeats the question if it has one.</summary>
-    private static bool IsReplyTo(ReadOnlySpan<byte> request, ReadOnlySpan<byte> reply)
+    internal static bool IsReplyTo(ReadOnlySpan<byte> request, ReadOnlySpan<byte> reply)
     {
         if (reply.Length < DnsLimits.HeaderBytes || !reply[..2].SequenceEqual(request[..2]) || (reply[2] & 0x80) == 0)
             return false;

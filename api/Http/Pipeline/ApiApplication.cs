@@ -20,6 +20,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
 {
     private const string UiDisabledText =
         "Consul Agent: UI disabled. To enable, set ui_config.enabled=true in the agent configuration and restart.";
+    private const string RestrictedText = "Access is restricted";
     private const string NotAnEndpointText = "Invalid URL path: not a recognized HTTP API endpoint\n";
     private const string NotTheApiText = "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'\n";
 
@@ -118,6 +119,8 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
 
     private ValueTask DispatchAsync(ApiRequest request)
     {
+        if (services.PassAll is { } pass)
+            return MayWrite(request) ? pass(request) : request.RespondErrorAsync(403, RestrictedText);
         request.Answer.Set(s_least);
         // Web pages cannot send requests to a Unix socket, so it needs no check.
         if (_options.AllowedHosts.Count > 0 && request.RemoteAddress is not null
@@ -177,8 +180,8 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
                 : request.RespondErrorAsync(405, $"method {method} not allowed");
         }
         request.Trace?.SetRoute(route);
-        if (_options.AllowWriteFrom.Count > 0 && !MayWrite(request))
-            return request.RespondErrorAsync(403, "Access is restricted");
+        if (!MayWrite(request))
+            return request.RespondErrorAsync(403, RestrictedText);
         if (IsCrossSiteWrite(request))
             return request.RespondErrorAsync(403, "Cross-site request refused");
         if (method == "GET" && request.ContentLength > 0)
@@ -228,7 +231,7 @@ internal sealed class ApiApplication(ApiServices services, RouteTable routes, Ht
 
     private bool MayWrite(ApiRequest request)
     {
-        if (request.Method is "GET" or "HEAD" or "OPTIONS")
+        if (_options.AllowWriteFrom.Count == 0 || request.Method is "GET" or "HEAD" or "OPTIONS")
             return true;
         if (request.RemoteAddress is not { } address)
             return false;

@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using Praetor.Api.Dns.Answers;
+using Praetor.Api.Dns.Names;
+using Praetor.Api.Dns.Recursion;
+using Praetor.Api.Dns.Sockets;
+using Praetor.Api.Dns.Wire;
+
+namespace Praetor.Api.Move;
+
+/// <summary>Passes DNS queries to Consul over the client's transport, which limits the answer (cli 7.5). Thread-safe.</summary>
+/// <param name="child">Where Consul listens.</param>
+/// <param name="zone">Its domains.</param>
+/// <param name="time">Clock.</param>
+internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time) : IDnsAnswers, IDisposable
+{
+    /// <summary>Longer than Consul waits for a leader or a few recursors.</summary>
+    private static readonly TimeSpan s_tcpLimit = TimeSpan.FromSeconds(15);
+
+    private readonly ChildDatagrams _udp = new(child);
+
+    public async ValueTask<(byte[]? Frame, int Length)> FrameAsync(
+        ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, CancellationToken cancellation)
+    {
+        RequestVerdict verdict = DnsRequestParser.Parse(packet.Span, out DnsRequest query);
+        if (verdict == RequestVerdict.Ignore)
+            return default;
+        (bool hasEdns, int questionBytes) = (query.Edns.Present, query.Question.Length);
+        byte[]? located = verdict == RequestVerdict.Question && client is not null && !client.Equals(child.Address)
+            ? ClientSubnet.Add(query, packet.Span, client, zone)
+            : null;
+        ReadOnlyMemory<byte> sent = located is null ? packet : located;
+        byte[]? reply = await (transport == DnsTransport.Udp ? _udp.AskAsync(sent.Span) : AskByTcpAsync(sent, cancellation))
+            .ConfigureAwait(false);
+        reply = reply is null ? Failure(packet.Span, questionBytes) : located is null ? reply : ClientSubnet.Remove(reply, hasEdns);
+        byte[] frame = ArrayPool<byte>.Shared.Rent(IDnsAnswers.LengthBytes + reply.Length);
+        BinaryPrimitives.WriteUInt16BigEndian(frame, (ushort)reply.Length);
+        reply.CopyTo(frame, IDnsAnswers.LengthBytes);
+        return (frame, IDnsAnswers.LengthBytes + reply.Length);
+    }
+
+    public void Dispose() => _udp.Dispose();
+
+    /// <summary>Returns SERVFAIL, with the id, opcode, RD flag and question of the query.</summary>
+    private static byte[] Failure(ReadOnlySpan<byte> query, int questionBytes) =>
+    [
+        query[0], query[1], (byte)(0x80 | (query[2] & 0x79)), (byte)ResponseCode.ServerFailure, 0, (byte)Math.Sign(questionBytes),
+        0, 0, 0, 0, 0, 0, .. query.Slice(DnsLimits.HeaderBytes, questionBytes),
+    ];
+
+    private async Task<byte[]?> AskByTcpAsync(ReadOnlyMemory<byte> query, CancellationToken cancellation)
+    {
+        using var limit = new CancellationTokenSource(s_tcpLimit, time);
+        using CancellationTokenRegistration stopping = cancellation.Register(limit.Cancel);
+        try
+        {
+            return await Recursors.AskByTcpAsync(child, query, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception failed) when (failed is SocketException or FormatException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}
