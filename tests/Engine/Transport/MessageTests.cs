@@ -101,8 +101,9 @@ public class MessageTests
         // The pauses are 25, 50, 100, 200, 400, 400 ms, and never shorter.
         foreach (int pauseMs in new[] { 25, 50, 100, 200, 400, 400 })
         {
-            Assert.True(pair.Client.TrySend(nobody, ServerMethod.Raft, [1]));
-            await unreachable.WaitAsync();
+            // Only an attempt is reported. It may have failed before the message is queued, so TrySend would tell nothing.
+            pair.Client.Send(nobody, ServerMethod.Raft, [1]);
+            Assert.True(await unreachable.WaitAsync(TimeSpan.FromMinutes(1)));
             time.Advance(TimeSpan.FromMilliseconds(pauseMs - 1));
             Assert.False(pair.Client.TrySend(nobody, ServerMethod.Raft, [1]));
             time.Advance(TimeSpan.FromMilliseconds(1));
