@@ -17,23 +17,24 @@ internal static partial class ProcessSignals
     private static readonly Lazy<PosixSignalRegistration[]> s_stray = new(static () =>
         OperatingSystem.IsLinux() ? [Ignore((PosixSignal)10), Ignore((PosixSignal)12), Ignore((PosixSignal)14)] : []);
 
+    /// <summary>Stays as well: a signal that was sent just before SIGTERM may be handled after it.</summary>
+    private static readonly Lazy<PosixSignalRegistration?> s_hangUp = new(static () =>
+        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, static context => context.Cancel = true));
+
     /// <summary>Lets the signals pass that have no effect on a Go program, and would end this one. Log rotation often sends them.</summary>
     public static void IgnoreStray() => _ = s_stray.Value;
 
     /// <summary>
-    /// Keeps SIGHUP, which service managers send to reload, from ending the process. Null on Windows, where it is the end of the console.
+    /// Keeps SIGHUP, which service managers send to reload, from ending the process. Not on Windows, where it is the end of the console.
     /// </summary>
-    /// <param name="reload">Called for each signal. Optional.</param>
-    public static PosixSignalRegistration? SurviveHangUp(Action? reload = null) =>
-        OperatingSystem.IsWindows() ? null : Take(PosixSignal.SIGHUP, context =>
-        {
-            context.Cancel = true;
-            reload?.Invoke();
-        });
+    public static void SurviveHangUp() => _ = s_hangUp.Value;
 
     /// <summary>The same for a command that people also type: it must end with their terminal.</summary>
-    public static PosixSignalRegistration? SurviveHangUpAsService() =>
-        Console.IsInputRedirected && Console.IsOutputRedirected && Console.IsErrorRedirected ? SurviveHangUp() : null;
+    public static void SurviveHangUpAsService()
+    {
+        if (Console.IsInputRedirected && Console.IsOutputRedirected && Console.IsErrorRedirected)
+            SurviveHangUp();
+    }
 
     /// <summary>
     /// Passes a signal to a handler until the result is disposed, however the command was started. Shells start background jobs with SIGINT ignored, and the runtime leaves ignored signals alone.

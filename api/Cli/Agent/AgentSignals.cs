@@ -31,6 +31,7 @@ internal sealed class AgentSignals : IDisposable
             .. OperatingSystem.IsWindows() ? [ProcessSignals.Take(PosixSignal.SIGQUIT, Arrive)] : Array.Empty<PosixSignalRegistration>(),
         ];
         ProcessSignals.IgnoreStray();
+        ProcessSignals.SurviveHangUp();
     }
 
     /// <summary>The signals in order of arrival.</summary>

@@ -32,7 +32,7 @@ internal sealed class MonitorCommand : ClientCommand
         if (client is null)
             return ExitCode.Failure;
         using var interrupts = new Interrupts(cancellation);
-        using var hangUps = ProcessSignals.SurviveHangUpAsService();
+        ProcessSignals.SurviveHangUpAsService();
         var asJson = _json.Get(call.Flags);
         var query = new ApiQuery("/v1/agent/monitor").With("loglevel", _level.Get(call.Flags)).WithFlag("logjson", asJson);
         try

@@ -62,7 +62,7 @@ internal sealed class WatchCommand : ClientCommand
         if (client is null)
             return ExitCode.Failure;
         using var interrupts = new Interrupts(cancellation);
-        using var hangUps = ProcessSignals.SurviveHangUpAsService();
+        ProcessSignals.SurviveHangUpAsService();
         try
         {
             var leader = await client.GetAsync(new ApiQuery("/v1/status/leader"), interrupts.Token).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Cli.Agent;
@@ -90,7 +91,9 @@ internal sealed class SnapshotAgentCommand : ClientCommand
     {
         ILogger log = logs.CreateLogger("snapshot");
         var reloads = Channel.CreateBounded<bool>(1);
-        using var hangUps = ProcessSignals.SurviveHangUp(() => reloads.Writer.TryWrite(true));
+        ProcessSignals.SurviveHangUp();
+        using var hangUps = OperatingSystem.IsWindows() ? null
+            : ProcessSignals.Take(PosixSignal.SIGHUP, _ => reloads.Writer.TryWrite(true));
         Setup? before = null;
         while (true)
         {

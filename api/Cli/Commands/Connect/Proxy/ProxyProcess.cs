@@ -11,7 +11,7 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
     /// <summary>Feeds the proxy until a signal or the cancellation, and then drains and disposes it.</summary>
     public async Task ServeAsync(FedProxy proxy, TimeSpan drainTime, CancellationToken cancellation)
     {
-        using var hangUps = ProcessSignals.SurviveHangUp();
+        ProcessSignals.SurviveHangUp();
         // Only the first signal is caught: a second one ends the process without waiting for connections.
         using (var interrupts = new Interrupts(cancellation))
         {
