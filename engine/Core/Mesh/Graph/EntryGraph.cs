@@ -68,9 +68,7 @@ public sealed class EntryGraph
     {
         foreach (string service in services)
         {
-            if (Compile(service, out string refusal) is null)
-                return refusal;
-            if (IntentionsRefusal(service) is { } conflict)
+            if ((Caused(graph => graph.ChainRefusal(service)) ?? Caused(graph => graph.IntentionsRefusal(service))) is { } conflict)
                 return conflict;
         }
 
@@ -82,6 +80,13 @@ public sealed class EntryGraph
 
         return ExportsRefusal(services);
     }
+
+    /// <summary>Returns a check's refusal unless it holds without the change, too: Consul's snapshots may break these rules.</summary>
+    private string? Caused(Func<EntryGraph, string?> check) => check(this) is { } refusal && refusal != check(Unchanged()) ? refusal : null;
+
+    private EntryGraph Unchanged() => new(_before, _kind, _name, _before.FindAny(_kind, _name), _datacenter);
+
+    private string? ChainRefusal(string service) => Compile(service, out string refusal) is null ? refusal : null;
 
     private DiscoveryChain? Compile(string service, out string refusal) => ChainCompiler.Compile(_after, new ChainRequest(service, _datacenter, ""), out refusal);
 
@@ -106,13 +111,22 @@ public sealed class EntryGraph
         {
             foreach (IngressService service in (listener.Services ?? []).Where(service => service.Name != HostNames.Wildcard && isAffected(service.Name)))
             {
-                string protocol = ChainCompiler.ProtocolOf(_after, service.Name);
-                if (protocol != listener.Protocol && (isWritten || listener.Protocol != "tcp" || Compile(service.Name, out _)?.Start.Resolver is null))
-                    return $"service {GoQuote.Quote(service.Name)} has protocol {GoQuote.Quote(protocol)}, which does not match defined listener protocol {GoQuote.Quote(listener.Protocol)}";
+                string? Check(EntryGraph graph) => graph.ListenerRefusal(listener, service.Name, isWritten);
+                if ((isWritten ? Check(this) : Caused(Check)) is { } refusal)
+                    return refusal;
             }
         }
 
         return null;
+    }
+
+    private string? ListenerRefusal(IngressListener listener, string service, bool isWritten)
+    {
+        string protocol = ChainCompiler.ProtocolOf(_after, service);
+        return protocol != listener.Protocol && (isWritten || listener.Protocol != "tcp" || Compile(service, out _)?.Start.Resolver is null)
+            ? $"service {GoQuote.Quote(service)} has protocol {GoQuote.Quote(protocol)}, "
+                + $"which does not match defined listener protocol {GoQuote.Quote(listener.Protocol)}"
+            : null;
     }
 
     private string? SameNameRefusal(EntryKind other) => _written is not null && _before.FindAny(other, _name) is not null
@@ -146,24 +160,25 @@ public sealed class EntryGraph
         ? $"cannot delete jwt provider config entry referenced by an intention. Provider name: {_name}, intention name: {user.Name}"
         : null;
 
-    /// <summary>What peers call must stay in this cluster, and a tcp service must lead to its own instances only.</summary>
+    /// <summary>What peers call must stay in this cluster, and an exported tcp service must not begin to lead to others.</summary>
     /// <param name="affected">The services whose calls have changed; null for all.</param>
     private string? ExportsRefusal(IEnumerable<string>? affected)
     {
-        if (_after.Find(ExportedServices.Description, ExportedServices.Default) is not { Services: { } listed } exports)
+        if (_after.Find(ExportedServices.Description, ExportedServices.Default) is not { Services: { } listed })
             return null;
-        IEnumerable<string> names = IsExported(HostNames.Wildcard)
-            ? affected ?? AllServices()
-            : (affected ?? listed.Select(static service => service.Name)).Where(IsExported);
-        return names.Select(name => ExportRefusal(name, ServiceLinks.ReachedFrom(_after, name)))
+        IEnumerable<string> names = affected ?? (IsExported(HostNames.Wildcard) ? AllServices() : listed.Select(static each => each.Name));
+        return names.Where(IsExported)
+            .Select(name => Caused(graph => graph.IsExported(name) ? graph.ExportRefusal(name) : null) ?? NewTargetRefusal(name))
             .FirstOrDefault(static refusal => refusal is not null);
-
-        bool IsExported(string name) => exports.PeersOf(name).Any(static peer => peer.Length > 0);
     }
 
-    private string? ExportRefusal(string service, IEnumerable<string> reached)
+    private bool IsExported(string name) =>
+        _after.Find(ExportedServices.Description, ExportedServices.Default)?.PeersOf(name).Any(static peer => peer.Length > 0) == true;
+
+    private string? ExportRefusal(string service)
     {
         string subject = $"peer exported service {GoQuote.Quote(service)}";
+        IEnumerable<string> reached = ServiceLinks.ReachedFrom(_after, service);
         foreach (ServiceResolver resolver in reached.Select(name => _after.Find(ServiceResolver.Description, name)).OfType<ServiceResolver>())
         {
             if (resolver.Redirect is { Datacenter.Length: > 0 })
@@ -174,10 +189,19 @@ public sealed class EntryGraph
                 return $"{subject} contains cross-datacenter failover";
         }
 
-        if (Compile(service, out string refusal) is not { } chain)
-            return refusal;
-        return !DiscoveryChain.HasRequests(chain.Protocol) && chain.Targets.Values.FirstOrDefault(target => !string.Equals(target.Name.Service, service, StringComparison.OrdinalIgnoreCase)) is { } other
-            ? $"{subject} uses protocol={GoQuote.Quote(chain.Protocol)} and cannot introduce new discovery chain targets like {GoQuote.Quote(other.Id)}"
+        return ChainRefusal(service);
+    }
+
+    /// <summary>Peers check the certificates of a tcp service's targets, and would refuse a new one until they know it.</summary>
+    private string? NewTargetRefusal(string service)
+    {
+        if (Compile(service, out _) is not { } chain || DiscoveryChain.HasRequests(chain.Protocol))
+            return null;
+        HashSet<string> known = new(StringComparer.OrdinalIgnoreCase) { service };
+        known.UnionWith(Unchanged().Compile(service, out _)?.Targets.Values.Select(static target => target.Name.Service) ?? []);
+        return chain.Targets.Values.FirstOrDefault(target => !known.Contains(target.Name.Service)) is { } added
+            ? $"peer exported service {GoQuote.Quote(service)} uses protocol={GoQuote.Quote(chain.Protocol)} "
+                + $"and cannot introduce new discovery chain targets like {GoQuote.Quote(added.Id)}"
             : null;
     }
 }

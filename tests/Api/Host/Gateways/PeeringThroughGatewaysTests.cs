@@ -30,9 +30,10 @@ public sealed class GatedPeers : IAsyncLifetime
 
         await UntilAsync("200 {}", async () => await West.EstablishAsync("other", Token = await East.TokenAsync("other")));
         await West.UntilStateAsync("other", "ACTIVE");
+        await East.WriteAsync("{'Kind':'service-resolver','Name':'sql','Redirect':{'Service':'pg'}}");
         const string To = "'Consumers':[{'Peer':'other'}]";
         await East.WriteAsync("{'Kind':'exported-services','Name':'default','Services':"
-            + $"[{{'Name':'shop',{To}}},{{'Name':'db',{To}}},{{'Name':'MAIL',{To}}}]}}");
+            + $"[{{'Name':'shop',{To}}},{{'Name':'db',{To}}},{{'Name':'MAIL',{To}}},{{'Name':'sql',{To}}}]}}");
     }
 
     /// <summary>Waits until the gateway of one cluster leads to the port for peers of another.</summary>
@@ -81,6 +82,17 @@ public sealed class PeeringThroughGatewaysTests(GatedPeers peers) : IClassFixtur
         string name = $"db.default.default.other.external.{await peers.East.TrustDomainAsync()}";
         Assert.Equal("200 db /", await peers.East.CallAsync(8443, secure: await peers.West.TlsAsAsync("job", name)));
         Assert.Equal(Closed, await peers.East.CallAsync(8443, secure: await peers.West.TlsAsAsync("thief", name)));
+    }
+
+    [Fact]
+    public async Task A_redirected_tcp_service_of_a_peer_leads_to_its_target()
+    {
+        using var app = NamedApp.Echoing("pg");
+        await peers.East.WriteAsync("{'Kind':'service-intentions','Name':'pg','Sources':[{'Name':'etl','Peer':'other','Action':'allow'}]}");
+        await peers.East.SidecarAsync("pg", 21004, app.Port);
+        await peers.West.SidecarAsync("etl", 21004, 1, "'DestinationName':'sql','DestinationPeer':'other','LocalBindPort':9004");
+
+        await UntilAsync("200 pg /", () => peers.West.CallAsync(9004));
     }
 
     [Fact]

@@ -13,6 +13,7 @@ public class EntryGraphTests
     private const string TcpIngress = """{"Kind":"ingress-gateway","Name":"gw","Listeners":[{"Port":80,"Services":[{"Name":"web"}]}]}""";
     private const string Provider = """{"Kind":"jwt-provider","Name":"okta"}""";
     private const string ProviderUse = """{"Kind":"service-intentions","Name":"api","JWT":{"Providers":[{"Name":"okta"}]},"Sources":[{"Name":"web","Action":"allow"}]}""";
+    private const string Redirect = """{"Kind":"service-resolver","Name":"web","Redirect":{"Service":"api"}}""";
     private const string Export = """{"Kind":"exported-services","Name":"default","Services":[{"Name":"web","Consumers":[{"Peer":"east"}]}]}""";
 
     /// <summary>The written entry comes last.</summary>
@@ -52,6 +53,14 @@ public class EntryGraphTests
         { "peer exported service \"web\" contains cross-datacenter failover", [Export, """{"Kind":"service-resolver","Name":"web","Failover":{"*":{"Datacenters":["dc2"]}}}"""] },
         { "peer exported service \"web\" uses protocol=\"tcp\" and cannot introduce new discovery chain targets like \"api.default.default.dc1\"", [Export, """{"Kind":"service-resolver","Name":"web","Redirect":{"Service":"api"}}"""] },
         { "", [Export, Http, HttpApi, Router] },
+        { "", [Redirect, Export] },
+        { "", ["""{"Kind":"service-resolver","Name":"web","Failover":{"*":{"Service":"api"}}}""", Export] },
+        { "", [Redirect, Export, """{"Kind":"service-resolver","Name":"web"}"""] },
+        {
+            "peer exported service \"web\" uses protocol=\"tcp\" and cannot introduce new discovery chain targets like "
+                + "\"db.default.default.dc1\"",
+            [Redirect, Export, """{"Kind":"service-resolver","Name":"api","Redirect":{"Service":"db"}}"""]
+        },
         { "", [Export, """{"Kind":"service-resolver","Name":"db","Redirect":{"Datacenter":"dc2"}}"""] },
     };
 
@@ -61,6 +70,29 @@ public class EntryGraphTests
     {
         ConfigEntry written = TestEntries.Read(entries[^1]);
         Assert.Equal(refusal, new TestEntries(entries[..^1]).Refusal(written.Kind, written.Name, written));
+    }
+
+    /// <summary>A snapshot of Consul can bring these.</summary>
+    [Theory]
+    [InlineData(Redirect, Export)]
+    [InlineData("""{"Kind":"service-resolver","Name":"web","Redirect":{"Datacenter":"dc2"}}""", Export)]
+    [InlineData(Router)]
+    [InlineData(Rules)]
+    [InlineData(Ingress)]
+    public void Stored_entries_that_break_a_rule_block_no_other_write(params string[] stored)
+    {
+        ConfigEntry written = TestEntries.Read("""{"Kind":"proxy-defaults","Name":"global","MeshGateway":{"Mode":"local"}}""");
+        Assert.Equal("", new TestEntries(stored).Refusal(written.Kind, written.Name, written));
+    }
+
+    [Fact]
+    public void A_stored_contradiction_does_not_hide_a_new_one()
+    {
+        ConfigEntry deleted = TestEntries.Read("""{"Kind":"proxy-defaults","Name":"global"}""");
+        const string AllHttp = """{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http"}}""";
+        const string TcpApi = """{"Kind":"service-defaults","Name":"api","Protocol":"tcp"}""";
+        string refusal = new TestEntries(AllHttp, TcpApi, Rules, Ingress).Refusal(deleted.Kind, deleted.Name, null);
+        Assert.Contains("does not match defined listener protocol", refusal, StringComparison.Ordinal);
     }
 
     [Fact]
