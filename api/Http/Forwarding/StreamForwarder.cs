@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Runtime.Routing;
 using Praetor.Runtime.Tracing;
 using Praetor.Transport.Sockets;
 
@@ -27,21 +28,34 @@ internal sealed class StreamForwarder(ForwardedStream ask, Action<ApiRequest> si
     /// <summary>Passes one request on and answers it.</summary>
     public ValueTask ForwardAsync(ApiRequest request)
     {
-        request.RequestHeaders.Set(HeaderNames.StreamLength, request.ContentLength?.ToString(CultureInfo.InvariantCulture));
-        return SendAsync(request, new StreamedBody(request).AsStream(), new PassedAnswer(request));
+        bool isRead = request.Method is "GET" or "HEAD";
+        request.RequestHeaders.Set(HeaderNames.StreamLength, isRead ? "0" : request.ContentLength?.ToString(CultureInfo.InvariantCulture));
+        return SendAsync(request, isRead ? Stream.Null : new StreamedBody(request).AsStream(), new PassedAnswer(request));
     }
 
-    /// <summary>Passes one request on, and gives the answer to a reader.</summary>
+    /// <summary>Passes one request on, and gives the answer to a reader. One without a body is repeated until an answer begins.</summary>
     public async ValueTask SendAsync(ApiRequest request, Stream body, IAnswerReader reader)
     {
         var encoded = new ArrayBufferWriter<byte>(512);
         using TraceSpan? span = RequestTraces.BeginForward(request, isForeign);
         sign(request);
         ForwardedCodec.Write(encoded, request.AgentNode, request.RemoteAddress, request.Method, request.RawTarget, request.RequestHeaders, []);
-        await using var relay = new AnswerRelay(reader, isForeign);
-        await ask(encoded.WrittenMemory, body, relay, request.Aborted).ConfigureAwait(false);
-        if (!relay.HasStarted)
+        while (true)
+        {
+            await using var relay = new AnswerRelay(reader, isForeign);
+            try
+            {
+                await ask(encoded.WrittenMemory, body, relay, request.Aborted).ConfigureAwait(false);
+            }
+            catch (ServerGoneException) when (body == Stream.Null && !relay.HasStarted)
+            {
+                continue;
+            }
+
+            if (relay.HasStarted)
+                return;
             throw new IOException("rpc error making call: the server gave no answer");
+        }
     }
 
     /// <summary>Takes an answer as it arrives: the head first, then the body, which goes on at once.</summary>

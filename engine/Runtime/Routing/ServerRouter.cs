@@ -12,6 +12,9 @@ namespace Praetor.Runtime.Routing;
 /// <summary>No server is known. Shown as 500.</summary>
 public sealed class NoServersException() : IOException("No known Consul servers");
 
+/// <summary>The server of a stream has failed, or the agent has left it for one with a leader. Shown as 500.</summary>
+public sealed class ServerGoneException() : IOException("rpc error making call: the server has failed");
+
 /// <summary>This agent has exceeded its call rate (limits.rpc_rate). Shown as 429.</summary>
 public sealed class CallRateException() : IOException("RPC rate limit exceeded");
 
@@ -137,17 +140,20 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
 
     /// <summary>
     /// Sends a request with streams in both directions. Tries the next server only if one cannot be reached. Once a stream has begun, a
-    /// part of the answer may already have been passed on.
+    /// part of the answer may already have been passed on. A request whose body is <see cref="Stream.Null"/> is a read, and ends when the
+    /// agent leaves its server. A write stays there, as in <see cref="AskAsync"/>.
     /// </summary>
     /// <exception cref="NoServersException">No server is known from gossip.</exception>
     /// <exception cref="IOException">No answer arrived, or only a part of it.</exception>
     public async Task StreamAsync(ServerMethod method, ReadOnlyMemory<byte> request, Stream body, Stream reply, CancellationToken cancellation)
     {
         Count();
+        bool isRead = body == Stream.Null;
+        using var counted = new CountedWrite(isRead ? null : this);
         for (int left = directory.All.Count; ; left--)
         {
             ServerAddress server = Choose() ?? throw new NoServersException();
-            CancellationToken answers = TokenOf(_notLeft, server.Id);
+            CancellationToken answers = TokenOf(isRead ? _notLeft : _alive, server.Id);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(answers, cancellation);
             try
             {
@@ -158,7 +164,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             {
                 await Task.Yield();
                 Failed(server.Id);
-                throw new IOException("rpc error making call: the server has failed");
+                throw new ServerGoneException();
             }
             catch (ServerCallException unreached) when (!unreached.MayHaveRun && left > 1)
             {
@@ -253,7 +259,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         }
     }
 
-    /// <summary>Puts a server last. Its reads are repeated at the next one, and its streams end.</summary>
+    /// <summary>Puts a server last. Its reads are repeated at the next one, and its streams of answers end.</summary>
     internal void Leave(string id)
     {
         Failed(id);

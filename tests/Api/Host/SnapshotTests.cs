@@ -45,7 +45,7 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
     }
 
     [Fact]
-    public async Task A_restored_session_expires_after_its_TTL()
+    public async Task A_restore_brings_back_a_session_and_its_lock()
     {
         string node = cluster.Agents[0].Name;
         string session = JsonDocument.Parse((await cluster.Client.SendAsync("PUT", "/v1/session/create", $$"""{"Node": "{{node}}", "Name": "kept"}""")).Bytes).RootElement.GetProperty("ID").GetString()!;
@@ -53,7 +53,7 @@ public sealed class SnapshotTests(SharedCluster cluster) : IClassFixture<SharedC
         byte[] archive = (await cluster.Client.GetAsync("/v1/snapshot")).Bytes;
         await cluster.Client.SendAsync("PUT", $"/v1/session/destroy/{session}");
 
-        await cluster.Client.SendAsync("PUT", "/v1/snapshot", archive);
+        Assert.Equal((200, ""), Text(await cluster.Client.SendAsync("PUT", "/v1/snapshot", archive)));
 
         Assert.Equal(session, (await cluster.Client.JsonAsync("/v1/kv/held"))[0].GetProperty("Session").GetString());
         Assert.Equal("kept", (await cluster.Client.JsonAsync($"/v1/session/info/{session}"))[0].GetProperty("Name").GetString());

@@ -54,12 +54,19 @@ internal sealed class GuideShell : IDisposable
         await _bash.StandardInput.FlushAsync();
         using var limit = new CancellationTokenSource(Patience);
         var printed = new List<string>();
-        while (await _bash.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+        try
         {
-            if (line.StartsWith(End, StringComparison.Ordinal))
-                return (printed, int.Parse(line[End.Length..], CultureInfo.InvariantCulture));
-            if (!IsNoticeOfKill(line))
-                printed.Add(line);
+            while (await _bash.StandardOutput.ReadLineAsync(limit.Token) is { } line)
+            {
+                if (line.StartsWith(End, StringComparison.Ordinal))
+                    return (printed, int.Parse(line[End.Length..], CultureInfo.InvariantCulture));
+                if (!IsNoticeOfKill(line))
+                    printed.Add(line);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            throw new TimeoutException($"$ {command}\nhas not ended, and has printed\n{string.Join('\n', printed)}");
         }
 
         throw new InvalidOperationException($"the shell ended in: {command}");

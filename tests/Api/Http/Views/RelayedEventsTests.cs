@@ -5,6 +5,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
+using Praetor.Runtime.Routing;
 using Praetor.Tests.Support;
 using Praetor.Transport.Http1;
 
@@ -19,6 +20,7 @@ public sealed class RelayedEventsTests
     private const string Change = "id: 9\nevent: change\ndata: []\n\n";
 
     private TestExchange? _client;
+    private int _goneServers;
 
     [Theory]
     [InlineData(1)]
@@ -56,6 +58,24 @@ public sealed class RelayedEventsTests
         Assert.Equal((true, false), (_client!.IsAborted, relay.HasLeft));
     }
 
+    [Fact]
+    public async Task A_server_that_is_gone_before_its_answer_is_replaced_by_the_next()
+    {
+        _goneServers = 2;
+
+        (string sent, _) = await RelayAsync(1000, isResync: false, static (_, _) => false);
+
+        Assert.Equal((Retry + State + Comment + Change, false), (sent, _client!.IsAborted));
+    }
+
+    [Fact]
+    public async Task A_server_that_is_gone_after_its_answer_has_begun_is_not_replaced()
+    {
+        (string sent, _) = await RelayAsync(1000, isResync: false, static (_, _) => throw new ServerGoneException());
+
+        Assert.Equal((Retry + State, true), (sent, _client!.IsAborted));
+    }
+
     private async Task<(string Sent, RelayedEvents Relay)> RelayAsync(int pieceBytes, bool isResync, Func<long, bool, bool> canLeave)
     {
         using var output = new MemoryStream();
@@ -67,6 +87,8 @@ public sealed class RelayedEventsTests
 
         await relay.RunAsync(new StreamForwarder(async (_, _, reply, cancellation) =>
         {
+            if (_goneServers-- > 0)
+                throw new ServerGoneException();
             byte[] head = ForwardedCodec.EncodeAnswer(200, new HeaderList(), []);
             byte[] answer = [(byte)head.Length, 0, 0, 0, .. head, .. Encoding.ASCII.GetBytes(Retry + State + Comment + Change)];
             foreach (byte[] piece in answer.Chunk(pieceBytes))

@@ -33,6 +33,8 @@ internal sealed class ScriptedCalls : IRpcClient
     public Task SendStreamAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream? reply, CancellationToken cancellation)
     {
         Streams.Add(to);
-        return Unreachable-- > 0 ? Task.FromException(new ServerCallException("no connection", mayHaveRun: false)) : StreamEnd;
+        return Unreachable-- > 0
+            ? Task.FromException(new ServerCallException("no connection", mayHaveRun: false))
+            : StreamEnd.WaitAsync(cancellation);
     }
 }

@@ -68,6 +68,25 @@ public sealed class LeaderWatchTests : IRpcClient, IDisposable
     }
 
     [Fact]
+    public async Task A_streamed_write_stays_at_its_server_and_a_streamed_read_ends()
+    {
+        ServerRouter router = RouterOf(DatacenterServer.LeaderWatchTag);
+        var answered = new TaskCompletionSource();
+        _requests.StreamEnd = answered.Task;
+        using var archive = new MemoryStream();
+        Task write = router.StreamAsync(ServerMethod.HttpStream, default, archive, Stream.Null, CancellationToken.None);
+        Task read = router.StreamAsync(ServerMethod.HttpStream, default, Stream.Null, Stream.Null, CancellationToken.None);
+        _cut = _requests.Streams[0].Id;
+
+        Watch(router);
+
+        await Assert.ThrowsAsync<ServerGoneException>(() => read);
+        await Wire.UntilAsync(() => _asked.Contains((_cut, LeaderQuestion.Release)));
+        answered.SetResult();
+        await write;
+    }
+
+    [Fact]
     public async Task A_shuffle_does_not_lead_to_a_server_without_a_leader()
     {
         ServerRouter router = RouterOf(DatacenterServer.LeaderWatchTag);
