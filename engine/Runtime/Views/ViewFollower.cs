@@ -53,6 +53,9 @@ public sealed class ViewFollower : IDisposable
     /// <summary>True while no server accepts a stream of this datacenter.</summary>
     public bool IsDown => _own.IsDown;
 
+    /// <summary>True from a failed attempt to begin a stream until one succeeds, whatever else the servers answer.</summary>
+    public bool HasFailed => _own.HasFailed;
+
     /// <summary>The present figures.</summary>
     public ViewFigures Figures => new(_budget.Views, _budget.Bytes, Volatile.Read(ref _hits),
         _pastResets + Total(static each => each.Resets), _own.Count == 0 ? 0 : NowMs - _own.Progress.ReceivedMs);

@@ -65,8 +65,10 @@ public sealed class CutServerTests
         await cluster.Agents[1].StopAsync();
 
         Assert.All(await Task.WhenAll(waits), static reply => Assert.Equal(500, reply.Status));
-        Reply cached = await client.GetAsync($"{Web}?cached");
-        Assert.Equal((200, "false"), (cached.Status, cached.Header("X-Consul-KnownLeader")));
+        Reply cached = null!;
+        await client.UntilAsync(
+            async () => (cached = await client.GetAsync($"{Web}?cached")).Header("X-Consul-KnownLeader") == "false", "the next pulse");
+        Assert.Equal(200, cached.Status);
         Assert.DoesNotContain("0", new[] { cached.Header("Age"), cached.Header("X-Consul-LastContact") });
         Assert.Equal(500, (await client.SendAsync("GET", $"{Web}?cached", header: "Cache-Control: max-age=1")).Status);
         Assert.False(stale.IsCompleted);

@@ -179,6 +179,22 @@ public sealed class ViewStreamTests
     }
 
     [Fact]
+    public void A_failed_attempt_counts_until_a_stream_begins_even_if_the_server_answers_other_calls()
+    {
+        (DirectStream stream, _) = FollowingPrefix();
+        stream.ChangeServer();
+        (stream.OlderRoot, stream.ConfirmsBarriers) = (StateRoot.Empty, false);
+        stream.Settle();
+
+        stream.Follower.RetryNow();
+        Assert.True(stream.Follower.HasFailed);
+        (stream.OlderRoot, stream.ConfirmsBarriers) = (null, true);
+        stream.Settle();
+
+        Assert.False(stream.Follower.HasFailed);
+    }
+
+    [Fact]
     public void An_agent_from_the_future_starts_again()
     {
         (DirectStream stream, View view) = FollowingPrefix();
