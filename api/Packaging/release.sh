@@ -136,7 +136,7 @@ make_deb() {
   lay_out "$1" "$root"
   install -D -m 0644 "$work/linux-$1/NOTICES.txt" "$root/usr/share/doc/praetor/copyright"
   size=$(du -sk --apparent-size "$root" | cut -f 1)
-  install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{postinst,prerm,postrm}
+  install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{preinst,postinst,prerm,postrm}
   sed -i "/inserts user.sh here/r $here/Linux/user.sh" "$root/DEBIAN/postinst"
   echo /etc/consul.d/consul.hcl >"$root/DEBIAN/conffiles"
   sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/" \
@@ -151,7 +151,7 @@ make_rpm() {
   licence=$(describe "linux-$1" licence)
   rpmbuild --quiet -bb --target "${rpm_name[$1]}-linux" --define "_topdir $work/rpmbuild" --define "_dbpath $work/rpmbuild/db" \
     --define "_rpmdir $folder" --define "staged $root" --define "praetor_version $version" --define "glibc $(glibc_of "$1")" \
-    --define "user_script $here/Linux/user.sh" --define "licence $licence" "$here/Linux/praetor.spec" >/dev/null
+    --define "scripts $here/Linux" --define "licence $licence" "$here/Linux/praetor.spec" >/dev/null
 }
 
 make_image() {

@@ -73,7 +73,8 @@ data_are_kept() { [ -s data.sums ] && data_sums | cmp - data.sums; }
 # consul_files DIRECTORY: what matters here of the files of Consul's own package.
 consul_files() {
   mkdir -p "$1"/{usr/bin,etc/consul.d}
-  touch "$1"/usr/bin/consul "$1"/etc/consul.d/consul.{hcl,env}
+  touch "$1"/etc/consul.d/consul.{hcl,env}
+  echo Consul >"$1"/usr/bin/consul
 }
 
 # An operator has used Consul's package. Its user has ids that useradd would not choose again.
@@ -93,10 +94,19 @@ consul_is_replaced() {
   [ "$(consul_ids)" = 456:654 ]
 }
 
+names_the_variable() { grep -x '  PRAETOR_MOVE_FROM=/usr/local/lib/consul' installed.out; }
+
+consul_is_kept() {
+  cmp other/usr/bin/consul root/usr/local/lib/consul
+  [ "$(stat -c '%u %a' root/usr/local/lib/consul)" = '0 755' ]
+  names_the_variable
+}
+
 package_life() {
   check "an older package installs" install_older
   check "user, directories and monitoring files are in place" files_are_in_place
-  check "so are the notices" has_native_notices root/usr/share/praetor/NOTICES.txt
+  check "without a Consul, none is kept" test ! -e root/usr/local/lib/consul
+  check "the notices are in place" has_native_notices root/usr/share/praetor/NOTICES.txt
   check "bash completes commands" completes
   server_config >>root/etc/consul.d/consul.hcl
   cp root/etc/consul.d/consul.hcl changed.hcl

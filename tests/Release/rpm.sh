@@ -18,7 +18,7 @@ rpm_in_root() { rpm --root "$PWD/root" --noplugins --nodeps "$@"; }
 # The same files, by the same spec, as an older version.
 build_older() {
   rpmbuild -bb --define "_topdir $PWD/rpmbuild" --define "_rpmdir $PWD" --define "staged $PWD/older" \
-    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "licence MIT" --define "user_script $linux/user.sh" "$1"
+    --define "praetor_version 0.0.1" --define "glibc 2.34" --define "licence MIT" --define "scripts $linux" "$1"
 }
 install_older() {
   mkdir older
@@ -46,7 +46,7 @@ replaces_consul() {
   install_consul
   sed 's/^Conflicts:/Obsoletes:/' "$linux/praetor.spec" >erasing.spec
   build_older erasing.spec
-  rpm_in_root --upgrade praetor-0.0.1-1.x86_64.rpm
+  rpm_in_root --upgrade praetor-0.0.1-1.x86_64.rpm >installed.out
   consul_is_replaced
 }
 
@@ -62,3 +62,4 @@ check "its scripts stop the unit at a removal" lists --scripts 'systemctl disabl
 package_life
 check "the changed configuration is saved" cmp changed.hcl root/etc/consul.d/consul.hcl.rpmsave
 check "it replaces a package named consul, and keeps its user and configuration" replaces_consul
+check "Consul's program is kept" consul_is_kept

@@ -1,4 +1,4 @@
-# release.sh defines praetor_version, glibc, licence, staged (the directory with the files), and user_script (the path of user.sh).
+# release.sh defines praetor_version, glibc, licence, staged (the directory with the files), and scripts (the directory of this file).
 %global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 %global _binary_payload w6.gzdio
 %global _buildhost localhost
@@ -28,7 +28,8 @@ Consul's HTTP API, DNS, command line and configuration files.
 %install
 cp -a "%{staged}/." "%{buildroot}"
 
-%pre -f %{user_script}
+%pre -f %{scripts}/user.sh
+%include %{scripts}/preinst
 
 %post
 # No package owns the data, so none removes them.
@@ -41,7 +42,7 @@ if [ -d /run/systemd/system ]; then
   fi
 fi
 
-%posttrans -f %{user_script}
+%posttrans -f %{scripts}/user.sh
 # rpm removes Consul's package after it has installed this one. That deletes the user, and renames a changed consul.env.
 if [ ! -e /etc/consul.d/consul.env ] && [ -e /etc/consul.d/consul.env.rpmsave ]; then
   mv /etc/consul.d/consul.env.rpmsave /etc/consul.d/consul.env
