@@ -13,6 +13,7 @@ using Praetor.Api.Cli.Commands.Health;
 using Praetor.Api.Cli.Commands.Init;
 using Praetor.Api.Cli.Commands.Intentions;
 using Praetor.Api.Cli.Commands.Kv;
+using Praetor.Api.Cli.Commands.Move;
 using Praetor.Api.Cli.Commands.Operator;
 using Praetor.Api.Cli.Commands.Peering;
 using Praetor.Api.Cli.Commands.Services;
@@ -75,6 +76,7 @@ public static class ConsulCommands
         new("members", "Lists the members of a Consul cluster", () => new MembersCommand()),
         new("migrate", "Carries the state of a running cluster over to this one", () => new MigrateCommand()),
         new("monitor", "Stream logs from a Consul agent", () => new MonitorCommand()),
+        .. MoveCommands.All,
         new("operator", "Provides cluster-level tools for Consul operators", RaftCommand.OperatorGroup),
         new("operator autopilot", "Provides tools for modifying Autopilot configuration", AutopilotCommand.Group),
         new("operator autopilot get-config", "Display the current Autopilot configuration", () => new AutopilotGetConfigCommand()),

@@ -31,7 +31,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public string LocalityRegion { get; } = Keys.Text("locality.region");
     public string LocalityZone { get; } = Keys.Text("locality.zone");
     /// <summary>The agent's <see cref="OwnDirectory"/> in data_dir. Empty only with -dev.</summary>
-    public string DataDirectory { get; } = OwnDirectory.In(Keys.Text("data_dir"));
+    public string DataDirectory { get; init; } = OwnDirectory.In(Keys.Text("data_dir"));
     public string PidFile { get; } = Keys.Text("pid_file");
     /// <summary>The server elects itself. To expect one server means the same.</summary>
     public bool Bootstrap { get; } = Keys.Flag("bootstrap") || ExpectsItselfAlone(Keys);

@@ -62,6 +62,9 @@ internal sealed class AgentContext(AgentSetup setup)
     /// <summary>Completes with the cause when the agent cannot go on.</summary>
     public Task<Exception> Died => _died.Task;
 
+    /// <summary>Cancelled when the agent stops.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
     /// <summary>Maximum time to wait for a server's answer.</summary>
     public TimeSpan CallTimeout => Current.Limits.RpcClientTimeout;
 

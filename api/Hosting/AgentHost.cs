@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
 using Praetor.Api.Dns;
 using Praetor.Api.Hosting.Data;
 using Praetor.Api.Hosting.Doctor;
@@ -68,7 +69,9 @@ public sealed class AgentHost : IAsyncDisposable
             UnsupportedSettings.Check(context);
             if (config.DataDirectory.Length > 0)
             {
-                context.Keep(await LockAsync(context, handover, inherited, cancellation).ConfigureAwait(false));
+                // A front has the lock.
+                if (setup.Move?.Front is null)
+                    context.Keep(await LockAsync(context, handover, inherited, cancellation).ConfigureAwait(false));
                 if (ConsulFiles.FinishCopy(config))
                     context.StartWith(setup.Load().Config ?? throw new AgentStartException("the configuration changed during the start"));
                 DataRights.Narrow(context.Config.DataDirectory, context.Log);
@@ -80,19 +83,30 @@ public sealed class AgentHost : IAsyncDisposable
             certificates.WarnOfShortKeys(context.Log);
             ClientEnrollment? enrollment = await ClientEnrollment.StartAsync(context, certificates, cancellation).ConfigureAwait(false);
             config = context.Config;
-            Telemetry telemetry = await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
+            // Beside Consul, collectors would get each metric twice.
+            Telemetry? telemetry =
+                setup.Move?.Front is null ? await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false) : null;
             CertificateExpiry.Start(context, certificates);
             var grpc = new GrpcApi(context, certificates.Grpc);
             IDatacenter datacenter = config.Server
                 ? await ServerAgent.OpenAsync(context, certificates, grpc, cancellation).ConfigureAwait(false)
-                : await ClientAgent.OpenAsync(context, certificates).ConfigureAwait(false);
+                : new ClientAgent(context, certificates);
+            IDnsListener? dns = null;
+            if (setup.Move is { } move)
+            {
+                enrollment?.StartRenewal(datacenter);
+                dns = await move.FollowAsync(context, certificates, datacenter, cancellation).ConfigureAwait(false);
+            }
+
+            telemetry ??= await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
+            await datacenter.BindAsync(cancellation).ConfigureAwait(false);
             LocalServices services = context.Keep(new LocalServices(context, certificates, datacenter));
             var events = new UserEvents(config.NodeName, services.ForEvents, context.Time);
             datacenter.Pools.Start(new PoolEvents(context, datacenter, services.Agent, events), services.Agent.TriggerFullSync);
             datacenter.Start();
             await services.StartAsync(cancellation).ConfigureAwait(false);
 
-            IDnsListener? dns = DnsApi.Start(context, datacenter);
+            dns ??= DnsApi.Start(context, datacenter);
             var watches = new ConfiguredWatches(context);
             var leave = new GracefulLeave(context, datacenter, proxies);
             var reload = new ConfigReload(context, certificates, services, watches);
@@ -108,7 +122,9 @@ public sealed class AgentHost : IAsyncDisposable
             new RetryJoining(context, datacenter.Pools).Start();
             if (!config.DisableCoordinates)
                 context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
-            enrollment?.StartRenewal(datacenter);
+            if (setup.Move is null)
+                enrollment?.StartRenewal(datacenter);
+            setup.Move?.TakeOver(context, datacenter, http.Server);
             autoReload.Start(reload.RunAsync);
             proxies?.PassOnAtStop();
             return new AgentHost(context, http, leave, reload, telemetry.Store) { Proxies = proxies };
@@ -141,8 +157,8 @@ public sealed class AgentHost : IAsyncDisposable
     private static async Task<DataLock> LockAsync(
         AgentContext context, SocketHandover? handover, List<Socket> inherited, CancellationToken cancellation)
     {
-        // Also for an agent with a folder of its own in there: every release locks this one.
-        string data = context.Config.Keys.Text("data_dir");
+        // Also for an agent with a folder of its own in there: every release locks this one. But a front locks that of the move.
+        string data = OwnDirectory.IsOfMove(context.Config) ? context.Config.DataDirectory : context.Config.Keys.Text("data_dir");
         if (handover is null || !context.Config.Mesh.RunsProxies)
             return DataLock.Take(data);
         for (bool isLast = false; ; isLast = true)

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting.Handover;
+using Praetor.Api.Hosting.Move;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Logging;
 
@@ -24,6 +25,9 @@ public sealed record AgentSetup(AgentConfig Config, ILoggerFactory Loggers, Time
 
     /// <summary>Files and directories that <see cref="Load"/> reads.</summary>
     public IReadOnlyList<string> ConfigPaths { get; init; } = [];
+
+    /// <summary>This host's part in a move from Consul; null without one, and after its finish.</summary>
+    internal MovingHost? Move { get; init; }
 
     /// <summary>What the doctor measures with.</summary>
     internal DoctorGauges Gauges { get; init; } = new();

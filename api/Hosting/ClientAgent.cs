@@ -9,6 +9,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
+using Praetor.Api.Move;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -33,10 +34,10 @@ internal sealed class ClientAgent : IDatacenter
     private readonly ViewFollower? _views;
     private volatile OwnReads? _ownReads;
 
-    private ClientAgent(AgentContext context, AgentCertificates certificates, GossipPools pools)
+    public ClientAgent(AgentContext context, AgentCertificates certificates)
     {
         _context = context;
-        Pools = pools;
+        GossipPools pools = Pools = GossipPools.OfClient(context);
         Calls = NodeCalls.Open(context, NodeCalls.IdentityOf(context.Config, static () => ""), certificates);
         int seed = context.Config.NodeId.GetHashCode(StringComparison.Ordinal);
         _servers = new ServerRouter(pools.Servers, Calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter)
@@ -70,10 +71,16 @@ internal sealed class ClientAgent : IDatacenter
 
     public Func<ConsensusStatus>? Consensus => null;
 
-    /// <summary>Binds the gossip port.</summary>
-    /// <exception cref="AgentStartException">The port is in use.</exception>
-    public static async Task<ClientAgent> OpenAsync(AgentContext context, AgentCertificates certificates) =>
-        new(context, certificates, await GossipPools.OpenAsClientAsync(context).ConfigureAwait(false));
+    public Task BindAsync(CancellationToken cancellation) => Pools.BindAsync();
+
+    public void ServeCopy(RouteTable state, HttpOptions options)
+    {
+        // The servers have the copy.
+    }
+
+    public async Task<MoveAnswer> AskAsync(MoveRequest request, CancellationToken cancellation) => MoveAnswer.Decode(await _servers
+        .AskAsync(ServerMethod.MoveControl, request.Encode(), request.IsRead, TimeSpan.Zero, request.Limit, cancellation)
+        .ConfigureAwait(false));
 
     public void Start() => NodeCalls.WatchLeader(_context, _servers, Calls);
 

@@ -13,7 +13,7 @@ internal sealed class ConfiguredWatches(AgentContext context) : IAsyncDisposable
     /// <exception cref="AgentStartException">A watch is invalid.</exception>
     public async Task StartAsync()
     {
-        if (await RestartAsync(context.Config).ConfigureAwait(false) is { } error)
+        if (await RestartAsync(context.Current).ConfigureAwait(false) is { } error)
             throw new AgentStartException(error);
     }
 

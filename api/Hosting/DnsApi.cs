@@ -21,7 +21,8 @@ internal static class DnsApi
             throw new AgentStartException(refusal);
         var options = new DnsServerOptions
         {
-            Addresses = [.. config.Addresses.Dns.Select(static listener => listener.EndPoint!)],
+            // A front has the sockets, and keeps them.
+            Addresses = context.Setup.Move?.Front is null ? [.. config.Addresses.Dns.Select(static listener => listener.EndPoint!)] : [],
             Domain = config.Dns.Domain,
             AltDomain = config.Dns.AltDomain,
             Datacenter = config.Datacenter,

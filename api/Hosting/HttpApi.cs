@@ -11,6 +11,7 @@ using Praetor.Api.Http.Event;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Ui;
+using Praetor.Api.Move;
 using Praetor.Api.ProxyFeed;
 using Praetor.Api.Ui;
 using Praetor.Core.State.Uploads;
@@ -31,6 +32,9 @@ internal sealed class HttpApi
 
     private HttpApi(AgentContext context, HttpServer server, ApiServices services, RouteTable routes) =>
         (_context, _server, Services, Routes) = (context, server, services, routes);
+
+    /// <summary>Serves the connections.</summary>
+    public HttpServer Server => _server;
 
     /// <summary>What the endpoints use.</summary>
     public ApiServices Services { get; }
@@ -53,6 +57,7 @@ internal sealed class HttpApi
             routes.Map("GET", NodeFacts.Path, new NodeFactsEndpoint(agent.Agent, config.Dns.Domains).AnswerAsync, RouteRules.Agent);
         MapUi(routes, context);
         doctor.Map(routes);
+        new MoveEndpoints(datacenter.AskAsync).Map(routes);
         new EventEndpoints(events, datacenter.Pools.Lan.Loop.FireEvent, Guid.NewGuid).Map(routes);
         RouteTable state = StateEndpoints.Of(context, datacenter.Pools);
         context.Fairness = OpenFairness(context);
@@ -61,15 +66,18 @@ internal sealed class HttpApi
         services.Audit = OpenAudit(context);
         OpenApi.Map(routes);
         var server = new HttpServer(services, routes);
-        Listen(context, server, config.Addresses.Https, certificates.Https);
+        if (context.Setup.Move?.Front is { } front)
+            Listen(context, server, [], front.HttpsOfConsul, certificates.Https);
+        else
+            Listen(context, server, config.Addresses.Http, config.Addresses.Https, certificates.Https);
         return new HttpApi(context, server, services, routes);
     }
 
-    /// <summary>Binds the plain addresses of the configuration and these with TLS, and starts to answer.</summary>
+    /// <summary>Binds plain addresses and those with TLS, and starts to answer.</summary>
     /// <exception cref="AgentStartException">An address cannot be bound.</exception>
-    public static void Listen(AgentContext context, HttpServer server, IReadOnlyList<ListenAddress> https, TlsContext? tls)
+    public static void Listen(
+        AgentContext context, HttpServer server, IReadOnlyList<ListenAddress> http, IReadOnlyList<ListenAddress> https, TlsContext? tls)
     {
-        IReadOnlyList<ListenAddress> http = context.Config.Addresses.Http;
         try
         {
             server.Start([.. http.Select(static each => each.ToEndPoint())], [.. https.Select(static each => each.ToEndPoint())], tls);
@@ -136,7 +144,7 @@ internal sealed class HttpApi
     private static FairGate OpenFairness(AgentContext context)
     {
         ClientTable clients = context.Keep(new ClientTable(context.Time, new ThreadWaitProbe(), context.LogOf("agent.fairness")));
-        clients.IsEnforcing = context.Config.Limits.Fairness;
+        clients.IsEnforcing = context.Current.Limits.Fairness;
         context.OnReload(changed => clients.IsEnforcing = changed.Limits.Fairness);
         return new FairGate(clients, context.Meter.CreateCounter<long>("fairness.refused"));
     }
@@ -164,6 +172,7 @@ internal sealed class HttpApi
         {
             IUiFiles files = http.UiDirectory.Length > 0 ? new UiDirectory(http.UiDirectory) : EmbeddedUi.Instance;
             new UiPages(files, FactsOf(context.Config), http.MetricsProviderFiles).Map(routes);
+            MovePage.Map(routes);
         }
     }
 

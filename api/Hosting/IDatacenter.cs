@@ -3,6 +3,7 @@ using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Move;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -37,6 +38,16 @@ internal interface IDatacenter
 
     /// <summary>Calls one certain server.</summary>
     IRpcClient Calls { get; }
+
+    /// <summary>Binds the ports for other nodes.</summary>
+    /// <exception cref="AgentStartException">A port is in use, or a key ring is unreadable.</exception>
+    Task BindAsync(CancellationToken cancellation);
+
+    /// <summary>Starts to answer reads from the copy of a move, before <see cref="BindAsync"/>.</summary>
+    void ServeCopy(RouteTable state, HttpOptions options);
+
+    /// <summary>Sends a request about the move from Consul to the leader.</summary>
+    Task<MoveAnswer> AskAsync(MoveRequest request, CancellationToken cancellation);
 
     /// <summary>Starts the duties that need gossip.</summary>
     void Start();

@@ -27,7 +27,7 @@ internal sealed class LocalServices : IAsyncDisposable
     /// <param name="datacenter">Provides the catalog.</param>
     public LocalServices(AgentContext context, AgentCertificates certificates, IDatacenter datacenter)
     {
-        _config = context.Config;
+        _config = context.Current;
         _log = context.Log;
         CheckRunnerOptions checks = OptionsOf(_config, () => new CheckTls(certificates.Rpc.Authorities, certificates.Rpc.Certificate));
         IAgentStore store = context.Keep<IAgentStore>(_config.DataDirectory.Length > 0

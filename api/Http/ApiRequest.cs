@@ -36,7 +36,7 @@ public sealed partial class ApiRequest
     internal ApiRequest(ApiServices services) => Services = services;
 
     /// <summary>Services for endpoints.</summary>
-    public ApiServices Services { get; }
+    public ApiServices Services { get; internal set; }
 
     /// <summary>HTTP settings.</summary>
     public HttpOptions Options => Services.Options;

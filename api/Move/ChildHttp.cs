@@ -1,5 +1,6 @@
-using System.Text;
+using System.Globalization;
 using Praetor.Api.Http;
+using Praetor.Api.Move.Rehearsal;
 using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Move;
@@ -10,44 +11,58 @@ namespace Praetor.Api.Move;
 /// <param name="reload">Follows a reload of Consul. Returns null or the error.</param>
 internal sealed class ChildHttp(ChildConnections connections, Func<string, byte[]?> publicValue, Func<string?> reload)
 {
+    private const int MaxSampledBytes = 1024 * 1024;
+
+    /// <summary>Compares reads with Praetor's copy. Optional.</summary>
+    public Sampler? Sampler { get; set; }
+
     /// <summary>Answers a request. A write that Consul may have got is never sent again.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="interrupted">Cancelled when a hold begins or ends. From then on, Consul's failures are hidden.</param>
+    /// <returns>False if it was interrupted without an answer, and can be sent again.</returns>
     /// <exception cref="IOException">Consul is not there, or its answer broke off.</exception>
-    public async ValueTask PassAsync(ApiRequest request)
+    public async ValueTask<bool> TryPassAsync(ApiRequest request, CancellationToken interrupted)
     {
         bool isSelf = request is { EncodedPath: "/v1/agent/self", Method: "GET" };
-        if (isSelf)
+        bool isRead = request is { Method: "GET" or "HEAD", ContentLength: null or 0 };
+        Sampler? sampler = Sampler is { } running && running.Wants(request) ? running : null;
+        if (isSelf || sampler is not null)
             request.RequestHeaders.Remove("Accept-Encoding");
         // Only Consul knows which reads wait. At a limit, such a mark frees the places of clients that have gone.
         request.IsWait = true;
         CancellationToken gone = request.ClientGone;
+        CancellationToken recalled = isRead && request.TargetChars.Length > request.PathLength ? interrupted : default;
         while (true)
         {
             ChildConnection? idle = connections.TakeIdle();
-            ChildConnection child = idle ?? await connections.OpenAsync(request.Aborted).ConfigureAwait(false);
+            if ((idle ?? await OpenAsync(request, interrupted).ConfigureAwait(false)) is not { } child)
+                return false;
             bool isReusable = false;
             try
             {
                 // The write of a client that has gone is still sent.
-                bool isSent = await ChildRequest.SendAsync(request, child.Socket).ConfigureAwait(false);
-                using (gone.UnsafeRegister(static socket => ((AcceptedSocket)socket!).Abort(), child.Socket))
+                bool isSent = await ChildRequest.SendAsync(request, child.Socket).ConfigureAwait(false), isAnswered;
+                using (gone.UnsafeRegister(Abort, child.Socket))
                 {
-                    if (isSent && await child.ReadHeadAsync(request.Method).ConfigureAwait(false))
-                    {
-                        await AnswerAsync(request, child, isSelf).ConfigureAwait(false);
-                    }
-                    else
+                    using (recalled.UnsafeRegister(Abort, child.Socket))
+                        isAnswered = isSent && await child.ReadHeadAsync(request.Method).ConfigureAwait(false);
+                    bool isHarmless = !isSent || isRead;
+                    if (isHarmless && interrupted.IsCancellationRequested)
+                        return false;
+                    if (!isAnswered)
                     {
                         request.Aborted.ThrowIfCancellationRequested();
-                        bool isHarmless = !isSent || request is { Method: "GET" or "HEAD", ContentLength: null or 0 };
                         if (idle is not null && isHarmless)
                             continue;
                         throw new IOException("the Consul agent behind Praetor closed the connection"
                             + (isHarmless ? "" : ": the request may have been carried out"));
                     }
+
+                    await AnswerAsync(request, child, isSelf, sampler).ConfigureAwait(false);
                 }
 
                 isReusable = child.IsReusable && !gone.IsCancellationRequested;
-                return;
+                return true;
             }
             catch (IOException) when (gone.IsCancellationRequested)
             {
@@ -63,41 +78,44 @@ internal sealed class ChildHttp(ChildConnections connections, Func<string, byte[
         }
     }
 
-    /// <summary>True if Consul answers a request that needs no server.</summary>
-    public async Task<bool> IsAliveAsync(CancellationToken limit) => await AskAsync("/", limit).ConfigureAwait(false) is not null;
+    private static void Abort(object? socket) => ((AcceptedSocket)socket!).Abort();
 
-    /// <summary>True if Consul knows a leader.</summary>
-    public async Task<bool> HasLeaderAsync(CancellationToken limit) =>
-        await AskAsync("/v1/status/leader", limit).ConfigureAwait(false) is [(byte)'"', not (byte)'"', ..];
-
-    /// <summary>Returns the body; null without an answer.</summary>
-    private async Task<byte[]?> AskAsync(string path, CancellationToken limit)
+    /// <summary>Returns null if the wait for Consul is interrupted.</summary>
+    private async Task<ChildConnection?> OpenAsync(ApiRequest request, CancellationToken interrupted)
     {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, interrupted);
         try
         {
-            using ChildConnection child = await connections.OpenAsync(limit).ConfigureAwait(false);
-            using CancellationTokenRegistration ending = limit.Register(child.Socket.Abort);
-            using var body = new PooledBuffer();
-            byte[] question = Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
-            if (!await child.Socket.SendAsync(question).ConfigureAwait(false) || !await child.ReadHeadAsync("GET").ConfigureAwait(false))
-                return null;
-            await child.CopyBodyAsync(body).ConfigureAwait(false);
-            return body.Span.ToArray();
+            return await connections.OpenAsync(either.Token).ConfigureAwait(false);
         }
-        catch (Exception silent) when (silent is IOException or OperationCanceledException)
+        catch (OperationCanceledException) when (interrupted.IsCancellationRequested)
         {
             return null;
         }
     }
 
-    private ValueTask AnswerAsync(ApiRequest request, ChildConnection child, bool isSelf)
+    private ValueTask AnswerAsync(ApiRequest request, ChildConnection child, bool isSelf, Sampler? sampler)
     {
         request.Answer.Take(child.Head.Headers);
+        if (Sampler is { IsRunning: true } running)
+            running.NoteStatus(request, child.Head.Status);
+        if (sampler is not null && !(child.Head.ContentLength > MaxSampledBytes))
+            return SampleAsync(request, child, sampler);
         if (child.Head.Status == 200 && (isSelf || request is { EncodedPath: "/v1/agent/reload", Method: "PUT" }))
             return CompleteAsync(request, child, isSelf);
         request.Answer.ContentLength = child.Head.ContentLength;
         request.StartStream(child.Head.Status);
         return child.CopyBodyAsync(request.BodyWriter);
+    }
+
+    private static async ValueTask SampleAsync(ApiRequest request, ChildConnection child, Sampler sampler)
+    {
+        using var body = new PooledBuffer();
+        await child.CopyBodyAsync(body).ConfigureAwait(false);
+        _ = long.TryParse(child.Head.Headers.First(HeaderNames.Index), CultureInfo.InvariantCulture, out long index);
+        if (body.Length <= MaxSampledBytes)
+            sampler.Compare(request, child.Head.Status, index, body.Span);
+        await request.SendAsync(child.Head.Status, null, body.Memory).ConfigureAwait(false);
     }
 
     /// <summary>Answers the two requests in which the front has a part.</summary>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core.State.Move;
 
 namespace Praetor.Api.Move;
 
@@ -25,4 +26,25 @@ internal static partial class MoveLog
 
     [LoggerMessage(LogLevel.Information, "Consul has ended, and Praetor ends with it: code={Code}")]
     public static partial void Ended(ILogger logger, int code);
+
+    [LoggerMessage(LogLevel.Information, "the move is in a new phase: phase={Phase} attempt={Attempt} abort={Abort}")]
+    public static partial void NewPhase(ILogger logger, MovePhase phase, long attempt, string abort);
+
+    [LoggerMessage(LogLevel.Warning, "this host cannot take part in the move yet, and tries again: reason={Reason}")]
+    public static partial void CannotTakePart(ILogger logger, string reason);
+
+    [LoggerMessage(LogLevel.Information, "this host takes part in the move")]
+    public static partial void TakesPart(ILogger logger);
+
+    [LoggerMessage(LogLevel.Warning, "the copy of Consul's state cannot be refreshed: error={Error}")]
+    public static partial void NotRefreshed(ILogger logger, string error);
+
+    [LoggerMessage(LogLevel.Warning, "Consul did not save its state, and may answer from an old one after an abort: error={Error}")]
+    public static partial void NotSaved(ILogger logger, string error);
+
+    [LoggerMessage(LogLevel.Warning, "Consul's files cannot be set aside. Move them by hand: error={Error}")]
+    public static partial void NotSetAside(ILogger logger, string error);
+
+    [LoggerMessage(LogLevel.Information, "Praetor has taken over from Consul")]
+    public static partial void TookOver(ILogger logger);
 }

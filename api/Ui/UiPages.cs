@@ -24,6 +24,15 @@ internal sealed class UiPages(IUiFiles files, UiFacts facts, IReadOnlyList<strin
     /// <summary>Adds the route.</summary>
     public void Map(RouteTable routes) => routes.Map("GET,HEAD", facts.ContentPath, AnswerAsync, RouteRules.Public);
 
+    /// <summary>Sends a file whose address has no version.</summary>
+    public async ValueTask SendFileAsync(ApiRequest request, string name)
+    {
+        if (name != Index && await files.FindAsync(name, request.Aborted).ConfigureAwait(false) is { } file)
+            await SendAsync(request, name, file, "no-cache").ConfigureAwait(false);
+        else
+            await request.RespondTextAsync(404, "404 page not found").ConfigureAwait(false);
+    }
+
     private async ValueTask AnswerAsync(ApiRequest request)
     {
         string name = request.Tail;

@@ -1,7 +1,7 @@
 namespace Praetor.Runtime;
 
 /// <summary>Signals waiting tasks that a condition may have changed. Costs nothing without them. Thread-safe.</summary>
-internal sealed class ChangeSignal
+public sealed class ChangeSignal
 {
     private TaskCompletionSource? _next;
 

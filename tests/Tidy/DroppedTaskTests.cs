@@ -22,7 +22,8 @@ public class DroppedTaskTests
         "HeldLock.<Lost>k__BackingField", "HistoryDuty._setting", "Http1Body._filling", "Http1Call._sending", "Http1Output._interim",
         "KeyCache._fetching", "KeyStream._receiving", "LockSession._renewing", "MemoryGuard._collection", "OsServiceProbe._asking",
         "PeeringCertificate._current", "RpcServer._accepting", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
-        "UdpLoop._begun", "Upload._copying",
+        "Sampler.Settled", "UdpLoop._begun", "Upload._copying",
+        "ConsulChild._exit", "InertAgent._comparing", "SwitchRun._action",
     ];
 
     [Fact]

@@ -35,7 +35,7 @@ public class FrozenEnumTests
         + " BindingRuleDelete=90 ConfigEntrySet=96 ConfigEntryDelete=97 IntentionSet=98 CertificateAuthoritySet=104"
         + " SerialNumbersTake=105 HistoryLimit=112 ReplicaSourceSet=120 KeyRulesSet=121 KeysCopy=122 FederationStateSet=123"
         + " FederationStateDelete=124 PeeringSet=128 PeeringRemove=129 PeeringImport=130 KvSetLeased=140 CatalogRegisterLeased=141"
-        + " LeasesExpire=142 Fenced=143 UploadPiece=150 UploadCommit=151 UploadAbandon=152", Values<CommandKind>());
+        + " LeasesExpire=142 Fenced=143 UploadPiece=150 UploadCommit=151 UploadAbandon=152 MoveSet=160", Values<CommandKind>());
 
     [Fact]
     public void Snapshot_tags_keep_their_values() => Assert.Equal(
@@ -45,8 +45,12 @@ public class FrozenEnumTests
         + " AclPolicy=27 AclRole=28 AuthMethod=29 BindingRule=30 AclIndexes=31 ConfigEntry=32 ConfigEntriesIndex=33"
         + " CertificateAuthority=34 KvSignedEntry=35 HistoryLimit=36 PastValue=37 PastStatus=38 ReplicaSource=39 Peering=40"
         + " PeeringsIndex=41 Imported=42 KeyReplica=51 FederationState=52 FederationStatesIndex=53 Lease=60 Upload=65 NamedAclToken=70"
-        + " NamingAuthMethod=71 VirtualRanges=72 End=255",
+        + " NamingAuthMethod=71 VirtualRanges=72 Move=80 End=255",
         Values<SnapshotTag>());
+
+    [Fact]
+    public void Phases_of_a_move_keep_their_values() =>
+        Assert.Equal("Copying=1 Saving=2 Holding=3 Fencing=4 Ready=5 Switched=6 Finished=7", Values<Core.State.Move.MovePhase>());
 
     [Fact]
     public void Kinds_of_access_control_writes_keep_their_values() => Assert.Equal("Put=0 Create=1 Update=2", Values<AclWrite>());
@@ -56,7 +60,8 @@ public class FrozenEnumTests
         "Raft=1 Propose=2 ReadIndex=3 Snapshot=4 Configuration=5 RemoveServer=6 TransferLeadership=7 Birth=8 Write=9"
         + " ReadNode=10 Http=11 Dns=12 RenewSession=13 HttpStream=14 WithToken=15 ResolveToken=16 RunQuery=17 Replicate=18"
         + " Authority=19 PeeringStreams=20 AutoEncrypt=24 AutoConfig=25 CopyKeys=27 ReportGateways=28 SyncTime=30 WanPacket=31"
-        + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56", Values<ServerMethod>());
+        + " WanExchange=32 ProposeTraced=46 Views=47 Doctor=48 Backups=52 Leader=56"
+        + " MoveReport=60 MoveServerReport=61 MoveControl=62", Values<ServerMethod>());
 
     [Fact]
     public void Views_keep_their_values_on_the_wire()

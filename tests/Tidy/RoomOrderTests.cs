@@ -18,7 +18,7 @@ public class RoomOrderTests
         ("engine/Core", "Acl Consensus Gossip"),
         ("engine/Core", "State"),
         ("engine/Core", "Mesh"),
-        ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Views"),
+        ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move Views"),
         ("engine/Core", "Import"),
 
         ("engine/Storage", "."),

@@ -3,6 +3,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Data;
+using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
 
@@ -73,8 +74,11 @@ internal sealed class AgentCommand : CliCommand
         if (call.Arguments.Count > 0)
             return Fail(call, $"Unexpected extra arguments: [{string.Join(' ', call.Arguments.Select(static argument => argument.Split('=')[0]))}]");
         var input = _flags.ToInput(call.Flags);
-        if (call.Io.Environment(ChildPlan.Variable) is { } consul)
-            return new FrontProcess(consul, _words, input, _unknownFlags).RunAsync(call.Io);
+        if (call.Io.Environment(ChildPlan.Variable) is { } consul
+            && new FrontProcess(consul, _words, input, _unknownFlags) is var front && !front.HasTakenOver())
+            return front.RunAsync(call.Io);
+        if (_unknownFlags.Count > 0)
+            return Fail(call, $"error parsing flags: flag provided but not defined: -{_unknownFlags[0]}");
         var load = Load();
         if (load.Config is not { } config)
             return Fail(call, load.Error ?? "");
@@ -84,6 +88,7 @@ internal sealed class AgentCommand : CliCommand
         bool isOfConsul;
         try
         {
+            new MoveFiles(config.Keys.Text("data_dir")).RefuseOrdinaryStart();
             isOfConsul = ConsulFiles.Protect(config, warnings);
         }
         catch (AgentStartException refused)

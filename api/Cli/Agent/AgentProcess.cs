@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
+using Praetor.Api.Config;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Handover;
+using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 
 namespace Praetor.Api.Cli.Agent;
@@ -18,7 +20,7 @@ internal sealed class AgentProcess
     private readonly Systemd _systemd;
     private readonly bool _ownsProcess;
 
-    private AgentProcess(AgentStart start, AgentLog agentLog, AgentSignals signals, CliIo io)
+    private AgentProcess(AgentStart start, AgentLog agentLog, AgentSignals signals, CliIo io, AgentFailures? failures = null)
     {
         _error = io.Error;
         (_systemd, _ownsProcess) = (new Systemd(io.Environment), io.OwnsProcess);
@@ -26,8 +28,8 @@ internal sealed class AgentProcess
         _agentLog = agentLog;
         _log = agentLog.CreateLogger("agent");
         _signals = signals;
-        _failures = new AgentFailures(_log, TimeProvider.System);
-        if (_ownsProcess)
+        _failures = failures ?? new AgentFailures(_log, TimeProvider.System);
+        if (_ownsProcess && failures is null)
             _failures.TakeOverProcess(agentLog);
     }
 
@@ -35,15 +37,9 @@ internal sealed class AgentProcess
     public static async Task<int> RunAsync(AgentStart start, CliIo io, CancellationToken cancellation)
     {
         using var signals = new AgentSignals();
-        SyslogSocket? syslog = null;
-        if (start.Config.Log.Syslog)
-        {
-            (syslog, string? refusal) = await SyslogSocket.OpenAsync(start.Config.Log.SyslogFacility, SyslogSocket.StandardPaths, TimeProvider.System, io.Error.WriteLine, cancellation)
-                .ConfigureAwait(false);
-            if (refusal is not null)
-                return io.Fail("==> " + refusal);
-        }
-
+        (SyslogSocket? syslog, string? refusal) = await OpenSyslogAsync(start.Config.Log, io, cancellation).ConfigureAwait(false);
+        if (refusal is not null)
+            return io.Fail("==> " + refusal);
         using var log = AgentLog.Open(start.Config.Log, start.Level, io.StandardOutput, TimeProvider.System, syslog);
         if (!start.Config.Log.Json)
             io.Out.Write(StartupBanner.Render(start.Config));
@@ -57,6 +53,26 @@ internal sealed class AgentProcess
         return code;
     }
 
+    /// <summary>Goes on with an agent that has taken over from Consul, and now gets its log file and syslog.</summary>
+    public static async Task<int> ContinueAsync(
+        AgentHost host, AgentStart start, RelayedLog relay, AgentSignals signals, AgentFailures failures, CliIo io)
+    {
+        (SyslogSocket? syslog, string? refusal) = await OpenSyslogAsync(start.Config.Log, io, CancellationToken.None).ConfigureAwait(false);
+        using var log = AgentLog.Open(start.Config.Log, relay.Target.Level, io.StandardOutput, TimeProvider.System, syslog);
+        log.Start();
+        var process = new AgentProcess(start, relay.Target = log, signals, io, failures);
+        foreach (string warning in start.Warnings.Append(refusal).OfType<string>())
+            ProcessLog.ConfigWarning(process._log, warning);
+        int code = await process.ServeAsync(host, CancellationToken.None).ConfigureAwait(false);
+        ProcessLog.Exit(process._log, code);
+        return code;
+    }
+
+    private static async Task<(SyslogSocket?, string?)> OpenSyslogAsync(LogSettings log, CliIo io, CancellationToken cancellation) =>
+        !log.Syslog ? default : await SyslogSocket
+            .OpenAsync(log.SyslogFacility, SyslogSocket.StandardPaths, TimeProvider.System, io.Error.WriteLine, cancellation)
+            .ConfigureAwait(false);
+
     private async Task<int> RunAsync(CancellationToken cancellation)
     {
         if (PidFile.Write(_start.Config.PidFile, Environment.ProcessId, out var pidFile) is { } pidError)
@@ -68,20 +84,23 @@ internal sealed class AgentProcess
         using (pidFile)
         {
             var host = await StartAsync(cancellation).ConfigureAwait(false);
-            if (host is null)
-                return ExitCode.Failure;
-            try
-            {
-                _failures.Meter = host.Meter;
-                ProcessLog.Running(_log);
-                return await WatchAsync(host, cancellation).ConfigureAwait(false);
-            }
-            finally
-            {
-                Task stopping = host.DisposeAsync().AsTask();
-                if (await EndsInTimeAsync(stopping).ConfigureAwait(false))
-                    await stopping.ConfigureAwait(false);
-            }
+            return host is null ? ExitCode.Failure : await ServeAsync(host, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<int> ServeAsync(AgentHost host, CancellationToken cancellation)
+    {
+        try
+        {
+            _failures.Meter = host.Meter;
+            ProcessLog.Running(_log);
+            return await WatchAsync(host, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Task stopping = host.DisposeAsync().AsTask();
+            if (await EndsInTimeAsync(stopping).ConfigureAwait(false))
+                await stopping.ConfigureAwait(false);
         }
     }
 
@@ -103,6 +122,9 @@ internal sealed class AgentProcess
             ConfigPaths = _start.ConfigPaths,
             Joined = _systemd.Ready,
             Systemd = _ownsProcess ? _systemd : null,
+            Move = new MoveFiles(_start.Config.Keys.Text("data_dir")) is { IsUnfinished: true } files
+                ? new MovingHost(files, front: null, TimeProvider.System, _log)
+                : null,
         };
         // On the pool: opening stores may take a while, and a signal must be heard meanwhile.
         var starting = Task.Run(() => AgentHost.StartAsync(setup, abandoned.Token), CancellationToken.None);

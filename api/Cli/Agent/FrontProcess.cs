@@ -7,11 +7,15 @@ using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
 using Praetor.Api.Logging;
 using Praetor.Api.Move;
+using Praetor.Core;
 using Praetor.Runtime.Processes;
 
 namespace Praetor.Api.Cli.Agent;
 
-/// <summary>A process in front of Consul: it starts Consul, passes signals to it, and ends with its exit code (cli 7.5).</summary>
+/// <summary>
+/// A process in front of Consul: it starts Consul, passes signals to it, and ends with its exit code (cli 7.5).
+/// After the switch it goes on as an ordinary agent.
+/// </summary>
 /// <param name="program">Consul's program.</param>
 /// <param name="words">The arguments of <c>agent</c>, as they were given.</param>
 /// <param name="input">What this program understands of them.</param>
@@ -50,15 +54,33 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
             if (IsThisProgram())
                 throw new ChildStartException($"{program} is Praetor itself. Name a copy of the program that this host ran before");
             string pidPath = config.PidFile.Length > 0 ? Path.GetFullPath(config.PidFile) : "";
-            await using var front = new FrontHost(setup);
-            ChildPlan plan = front.Start();
+            await using var front = new FrontHost(setup, program, overrides => StartConsul(overrides, log));
+            front.Start();
             if (PidFile.Write(pidPath, Environment.ProcessId, out PidFile? pidFile) is { } unwritten)
                 throw new AgentStartException(unwritten);
             using (pidFile)
             {
-                await using TiedProcess consul = StartConsul(plan);
-                MoveLog.Started(log, BuildStamp.Current.Release, program, consul.Id);
-                return await WatchAsync(front, consul, signals, failures.Fatal, log).ConfigureAwait(false);
+                var files = new MoveFiles(config.Keys.Text("data_dir"));
+                var move = new MovingHost(files, front, TimeProvider.System, log);
+                if (move.RunsConsul)
+                    front.Child.Run();
+                using var relay = new RelayedLog(output) { IsQuiet = () => !move.IsSwitched };
+                using var ended = new CancellationTokenSource();
+                var inert = new InertStart(input, unknownFlags, move, files, relay);
+                Task<(AgentHost Host, AgentStart Start)> own = Task.Run(() => inert.RunAsync(ended.Token));
+                _ = Task.Run(() => move.RunAsync(ended.Token)).Vital("move", ended.Token);
+                try
+                {
+                    if (await WatchAsync(front, own, signals, failures.Fatal, log).ConfigureAwait(false) is { } code)
+                        return code;
+                    (AgentHost host, AgentStart start) = await own.ConfigureAwait(false);
+                    return await AgentProcess.ContinueAsync(host, start, relay, signals, failures, io).ConfigureAwait(false);
+                }
+                finally
+                {
+                    await ended.CancelAsync().ConfigureAwait(false);
+                    await ((Task)own).WaitAsync(ShutdownRules.StopLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
             }
         }
         catch (Exception cause) when (cause is AgentStartException or ChildStartException or IOException or UnauthorizedAccessException)
@@ -70,16 +92,17 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         void SetLevel(string name) => output.Level = LogLevels.TryParse(name, out LogLevel changed) ? changed : output.Level;
     }
 
-    private static async Task<int> WatchAsync(FrontHost front, TiedProcess consul, AgentSignals signals, Task fatal, ILogger log)
+    /// <summary>Returns the exit code; null if Praetor's own agent has taken over, or has failed to.</summary>
+    private static async Task<int?> WatchAsync(FrontHost front, Task own, AgentSignals signals, Task fatal, ILogger log)
     {
-        Task<int> ended = consul.WaitForExitAsync();
-        while (await Task.WhenAny(ended, fatal, signals.Arrived.WaitToReadAsync().AsTask()).ConfigureAwait(false) != ended)
+        Task<int> ended = front.Child.Ended;
+        while (await Task.WhenAny(ended, own, fatal, signals.Arrived.WaitToReadAsync().AsTask()).ConfigureAwait(false) != ended)
         {
-            if (fatal.IsCompleted)
-                return ExitCode.Failure;
+            if (own.IsCompleted || fatal.IsCompleted)
+                return own.IsCompleted ? null : ExitCode.Failure;
             if (!signals.Arrived.TryRead(out PosixSignal signal))
                 continue;
-            consul.Signal(ProcessSignals.NumberOf(signal));
+            front.Child.Signal(ProcessSignals.NumberOf(signal), stops: signal is PosixSignal.SIGINT or PosixSignal.SIGTERM);
             if (signal == PosixSignal.SIGHUP && front.Reload() is { } error)
                 ProcessLog.ReloadFailed(log, error);
         }
@@ -92,10 +115,14 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         return code < 0 ? ExitCode.Failure : code;
     }
 
-    private TiedProcess StartConsul(ChildPlan plan)
+    private TiedProcess StartConsul(string[] overrides, ILogger log)
     {
         lock (ChildConnections.WorkingDirectory)
-            return TiedProcess.Start([program, "agent", .. words, .. plan.Overrides()], s_withheld);
+        {
+            TiedProcess consul = TiedProcess.Start([program, "agent", .. words, .. overrides], s_withheld);
+            MoveLog.Started(log, BuildStamp.Current.Release, program, consul.Id);
+            return consul;
+        }
     }
 
     /// <summary>After the installation, <c>consul</c> and a new copy of it are this program, which would leave the cluster.</summary>
@@ -104,6 +131,9 @@ internal sealed class FrontProcess(string program, IReadOnlyList<string> words, 
         static long SizeOf(string path) => ((FileInfo?)File.ResolveLinkTarget(path, returnFinalTarget: true) ?? new FileInfo(path)).Length;
         return File.Exists(program) && SizeOf(program) == SizeOf(Environment.ProcessPath!);
     }
+
+    /// <summary>True if Praetor has taken over in the data directory. The agent then starts as any other, and needs no Consul.</summary>
+    public bool HasTakenOver() => Load().Config is { } config && OwnDirectory.IsOfMove(config);
 
     private ConfigLoad Load() => ConfigLoader.LoadListeners(input, HostFacts.OfThisMachine());
 

@@ -6,9 +6,22 @@ internal static class OwnDirectory
     /// <summary>The name of that folder.</summary>
     public const string BesideConsul = "praetor-agent";
 
+    /// <summary>The folder of an agent that runs in front of Consul, or has done so until a switch.</summary>
+    public const string OfMove = "praetor-move";
+
+    /// <summary>The file in that folder that tells of the switch.</summary>
+    public const string SwitchedMark = "switched";
+
     /// <summary>Returns the directory of the agent's files; empty if <paramref name="dataDirectory"/> is.</summary>
     public static string In(string dataDirectory) =>
-        dataDirectory.Length > 0 && Path.Join(dataDirectory, BesideConsul) is var own && Directory.Exists(own) ? own : dataDirectory;
+        dataDirectory.Length == 0 ? ""
+        : File.Exists(Path.Join(dataDirectory, OfMove, SwitchedMark)) ? Path.Join(dataDirectory, OfMove)
+        : Path.Join(dataDirectory, BesideConsul) is var own && Directory.Exists(own) ? own
+        : dataDirectory;
+
+    /// <summary>True if the agent's files are in the folder of a move.</summary>
+    public static bool IsOfMove(AgentConfig config) =>
+        config.Keys.Text("data_dir") is { Length: > 0 } data && config.DataDirectory == Path.Join(data, OfMove);
 
     /// <summary>Returns the directory of a server's log. One that an older release began beside Consul's log stays there.</summary>
     public static string OfRaft(string dataDirectory) =>

@@ -22,7 +22,7 @@ internal static class ConsulFiles
     public static bool Protect(AgentConfig config, List<string> warnings)
     {
         string data = config.Keys.Text("data_dir");
-        if (!Directory.Exists(data))
+        if (!Directory.Exists(data) || OwnDirectory.IsOfMove(config))
             return false;
         try
         {
@@ -32,8 +32,8 @@ internal static class ConsulFiles
                 if (!OwnDirectory.HasOwnRaftData(OwnDirectory.OfRaft(data)))
                 {
                     throw new AgentStartException($"the data directory has Consul's Raft data ({raft}). Praetor cannot read them, and this"
-                        + " server would start empty. Nothing is changed. Start servers with empty data directories, and copy the state"
-                        + $" with `praetor migrate` or `praetor snapshot restore`: see {Guide}");
+                        + " server would start empty. Nothing is changed. To move this cluster in place, set PRAETOR_MOVE_FROM to Consul's"
+                        + $" program. Or start servers with empty data directories, and use `praetor migrate`: see {Guide}");
                 }
 
                 warnings.Add($"This server does not use Consul's Raft data ({raft}). If you miss them, see {Guide}");
@@ -63,6 +63,8 @@ internal static class ConsulFiles
         string data = config.Keys.Text("data_dir");
         try
         {
+            if (OwnDirectory.IsOfMove(config))
+                return false;
             if (OwnDirectory.In(data) == data && Directory.Exists(DraftIn(data)))
                 Copy(data, config);
             return OwnDirectory.In(data) != config.DataDirectory;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Hosting.Move;
 using Praetor.Core;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Routing;
@@ -47,9 +48,10 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         var enrollment = new ClientEnrollment(context, certificates);
         if (settings.AutoConfig && enrollment.TryRestore())
             return enrollment;
-        // The first retry follows at once.
+        // The first retry follows at once. The servers of a move start when the operator says so, who then waits for this host.
+        Backoff backoff = context.Setup.Move is null ? s_backoff : s_backoff with { Longest = TimeSpan.FromSeconds(4) };
         for (int retries = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); retries++)
-            await Task.Delay(s_backoff.After(retries, Random.Shared.NextDouble()), context.Time, cancellation).ConfigureAwait(false);
+            await Task.Delay(backoff.After(retries, Random.Shared.NextDouble()), context.Time, cancellation).ConfigureAwait(false);
         if (!settings.AutoConfig)
             return enrollment;
         // The new file is one of the sources.
@@ -74,11 +76,15 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         Credentials received;
         try
         {
-            received = await _calls.AskAsync(_servers?.All.Select(static server => server.Address) ?? [], cancellation).ConfigureAwait(false);
+            IEnumerable<string> known = _context.Setup.Move is { } move
+                ? await ServerFinder.FindAsync(move, _context, cancellation).ConfigureAwait(false)
+                : _servers?.All.Select(static server => server.Address) ?? [];
+            received = await _calls.AskAsync(known, cancellation).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
             EnrollmentLog.Failed(_log, failure.Message);
+            _context.Setup.Move?.Note($"it has no certificate from Praetor's servers, which `praetor move start` forms: {failure.Message}");
             return false;
         }
 

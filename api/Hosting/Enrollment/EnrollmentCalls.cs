@@ -26,7 +26,10 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
     {
         var request = new EnrollmentRequest(names.Datacenter, names.Node, _settings.AutoConfig ? IntroToken() : context.Tokens.OfAgent);
         // An intro token only goes to the configured addresses.
-        string[] servers = [.. _settings.AutoConfig ? [] : known, .. await ConfiguredAsync(cancellation).ConfigureAwait(false)];
+        string[] servers = [.. _settings.AutoConfig ? [] : known];
+        // Consul has the configured port until the switch.
+        if (context.Setup.Move is not { IsSwitched: false })
+            servers = [.. servers, .. await ConfiguredAsync(cancellation).ConfigureAwait(false)];
         if (servers.Length == 0)
             throw new IOException($"no {(_settings.AutoConfig ? "auto-config" : "auto-encrypt")} server addresses available for use");
         var newcomer = new NodeIdentity(context.Config.NodeId, names.Node, Datacenter: "", IsServer: false);

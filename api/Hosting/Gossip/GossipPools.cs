@@ -38,7 +38,9 @@ internal sealed class GossipPools
         _clusterId = clusterId;
         Lan = lan;
         Wan = wan;
-        Servers = new ServerDirectory(() => Lan.Loop.Servers);
+        LanServers = context.Setup.Move?.WithServers(() => Lan.Loop.Servers, isWan: false) ?? (() => Lan.Loop.Servers);
+        WanServers = context.Setup.Move?.WithServers(() => WanMembers, isWan: true) ?? (() => WanMembers);
+        Servers = new ServerDirectory(LanServers);
         KeyValuePair<string, object?> datacenter = KeyValuePair.Create<string, object?>("datacenter", context.Config.Datacenter);
         Measurement<long> Count(bool servers) =>
             new(LanMembers.Count(member => member.Status == MemberStatus.Alive && DatacenterServer.Of(member) is not null == servers), datacenter);
@@ -55,7 +57,13 @@ internal sealed class GossipPools
     /// <summary>All pools, the WAN pool first.</summary>
     public IReadOnlyList<GossipService> All => Wan is null ? [Lan] : [Wan, Lan];
 
-    /// <summary>The servers among the members of the LAN pool.</summary>
+    /// <summary>Returns the servers of the LAN pool and, during a move, those that have not joined it yet.</summary>
+    public Func<IReadOnlyList<Member>> LanServers { get; }
+
+    /// <summary>The same for the WAN pool.</summary>
+    public Func<IReadOnlyList<Member>> WanServers { get; }
+
+    /// <summary>The servers of <see cref="LanServers"/>.</summary>
     public ServerDirectory Servers { get; }
 
     /// <summary>Members of the LAN pool.</summary>
@@ -64,19 +72,26 @@ internal sealed class GossipPools
     /// <summary>Members of the WAN pool; empty without one.</summary>
     public IReadOnlyList<Member> WanMembers => Wan?.Loop.Members ?? [];
 
-    /// <summary>Binds the port of a client agent. The pool sends nothing before <see cref="Start"/>.</summary>
-    /// <exception cref="AgentStartException">The port is in use, or the key ring is unreadable.</exception>
-    public static Task<GossipPools> OpenAsClientAsync(AgentContext context) =>
-        OpenAsync(context, "", OwnMember.Client(LocalServices.IdentityOf(context.Config), FactsOf(context.Config, "")), wan: null);
+    /// <summary>Creates the pool of a client agent.</summary>
+    public static GossipPools OfClient(AgentContext context) =>
+        Create(context, "", OwnMember.Client(LocalServices.IdentityOf(context.Config), FactsOf(context.Config, "")), wan: null);
 
-    /// <summary>Binds the ports of a server. The pools send nothing before <see cref="Start"/>.</summary>
+    /// <summary>Creates the pools of a server.</summary>
     /// <param name="context">The agent.</param>
     /// <param name="clusterId">Id of the server's cluster; empty if it belongs to none.</param>
-    /// <exception cref="AgentStartException">A port is in use, or a key ring is unreadable.</exception>
-    public static Task<GossipPools> OpenAsServerAsync(AgentContext context, string clusterId)
+    public static GossipPools OfServer(AgentContext context, string clusterId)
     {
         (Member lan, Member? wan) = ServerOf(context.Config, clusterId);
-        return OpenAsync(context, clusterId, lan, wan);
+        return Create(context, clusterId, lan, wan);
+    }
+
+    /// <summary>Binds the ports. The pools send nothing before <see cref="Start"/>.</summary>
+    /// <exception cref="AgentStartException">A port is in use, or a key ring is unreadable.</exception>
+    public async Task BindAsync()
+    {
+        await Lan.BindAsync(_context.Config.Addresses.SerfLan).ConfigureAwait(false);
+        if (Wan is not null)
+            await Wan.BindAsync(_context.Config.Addresses.SerfWan!).ConfigureAwait(false);
     }
 
     /// <summary>Publishes the id of this server's cluster.</summary>
@@ -100,8 +115,9 @@ internal sealed class GossipPools
     public void Start(IPoolListener listener, Action heldDead)
     {
         Lan.Loop.HeldDead = heldDead;
-        Lan.Start(listener);
+        // A server that joins the LAN pool is at once joined in the WAN pool.
         Wan?.Start(new WanListener(this));
+        Lan.Start(listener);
     }
 
     /// <summary>Joins the pool at an address. Returns null or the error.</summary>
@@ -175,14 +191,13 @@ internal sealed class GossipPools
         }
     }
 
-    private static async Task<GossipPools> OpenAsync(AgentContext context, string clusterId, Member lan, Member? wan)
+    private static GossipPools Create(AgentContext context, string clusterId, Member lan, Member? wan)
     {
         var meters = new GossipMeters(context.Meter);
-        AddressSettings addresses = context.Config.Addresses;
-        GossipService local = context.Keep(await GossipService.OpenAsync(context, PoolKind.Lan, lan, addresses.SerfLan, meters).ConfigureAwait(false));
-        GossipService? others = wan is null || addresses.SerfWan is not { } bind
+        GossipService local = context.Keep(new GossipService(context, PoolKind.Lan, lan, meters));
+        GossipService? others = wan is null || context.Config.Addresses.SerfWan is null
             ? null
-            : context.Keep(await GossipService.OpenAsync(context, PoolKind.Wan, wan, bind, meters).ConfigureAwait(false));
+            : context.Keep(new GossipService(context, PoolKind.Wan, wan, meters));
         return new GossipPools(context, clusterId, local, others);
     }
 

@@ -12,48 +12,19 @@ namespace Praetor.Api.Hosting.Gossip;
 /// <summary>One gossip pool of this agent with its port, its key ring and the file of known members.</summary>
 internal sealed class GossipService : IAsyncDisposable
 {
+    private readonly AgentContext _context;
+    private readonly ILogger _log;
+    private readonly KeyRing _ring = new();
     private readonly MemberSnapshotFile? _known;
+    private GossipPort? _port;
     private IPackets? _detour;
     private Action? _started;
 
-    private GossipService(GossipLoop loop, GossipPort port, MemberSnapshotFile? known, IReadOnlyList<IPEndPoint> remembered)
-    {
-        Loop = loop;
-        Port = port;
-        _known = known;
-        Remembered = remembered;
-    }
-
-    /// <summary>The pool.</summary>
-    public GossipLoop Loop { get; }
-
-    /// <summary>Its port.</summary>
-    public GossipPort Port { get; }
-
-    /// <summary>Members of the previous run, to join again.</summary>
-    public IReadOnlyList<IPEndPoint> Remembered { get; }
-
-    /// <summary>Binds the port and creates the pool, which sends nothing before <see cref="Start"/>.</summary>
-    /// <exception cref="AgentStartException">The port is in use, or the key ring is unreadable.</exception>
-    public static async Task<GossipService> OpenAsync(AgentContext context, PoolKind kind, Member self, IPEndPoint bind, GossipMeters meters)
+    /// <summary>Creates the pool, which has no port before <see cref="BindAsync"/>, and sends nothing before <see cref="Start"/>.</summary>
+    public GossipService(AgentContext context, PoolKind kind, Member self, GossipMeters meters)
     {
         (AgentConfig config, TimeProvider time) = (context.Config, context.Time);
-        string pool = kind == PoolKind.Lan ? "lan" : "wan";
-        ILogger log = context.LogOf($"agent.serf.{pool}");
-        (KeyRing ring, IKeyRing saved) = OpenKeyRing(config, kind, log);
-        if (!ring.IsEnabled && kind == PoolKind.Lan && !config.DevMode)
-            HostLog.NotEncrypted(log, config.Ports.SerfLan);
-        var seal = new PacketCipher(pool, ring) { VerifyIncoming = config.EncryptVerifyIncoming, VerifyOutgoing = config.EncryptVerifyOutgoing };
-        GossipPort port;
-        try
-        {
-            port = await GossipPort.BindAsync(pool, bind, seal, new GossipOptions(), time, log).ConfigureAwait(false);
-        }
-        catch (IOException cause)
-        {
-            throw new AgentStartException($"Failed to start gossip on {bind}: {cause.Message}", cause);
-        }
-
+        (_context, _log) = (context, context.LogOf($"agent.serf.{NameOf(kind)}"));
         // The incarnation must be higher than in the previous run, so use the wall clock. If it is wrong, one refutation corrects it.
         var identity = new GossipIdentity
         {
@@ -64,10 +35,45 @@ internal sealed class GossipService : IAsyncDisposable
             AllowedNetworks = kind == PoolKind.Lan ? config.Cluster.AllowedLan : config.Cluster.AllowedWan,
             FirstIncarnation = Math.Max(1, time.GetUtcNow().ToUnixTimeMilliseconds()),
         };
-        var loop = new GossipLoop(identity, ProfileOf(config, kind), saved, Environment.TickCount, time, log, meters);
-        string? path = config.DevMode || config.DataDirectory.Length == 0 ? null : Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.snapshot" : "remote.snapshot");
-        return new GossipService(loop, port, path is null ? null : new MemberSnapshotFile(path, self.Name, () => loop.Members, time, log),
-            path is null ? [] : MemberSnapshotFile.Load(path, config.Cluster.RejoinAfterLeave, log));
+        IKeyRing saved = KeyRingPath(config, kind) is { } keys ? new SavedKeyRing(_ring, keys) : _ring;
+        Loop = new GossipLoop(identity, ProfileOf(config, kind), saved, Environment.TickCount, time, _log, meters);
+        if (config.DevMode || config.DataDirectory.Length == 0)
+            return;
+        string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.snapshot" : "remote.snapshot");
+        _known = new MemberSnapshotFile(path, self.Name, () => Loop.Members, time, _log);
+        Remembered = MemberSnapshotFile.Load(path, config.Cluster.RejoinAfterLeave, _log);
+    }
+
+    /// <summary>The pool.</summary>
+    public GossipLoop Loop { get; }
+
+    /// <summary>Its port.</summary>
+    public GossipPort Port => _port ?? throw new InvalidOperationException("the pool has no port yet");
+
+    /// <summary>Members of the previous run, to join again.</summary>
+    public IReadOnlyList<IPEndPoint> Remembered { get; } = [];
+
+    /// <summary>Loads the key ring, and binds the port.</summary>
+    /// <exception cref="AgentStartException">The port is in use, or the key ring is unreadable.</exception>
+    public async Task BindAsync(IPEndPoint bind)
+    {
+        (AgentConfig config, string pool) = (_context.Config, NameOf(Loop.Kind));
+        LoadKeyRing(config, Loop.Kind, _ring, _log);
+        if (!_ring.IsEnabled && Loop.Kind == PoolKind.Lan && !config.DevMode)
+            HostLog.NotEncrypted(_log, config.Ports.SerfLan);
+        var seal = new PacketCipher(pool, _ring)
+        {
+            VerifyIncoming = config.EncryptVerifyIncoming,
+            VerifyOutgoing = config.EncryptVerifyOutgoing,
+        };
+        try
+        {
+            _port = await GossipPort.BindAsync(pool, bind, seal, new GossipOptions(), _context.Time, _log).ConfigureAwait(false);
+        }
+        catch (IOException cause)
+        {
+            throw new AgentStartException($"Failed to start gossip on {bind}: {cause.Message}", cause);
+        }
     }
 
     /// <summary>Starts the pool.</summary>
@@ -92,7 +98,8 @@ internal sealed class GossipService : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Loop.DisposeAsync().ConfigureAwait(false);
-        await Port.DisposeAsync().ConfigureAwait(false);
+        if (_port is not null)
+            await _port.DisposeAsync().ConfigureAwait(false);
         if (_known is not null)
             await _known.DisposeAsync().ConfigureAwait(false);
     }
@@ -125,18 +132,23 @@ internal sealed class GossipService : IAsyncDisposable
 
     private static int Ms(TimeSpan time) => (int)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue);
 
+    private static string NameOf(PoolKind kind) => kind == PoolKind.Lan ? "lan" : "wan";
+
+    private static string? KeyRingPath(AgentConfig config, PoolKind kind) =>
+        config.DevMode || config.Cluster.DisableKeyringFile || config.DataDirectory.Length == 0
+            ? null
+            : Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.keyring" : "remote.keyring");
+
     /// <summary>Keys on disk override the configured key, because they may have been rotated since (gossip-raft 3.4).</summary>
-    private static (KeyRing Ring, IKeyRing Saved) OpenKeyRing(AgentConfig config, PoolKind kind, ILogger log)
+    private static void LoadKeyRing(AgentConfig config, PoolKind kind, KeyRing ring, ILogger log)
     {
-        var ring = new KeyRing();
-        bool isKept = !config.DevMode && !config.Cluster.DisableKeyringFile && config.DataDirectory.Length > 0;
-        string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.keyring" : "remote.keyring");
+        string? path = KeyRingPath(config, kind);
         if (KeyRefusal(config) is { } refusal)
             throw new AgentStartException(refusal);
         byte[]? configured = config.EncryptKey.Length > 0 ? KeyRing.TryParse(config.EncryptKey, out _) : null;
         try
         {
-            if (isKept && KeyRingFile.TryLoad(path, ring))
+            if (path is not null && KeyRingFile.TryLoad(path, ring))
             {
                 if (configured is not null && !ring.Keys.Contains(Convert.ToBase64String(configured)))
                     HostLog.KeyringDiffers(log, kind == PoolKind.Lan ? "LAN" : "WAN");
@@ -144,7 +156,7 @@ internal sealed class GossipService : IAsyncDisposable
             else if (configured is not null)
             {
                 ring.Install(configured);
-                if (isKept)
+                if (path is not null)
                     KeyRingFile.Save(path, ring);
             }
         }
@@ -152,8 +164,6 @@ internal sealed class GossipService : IAsyncDisposable
         {
             throw new AgentStartException($"Failed to configure keyring: {unreadable.Message}", unreadable);
         }
-
-        return (ring, isKept ? new SavedKeyRing(ring, path) : ring);
     }
 
     /// <summary>Updates the file of known members, and then calls the given listener.</summary>

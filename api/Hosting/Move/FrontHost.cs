@@ -11,16 +11,21 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
 using Praetor.Core;
 using Praetor.Core.Codec;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Processes;
 using Praetor.Storage;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Api.Hosting.Move;
 
-/// <summary>The listeners of an agent that runs in front of Consul (cli 7.5). The caller starts Consul.</summary>
-internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
+/// <summary>The listeners of an agent that runs in front of Consul (cli 7.5). They stay open when Praetor takes over.</summary>
+/// <param name="setup">The settings of the listeners.</param>
+/// <param name="program">Consul's program.</param>
+/// <param name="startConsul">Starts it with these last arguments.</param>
+internal sealed class FrontHost(AgentSetup setup, string program, Func<string[], TiedProcess> startConsul) : IAsyncDisposable
 {
-    private const string OwnFolder = "praetor-move";
+    private const string OwnFolder = OwnDirectory.OfMove;
 
     private static readonly TimeSpan s_probeInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_leaderInterval = TimeSpan.FromMilliseconds(100);
@@ -28,19 +33,34 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
 
     private readonly AgentContext _context = new(setup);
     private ChildPlan _plan = null!;
-    private ChildHttp _child = null!;
+    private ChildDns? _dns;
+    private volatile bool _isSwitched;
     private HttpServer? _http;
     private TlsContext? _tls;
 
-    /// <summary>Binds the public addresses, and returns where Consul is to listen. Requests wait a moment for it.</summary>
+    public string Program => program;
+
+    public ConsulChild Child { get; private set; } = null!;
+
+    public ConsulApi Consul { get; private set; } = null!;
+
+    public Hold Hold { get; private set; } = null!;
+
+    public InertAgent Agent { get; private set; } = null!;
+
+    /// <summary>The listeners with TLS that stay with Consul until it ends.</summary>
+    public IReadOnlyList<ListenAddress> HttpsOfConsul => _plan.LeavesHttps ? _context.Config.Addresses.Https : [];
+
+    /// <summary>Binds the public addresses. Requests wait a moment for Consul, which the caller starts.</summary>
     /// <exception cref="AgentStartException">An address, a certificate or the data directory cannot be used.</exception>
-    public ChildPlan Start()
+    public void Start()
     {
         AgentConfig config = _context.Config;
         string directory = OpenDirectory(config.Keys.Text("data_dir"));
         List<(Socket Udp, Socket Tcp)> dns = BindDns(config);
         dns.ForEach(bound => _ = (_context.Keep(bound.Udp), _context.Keep(bound.Tcp)));
         _plan = new ChildPlan(config, directory, FreePort());
+        Child = _context.Keep(new ConsulChild(() => startConsul(_plan.Overrides())));
         ListenHttp(config);
         if (dns.Count > 0)
             ListenDns(config, dns);
@@ -48,7 +68,26 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
             MoveLog.HttpsStays(_context.Log);
         _context.RunInBackground("health of Consul", WatchChildAsync);
         new AutoReload(_context).Start((restrict, _) => Task.FromResult(Reload(restrict)));
-        return _plan;
+    }
+
+    /// <summary>Gives DNS to Praetor, lets Consul answer the writes that it has got, and kills it.</summary>
+    public async Task EndConsulAsync()
+    {
+        _isSwitched = true;
+        _dns?.IsSwitched = true;
+        Hold.Set(HoldKind.All);
+        await Hold.DrainAsync().ConfigureAwait(false);
+        await Child.KillAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Gives new connections, and the requests of the open ones, to Praetor's agent.</summary>
+    public void Release(AgentContext agent, HttpServer http)
+    {
+        Agent.Detach(hasFailed: false);
+        agent.OnReload(config => _tls?.Reload(AgentCertificates.HttpsSettings(config)));
+        _http!.Successor = http;
+        Hold.Release(http.AdoptAsync);
+        MoveLog.TookOver(_context.Log);
     }
 
     /// <summary>Loads the certificate, the limit of connections and the log level again. Returns null or the error.</summary>
@@ -74,12 +113,24 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
         return own;
     }
 
+    /// <summary>Below the ports that the kernel gives to connections, which could take it before Consul starts.</summary>
     private static IPEndPoint FreePort()
     {
-        (Socket udp, Socket tcp) = BoundSockets.Bind(new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), 0));
-        using (udp)
-        using (tcp)
-            return (IPEndPoint)BoundSocket.PlaceOf(tcp);
+        for (int left = 100; ; left--)
+        {
+            var place = new IPEndPoint(GoAddress.Parse(OwnAddresses.Loopback()), Random.Shared.Next(22_000, 32_768));
+            try
+            {
+                (Socket udp, Socket tcp) = BoundSockets.Bind(place);
+                using (udp)
+                using (tcp)
+                    return place;
+            }
+            catch (SocketException) when (left > 0)
+            {
+                // It is taken.
+            }
+        }
     }
 
     private static List<(Socket Udp, Socket Tcp)> BindDns(AgentConfig config)
@@ -99,9 +150,9 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
     private void ListenDns(AgentConfig config, List<(Socket Udp, Socket Tcp)> bound)
     {
         var zone = new DnsZone(config.Dns.Domain, config.Dns.AltDomain, config.Datacenter);
-        ChildDns answers = _context.Keep(new ChildDns(_plan.Dns, zone, _context.Time));
+        _dns = _context.Keep(new ChildDns(_plan.Dns, zone, _context.Time) { IsHolding = () => Hold.IsHolding });
         var log = new RequestLog(_context.LogOf("agent.dns"), _context.Time);
-        DnsListeners listeners = _context.Keep(new DnsListeners(answers, static _ => null, _context.Time, log));
+        DnsListeners listeners = _context.Keep(new DnsListeners(_dns, static _ => null, _context.Time, log));
         bound.ForEach(each => listeners.Listen(each.Udp, each.Tcp));
     }
 
@@ -110,10 +161,18 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
         _tls = _plan.Https.Count > 0 ? AgentCertificates.LoadHttps(config) : null;
         IPAddress? writer = config.Http.AllowWriteFrom is [var first, ..] ? first.BaseAddress : null;
         var connections = _context.Keep(new ChildConnections(_plan.HttpPath, writer, config.Http.UseEventLoops, _context.Time));
-        _child = new ChildHttp(connections, field => _plan.PublicValue(field, _context.Current.Limits.HttpMaxConnsPerClient), Reload);
-        var services = new ApiServices(null, HttpApi.OptionsOf(config), _context.Time, _context.Loggers) { PassAll = _child.PassAsync };
+        var child = new ChildHttp(connections, field => _plan.PublicValue(field, _context.Current.Limits.HttpMaxConnsPerClient), Reload);
+        Consul = new ConsulApi(connections);
+        Agent = new InertAgent(Consul, child, () => _dns);
+        Hold = new Hold(Agent.TryPassAsync, _context.Time);
+        HttpServer own = _context.Keep(FrontRoutes.ServerOf(_context, Agent));
+        var services = new ApiServices(null, HttpApi.OptionsOf(config), _context.Time, _context.Loggers)
+        {
+            PassAll = request => !_isSwitched && FrontRoutes.Has(request) ? own.AdoptAsync(request) : Hold.AnswerAsync(request),
+            DefaultToken = () => Agent.DefaultToken,
+        };
         _http = new HttpServer(services, new RouteTable());
-        HttpApi.Listen(_context, _http, _plan.Https, _tls);
+        HttpApi.Listen(_context, _http, config.Addresses.Http, _plan.Https, _tls);
     }
 
     private string? Reload(Func<AgentConfig, AgentConfig> restrict)
@@ -135,6 +194,7 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
 
             _context.Setup.SetLogLevel(config.Log.Level);
             _context.ApplyAsync(config).Detach("reload");
+            Agent.ReloadAsync().Detach("reload");
             return null;
         }
     }
@@ -143,17 +203,17 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
     private async Task WatchChildAsync(CancellationToken stopping)
     {
         TimeProvider time = _context.Time;
-        for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < s_leaderLimit;)
+        for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < s_leaderLimit && !_isSwitched;)
         {
-            if (await ProbeAsync(_child.HasLeaderAsync).ConfigureAwait(false))
+            if (await ProbeAsync("/v1/status/leader").ConfigureAwait(false) is { Text: ['"', not '"', ..] })
                 break;
             await Task.Delay(s_leaderInterval, time, stopping).ConfigureAwait(false);
         }
 
         _context.Setup.Joined();
-        for (bool wasAlive = true; ; await Task.Delay(s_probeInterval, time, stopping).ConfigureAwait(false))
+        for (bool wasAlive = true; !_isSwitched; await Task.Delay(s_probeInterval, time, stopping).ConfigureAwait(false))
         {
-            bool isAlive = await ProbeAsync(_child.IsAliveAsync).ConfigureAwait(false);
+            bool isAlive = await ProbeAsync("/").ConfigureAwait(false) is not null || Hold.IsHolding || _isSwitched;
             stopping.ThrowIfCancellationRequested();
             if (!isAlive)
                 MoveLog.Silent(_context.Log, _plan.HttpPath);
@@ -163,10 +223,18 @@ internal sealed class FrontHost(AgentSetup setup) : IAsyncDisposable
         }
     }
 
-    private async Task<bool> ProbeAsync(Func<CancellationToken, Task<bool>> probe)
+    /// <summary>Returns null without an answer.</summary>
+    private async Task<DatacenterAnswer?> ProbeAsync(string path)
     {
         using var limit = new CancellationTokenSource(s_probeInterval, _context.Time);
-        return await probe(limit.Token).ConfigureAwait(false);
+        try
+        {
+            return await Consul.AskAsync(new DatacenterRequest("GET", path), limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception silent) when (silent is IOException or OperationCanceledException)
+        {
+            return null;
+        }
     }
 
     private sealed class Temporary : IDisposable

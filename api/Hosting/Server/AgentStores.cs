@@ -42,7 +42,9 @@ internal sealed class AgentStores : IAsyncDisposable
 
     /// <summary>Returns the directory of the server's files; null if it keeps everything in memory.</summary>
     public static string? DirectoryOf(AgentConfig config) =>
-        config.DevMode || config.DataDirectory.Length == 0 ? null : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
+        config.DevMode || config.DataDirectory.Length == 0 ? null
+        : OwnDirectory.IsOfMove(config) ? Path.Join(config.DataDirectory, "raft")
+        : OwnDirectory.OfRaft(config.Keys.Text("data_dir"));
 
     private static AgentStores OpenFiles(string directory, ILogger logger, Action<IOException> onStuck)
     {

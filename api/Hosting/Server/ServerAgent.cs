@@ -1,6 +1,3 @@
-using System.Diagnostics.Metrics;
-using System.Net;
-using System.Net.Sockets;
 using Praetor.Api.Config;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Forwarding;
@@ -12,6 +9,8 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -49,6 +48,8 @@ internal sealed class ServerAgent : IDatacenter
     private readonly RecentChanges _changes;
     private readonly DiskTimes _disks;
     private readonly ServerDirectory _directory;
+    private readonly MoveControl _move;
+    private Func<CancellationToken, Task> _bind = null!;
     private OwnRequests? _own;
     private Peerings? _peerings;
 
@@ -73,6 +74,7 @@ internal sealed class ServerAgent : IDatacenter
             Unlogged = context.Meter.CreateCounter<long>("rpc.rate_limit.log_dropped"),
         };
         _forwarder = _federation.Forwarder(_limits);
+        _move = ServerMove.Open(context, server, tokens.Callers, calls, _federation.Datacenters, callee);
         SetLimits(context.Config);
         context.OnReload(SetLimits);
         context.OnReload(config => server.TuneAsync(ServerStart.RaftOf(config), ServerStart.SnapshotsOf(config)));
@@ -90,8 +92,8 @@ internal sealed class ServerAgent : IDatacenter
 
     public Func<ConsensusStatus>? Consensus => () => _server.Status;
 
-    /// <summary>Recovers the state, starts consensus, and binds the ports for other nodes.</summary>
-    /// <exception cref="AgentStartException">The data is unusable, or a port is in use.</exception>
+    /// <summary>Recovers the state and starts consensus.</summary>
+    /// <exception cref="AgentStartException">The data is unusable, or the extra port of a move is in use.</exception>
     public static async Task<ServerAgent> OpenAsync(
         AgentContext context, AgentCertificates certificates, GrpcApi grpc, CancellationToken cancellation)
     {
@@ -99,7 +101,7 @@ internal sealed class ServerAgent : IDatacenter
         // state. The state starts first.
         GossipPools? pools = null;
         ServerRuntime? server = null;
-        var directory = new ServerDirectory(() => pools?.Lan.Loop.Servers ?? []);
+        var directory = new ServerDirectory(() => pools?.LanServers() ?? []);
         NodeIdentity identity = NodeCalls.IdentityOf(context.Config, () => server?.ClusterId ?? "");
         RpcClient calls = NodeCalls.Open(context, identity, certificates);
         SyncTimes? syncs = AgentStores.DirectoryOf(context.Config) is null ? null : new SyncTimes(context.Time);
@@ -112,25 +114,53 @@ internal sealed class ServerAgent : IDatacenter
         var callee = new ServerRpcHandler(server, tokens.InState, tokens.Callers, context.Meter) { Syncs = syncs, Commits = commits, AskPrimary = context.Config.IsPrimary ? null : tokens.AskPrimaryAsync };
         if (context.Config.Enrollment is { AllowsAutoEncrypt: true } or { AllowsAutoConfig: true })
             certificates.Rpc.AgentAuthority = () => server.Root.CertificateAuthority;
-        await ListenAsync(context, identity, callee, certificates, cancellation).ConfigureAwait(false);
-        cancellation.ThrowIfCancellationRequested();
-        pools = await GossipPools.OpenAsServerAsync(context, server.ClusterId).ConfigureAwait(false);
-        GatewayFederation.SetUp(context, server, calls, pools, callee);
+        var port = new ServerPort(context, identity, callee, certificates);
+        pools = GossipPools.OfServer(context, server.ClusterId);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
-        agent._peerings = ServerPeering.Start(context, server, agent._duties.Authority.Issuer, callee, grpc);
+        agent._bind = async cancelled =>
+        {
+            await port.ListenAsync(context.Config.Ports.Server, cancelled).ConfigureAwait(false);
+            // The cluster of a move is formed after its pools are.
+            pools.PublishCluster(server.ClusterId);
+            await pools.BindAsync().ConfigureAwait(false);
+            GatewayFederation.SetUp(context, server, calls, pools, callee);
+            agent._peerings = ServerPeering.Start(context, server, agent._duties.Authority.Issuer, callee, grpc);
+        };
+        if (context.Setup.Move is { } move)
+        {
+            var extra = new ServerPort(context, identity, callee, certificates);
+            await ServerMove.ListenAsync(context, move, extra, cancellation).ConfigureAwait(false);
+        }
+
         return agent;
     }
+
+    public Task BindAsync(CancellationToken cancellation) => _bind(cancellation);
+
+    public void ServeCopy(RouteTable state, HttpOptions options)
+    {
+        StartReads();
+        ServeState(new RouteTable(), state, options);
+    }
+
+    public Task<MoveAnswer> AskAsync(MoveRequest request, CancellationToken cancellation) => _move.AnswerAsync(request, cancellation);
 
     public void Start()
     {
         _duties.Start();
         _context.RunInBackground("leadership", _leadership.RunAsync);
-        _context.RunInBackground("leader loss", _loss.RunAsync);
         _context.RunInBackground("removed servers", _leadership.NoteRemovalsAsync);
         _context.RunInBackground("changes", _changes.RunAsync);
         _context.RunInBackground("disk times", _disks.RunAsync);
         _federation.Start();
+        if (_callee.Views is null)
+            StartReads();
+    }
+
+    private void StartReads()
+    {
+        _context.RunInBackground("leader loss", _loss.RunAsync);
         AclSettings acl = _context.Config.Acl;
         var rights = new TokenRights(_tokens.InState, acl.DefaultPolicy == "allow", acl.EnableKeyListPolicy);
         var relays = new ViewRelays(
@@ -195,27 +225,6 @@ internal sealed class ServerAgent : IDatacenter
     public Task BeforeLeaveAsync(CancellationToken cancellation) => _departure.TransferLeadershipAsync(cancellation);
 
     public Task AfterLeaveAsync(CancellationToken cancellation) => _departure.DrainAsync(cancellation);
-
-    private static async Task ListenAsync(
-        AgentContext context, NodeIdentity identity, ServerRpcHandler callee, AgentCertificates certificates, CancellationToken cancellation)
-    {
-        Counter<long> accepted = context.Meter.CreateCounter<long>("rpc.accept_conn");
-        RpcOptions options = NodeCalls.OptionsOf(context.Config);
-        RpcServer rpc = context.Keep(new RpcServer(identity, callee, options, certificates.Rpc, context.Time, context.LogOf("agent.rpc"))
-        {
-            OnAccepted = () => accepted.Add(1),
-        });
-        context.OnReload(config => rpc.Limit.MaxPerAddress = config.Limits.RpcMaxConnsPerClient);
-        var endPoint = new IPEndPoint(context.Config.Addresses.Bind, context.Config.Ports.Server);
-        try
-        {
-            await rpc.StartAsync(endPoint, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception cause) when (cause is IOException or SocketException)
-        {
-            throw new AgentStartException($"Failed to start Consul server: Failed to start RPC layer: listen tcp {endPoint}: {cause.Message}", cause);
-        }
-    }
 
     private void SetLimits(AgentConfig config)
     {

@@ -38,7 +38,7 @@ internal sealed class ServerDuties
         _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
         _history = new HistoryDuty(server, config.HistoryMaxBytes, context.Time, _log);
         _history.PrecedeWrites(_levels);
-        Autopilot = new Autopilot(server, () => pools.LanMembers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
+        Autopilot = new Autopilot(server, pools.LanServers, () => server.Root.Autopilot ?? AutopilotOptions.FirstOf(config),
             name => pools.ForceLeave(name, wanOnly: false, prune: false), context.Time, context.LogOf("agent.server.autopilot"));
         Coordinates = new CoordinateBatches(() => server.Root, server.ProposeAsync, config.DevMode ? s_developmentFlush : s_coordinateFlush, context.Time, _log);
         Leader = context.Keep(new LeaderDuties(new LeaderDutyDependencies

@@ -29,7 +29,9 @@ internal sealed class ServerFederation
         (_context, _tokens) = (context, tokens);
         _flooding = pools.Wan is { } wan ? new WanFlooding(context, pools.Lan.Loop, wan.Loop) : null;
         AgentConfig config = context.Config;
-        Datacenters = new Federation(config.Datacenter, new WanView(() => pools.WanMembers, pools.WanRoundTrips), calls, config.Raft.RpcHoldTimeout, config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter)
+        Datacenters = new Federation(
+            config.Datacenter, new WanView(pools.WanServers, pools.WanRoundTrips), calls, config.Raft.RpcHoldTimeout,
+            config.NodeId.GetHashCode(StringComparison.Ordinal), context.Time, context.LogOf("agent.server"), context.Meter)
         {
             MaxStreams = (int)(config.Limits.RpcMaxConnsPerClient * 0.9),
             OnRouter = router => NodeCalls.WatchLeader(context, router, calls),

@@ -28,7 +28,7 @@ internal sealed class TokenEndpoint(AgentDependencies parts)
     }
 
     /// <summary>Returns the name in the configuration, also for the names of older versions; null if it is unknown.</summary>
-    private static string? NameOf(string given) => given switch
+    internal static string? NameOf(string given) => given switch
     {
         "acl_token" => AgentTokens.Default,
         "acl_agent_token" => AgentTokens.Agent,
@@ -38,7 +38,7 @@ internal sealed class TokenEndpoint(AgentDependencies parts)
         _ => AgentTokens.Names.Contains(given) ? given : null,
     };
 
-    private static string ReadSecret(ReadOnlySpan<byte> body)
+    internal static string ReadSecret(ReadOnlySpan<byte> body)
     {
         var json = new GoJsonReader(body);
         string secret = "";

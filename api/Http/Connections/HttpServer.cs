@@ -47,6 +47,9 @@ public sealed class HttpServer : IAsyncDisposable
     /// <summary>Limits the connections per client address.</summary>
     public AddressLimit Connections { get; }
 
+    /// <summary>Takes the new connections of these listeners from now on. Optional.</summary>
+    internal HttpServer? Successor { get; set; }
+
     /// <inheritdoc cref="OpenConnections.HalfClosedCount"/>
     internal int HalfClosedCount => _open.HalfClosedCount;
 
@@ -76,7 +79,7 @@ public sealed class HttpServer : IAsyncDisposable
         for (int i = 0; i < _listeners.Count; i++)
         {
             TlsListener? own = i < plain.Count ? null : securing;
-            _listeners[i].Start(socket => Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
+            _listeners[i].Start(socket => (Successor ?? this).Accept(socket, own), options.UseEventLoops, _services.Time, _services.Log);
             HttpLog.Listening(_services.Log, _listeners[i].EndPoint.ToString() ?? "");
         }
     }
@@ -96,6 +99,13 @@ public sealed class HttpServer : IAsyncDisposable
             return;
         await StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(false);
         await _kestrel.StopAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Answers a request that has begun at a server whose <see cref="Successor"/> this is.</summary>
+    internal ValueTask AdoptAsync(ApiRequest request)
+    {
+        (request.Services, request.IsWait) = (_services, false);
+        return new ValueTask(_application.ServeAsync(request));
     }
 
     /// <summary>Takes a connection, and closes it at its end.</summary>

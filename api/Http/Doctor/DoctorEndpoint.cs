@@ -46,6 +46,12 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
         List<Finding> findings = isAdmitted || verdict.IsAdmitted
             ? Diagnosis.Of(await examination.CompleteAsync(servers, (verdict.Caller ?? Caller.None).Authorizer).ConfigureAwait(false))
             : Diagnosis.WithoutRights(servers);
+        await RespondAsync(request, findings).ConfigureAwait(false);
+    }
+
+    /// <summary>Answers with findings.</summary>
+    public static ValueTask RespondAsync(ApiRequest request, List<Finding> findings)
+    {
         GoJsonWriter json = request.BeginJson();
         json.BeginObject();
         json.Name("Findings"u8);
@@ -54,7 +60,7 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
             finding.Write(json);
         json.EndArray();
         json.EndObject();
-        await request.RespondJsonAsync().ConfigureAwait(false);
+        return request.RespondJsonAsync();
     }
 
     private static void Enforce(ApiRequest request, TokenVerdict verdict)

@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.State;
+using Praetor.Core.State.Move;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Backups;
 using Praetor.Runtime.Server;
@@ -37,6 +38,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         {
             Faults = await server.FaultsAsync().ConfigureAwait(false),
             Damage = verdict.IsAdmitted ? server.Damage : DiskDamage.None,
+            AwaitsFinish = verdict.IsAdmitted && server.Root.Move?.Phase == MovePhase.Switched,
             Refusal = verdict.Denial?.Message ?? "",
             Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) : null,
         }.Encode();

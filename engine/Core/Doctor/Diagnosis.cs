@@ -25,6 +25,12 @@ public static class Diagnosis
         if (quorum.Newest?.Facts is { } state)
             Expiries.CheckTokens(state, found);
         BackupCheck.Check(agents, quorum.Newest, found);
+        if (quorum.Newest?.Report is { AwaitsFinish: true })
+        {
+            found.Warn(Topics.Move, [], "The move from Consul has switched, but is not finished: the extra port is still open.",
+                "Run `praetor move finish`. `praetor move status` shows what stops it.");
+        }
+
         return found.WorstFirst();
     }
 

@@ -44,9 +44,12 @@ public static class Topics
     internal const string Backups = "backups";
     internal const string Settings = "settings";
 
+    /// <summary>The move from Consul. An agent in front of Consul has no other topic.</summary>
+    public const string Move = "move";
+
     /// <summary>All of them, in the order of findings of one severity.</summary>
     public static IReadOnlyList<string> All { get; } =
-        [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens, Encryption, Acl, Backups, Settings];
+        [Quorum, Members, Versions, Ports, Clock, Disk, Sync, Memory, Certificates, Tokens, Encryption, Acl, Backups, Settings, Move];
 }
 
 /// <summary>Collects findings. Those that say the same about several nodes become one.</summary>

@@ -24,6 +24,9 @@ public sealed record ServerReport(
     /// <summary>What it has lately found on its disk. None unless it has accepted the token.</summary>
     public DiskDamage Damage { get; init; }
 
+    /// <summary>A move from Consul has switched, and is not finished. False unless it has accepted the token.</summary>
+    public bool AwaitsFinish { get; init; }
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -46,6 +49,7 @@ public sealed record ServerReport(
             to.Byte((byte)report.Faults);
         });
         writer.Byte((byte)Damage);
+        writer.Bool(AwaitsFinish);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -59,6 +63,7 @@ public sealed record ServerReport(
             Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
             Faults = reader.AtEnd ? [] : reader.List(2, ReadFaults) ?? [],
             Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
+            AwaitsFinish = !reader.AtEnd && reader.Bool(),
         };
     }
 

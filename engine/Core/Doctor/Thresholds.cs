@@ -16,7 +16,7 @@ public static class Thresholds
     public const int NamedTokens = 5;
 
     /// <summary>The same for nodes. Findings about many of them have their number in the text.</summary>
-    internal const int NamedNodes = 50;
+    public const int NamedNodes = 50;
 
     /// <summary>NTP keeps clocks within milliseconds. A clock that is seconds off has none, and drifts on.</summary>
     internal const long SkewWarningMs = 2_000;

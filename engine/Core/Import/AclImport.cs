@@ -41,7 +41,7 @@ internal sealed class AclImport(ImportContext context)
             token = token.PolicyIds.Count > 0 ? token : token with { PolicyIds = [AclBuiltIn.GlobalManagement.Id] };
         else if (rules.Length > 0)
             token = token with { PolicyIds = [.. token.PolicyIds, PolicyOf(rules, token)] };
-        if (token.PolicyIds.Contains(AclBuiltIn.GlobalManagement.Id))
+        if (token.PolicyIds.Contains(AclBuiltIn.GlobalManagement.Id) && !context.Options.IsMove)
             context.Report.Attention.Add("accessors of management tokens; the imported tokens replace those of the cluster", token.AccessorId);
         Touch("acl-tokens", token.ModifyIndex);
         Acl.Restore(token);

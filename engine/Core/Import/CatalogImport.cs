@@ -66,11 +66,14 @@ internal sealed class CatalogImport(ImportContext context)
         }
 
         _checks.ForEach(Store);
+
+        // Consul's reads of mesh endpoints count the table of gateways, and those of a service's checks count all checks.
+        context.Raise("services", context.IndexOf("gateway-services"));
+        (long nodes, long services, long checks) = (context.IndexOf("nodes"), context.IndexOf("services"), context.IndexOf("checks"));
         foreach (ServiceRecord service in _services)
-            catalog.RestoreGroup(service.Name, context.IndexOf($"service.{service.Name}"));
+            catalog.RestoreGroup(service.Name, Math.Max(checks, context.IndexOf($"service.{service.Name}")));
 
         // Before 1.13 a node has no index of its own, and clients have seen that of a table.
-        (long nodes, long services, long checks) = (context.IndexOf("nodes"), context.IndexOf("services"), context.IndexOf("checks"));
         long all = Math.Max(nodes, Math.Max(services, checks));
         foreach (NodeRecord node in _nodes.Values)
             catalog.RestoreNode(node, all);
@@ -104,8 +107,11 @@ internal sealed class CatalogImport(ImportContext context)
         if (service is { Id: ServiceRecord.OfServers, Name: ServiceRecord.OfServers })
         {
             context.Report.ConsulVersion = ImportNotes.Shortened(service.Meta?.GetValueOrDefault("version") ?? "");
-            context.Report.LeftOut.Add("the service consul of the old servers", service.Node);
-            return;
+            if (!context.Options.IsMove)
+            {
+                context.Report.LeftOut.Add("the service consul of the old servers", service.Node);
+                return;
+            }
         }
 
         context.Claim("service", $"{service.Node}\0{service.Id}");
@@ -144,7 +150,12 @@ internal sealed class CatalogImport(ImportContext context)
 
         if (check.CheckId == "serfHealth")
         {
-            context.Report.Attention.Add($"nodes whose agents must join within {(int)AwaitedAgents.Patience.TotalHours} hours; until then their checks do not run and their locks stay", check.Node);
+            if (!context.Options.IsMove)
+            {
+                context.Report.Attention.Add($"nodes whose agents must join within {(int)AwaitedAgents.Patience.TotalHours} hours;"
+                    + " until then their checks do not run and their locks stay", check.Node);
+            }
+
             check = context.Options.AgentsDueBy is { } due ? AwaitedAgents.Marked(check, due) : check;
         }
 

@@ -14,7 +14,7 @@ internal sealed class EntryImport(ImportContext context)
 
     /// <summary>Intentions for all namespaces, and those of the old form. They count only where no other entry has their name.</summary>
     private readonly List<EntryRecord> _fallbacks = [];
-    private readonly Dictionary<string, List<OldIntention>> _oldByDestination = [];
+    private readonly Dictionary<string, List<OldIntention>> _oldByDestination = new(StringComparer.OrdinalIgnoreCase);
 
     public void Add(object? record)
     {
@@ -53,19 +53,20 @@ internal sealed class EntryImport(ImportContext context)
             return;
         }
 
+        int breadth = (from.Bytes("DestinationNS") is [(byte)'*'] ? 2 : 0) + (from.Bytes("SourceNS") is [(byte)'*'] ? 1 : 0);
         _oldByDestination.TryAdd(destination, []);
-        _oldByDestination[destination].Add(new OldIntention(source, from.ModifyIndex));
+        _oldByDestination[destination].Add(new OldIntention(source, from.ModifyIndex, breadth));
     }
 
     public void Finish()
     {
         foreach ((string destination, List<OldIntention> old) in _oldByDestination)
         {
-            var entry = new ServiceIntentions { Name = destination, Sources = old.ConvertAll(static each => each.Source) };
+            var entry = new ServiceIntentions { Name = destination, Sources = Deciding(old) };
             entry.Normalize();
             long index = old.Max(static each => each.Index);
             _fallbacks.Add(EntryRecord.Of(entry) with { CreateIndex = index, ModifyIndex = index });
-            context.Report.Changed.Add("intentions of the old form that become config entries", destination, old.Count);
+            context.Report.Changed.Add("intentions of the old form that become config entries", destination, entry.Sources.Count);
         }
 
         var stored = new HashSet<string>();
@@ -77,7 +78,8 @@ internal sealed class EntryImport(ImportContext context)
                 context.Report.LeftOut.Add("config entries whose name another one has", $"{record.Kind}/{record.Name}");
         }
 
-        // Consul has one index for all kinds.
+        // Consul has one index for all kinds, and another for intentions of the old form.
+        context.Raise("config-entries", context.IndexOf("connect-intentions"));
         if (context.IndexOf("config-entries") is > 0 and long table)
         {
             foreach (EntryKind kind in EntryKinds.All)
@@ -97,6 +99,25 @@ internal sealed class EntryImport(ImportContext context)
             if (problem is not null)
                 context.Report.Attention.Add("config entries that a write would refuse, and that may not work", $"{record.Kind}/{record.Name}: {problem}");
         }
+    }
+
+    /// <summary>Of two intentions that differ only in a wildcard for the namespace, the narrower one has always decided.</summary>
+    private List<IntentionSource> Deciding(List<OldIntention> old)
+    {
+        var names = new HashSet<string>();
+        List<IntentionSource> sources = [];
+        for (int breadth = 0; breadth <= 3; breadth++)
+        {
+            foreach (OldIntention each in old.FindAll(each => each.Breadth == breadth))
+            {
+                if (names.Add(each.Source.Name))
+                    sources.Add(each.Source);
+                else
+                    context.Report.LeftOut.Add("intentions for all namespaces that a narrower one hides", each.Source.LegacyId);
+            }
+        }
+
+        return sources;
     }
 
     private static string TimeText(PackMap from, string name) => from.Time(name) is { } time ? GoTime.Format(time) : "";
@@ -154,5 +175,5 @@ internal sealed class EntryImport(ImportContext context)
             context.State.Catalog.VirtualIps.Link(0, record.Name, record.LinkedServices);
     }
 
-    private sealed record OldIntention(IntentionSource Source, long Index);
+    private sealed record OldIntention(IntentionSource Source, long Index, int Breadth);
 }

@@ -1,3 +1,4 @@
+using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 
 namespace Praetor.Core.Import;
@@ -14,6 +15,9 @@ public sealed record ImportOptions
     /// <summary>True to import although <see cref="ImportReport.MeaningLost"/> has objects. Reading alone never stops for them.</summary>
     public bool AcceptsLosses { get; init; } = true;
 
+    /// <summary>True if Consul's servers and agents become its own, in place.</summary>
+    public bool IsMove { get; init; }
+
     /// <summary>Its access control, which stays if the snapshot has none.</summary>
     public AclTables Acl { get; init; } = AclTables.Empty;
 
@@ -22,6 +26,12 @@ public sealed record ImportOptions
 
     /// <summary>Nodes of agents are kept until this time without a member in gossip. Null leaves their checks as they are.</summary>
     public DateTimeOffset? AgentsDueBy { get; init; }
+
+    /// <summary>Keys that have a lock-delay in Consul. They get the longest one, unless <see cref="Earlier"/> knows their holder.</summary>
+    public IReadOnlyList<byte[]> DelayedKeys { get; init; } = [];
+
+    /// <summary>An import from moments ago. A key whose holder has ended since then gets that session's lock-delay. Optional.</summary>
+    public StateRoot? Earlier { get; init; }
 
     /// <summary>Limit of the estimated memory for everything except keys, which are streamed.</summary>
     public long MaxMemoryBytes { get; init; } = long.MaxValue;

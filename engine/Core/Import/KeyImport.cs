@@ -15,6 +15,7 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
 
     private readonly ArrayBufferWriter<byte> _previous = new();
     private readonly List<HeldKey> _held = [];
+    private readonly DelayImport _delays = new(context);
     private long _count;
     private long _index;
 
@@ -38,6 +39,7 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
         _previous.ResetWrittenCount();
         _previous.Write(key.Name);
         _count++;
+        _delays.See(key.Name, key.Entry);
         if (record.Length > CommandEncoding.MaxBytes - MarginBytes)
             Level = UploadPiece.Level;
         if (!key.UnknownField.IsEmpty)
@@ -71,6 +73,7 @@ internal sealed class KeyImport(ImportContext context, SessionImport sessions)
             }
         }
 
+        _delays.Finish(sessions);
         context.Raise("kvs", _index);
         context.State.Kv.RestoreIndexes(new KvIndexes(context.IndexOf("kvs"), context.IndexOf("tombstones"), Reaped: 0));
         context.Report.Imported.Add("keys", count: _count);

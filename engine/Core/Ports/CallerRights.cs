@@ -45,12 +45,13 @@ public static class CallerRights
         ServerMethod.Http or ServerMethod.Dns or ServerMethod.ReadNode or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.ResolveToken
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
         ServerMethod.Views or ServerMethod.Doctor or ServerMethod.Leader => form == MethodForm.Call,
+        ServerMethod.MoveReport or ServerMethod.MoveControl => form == MethodForm.Call,
         ServerMethod.HttpStream => form == MethodForm.Stream,
 
         // The gossip key protects these, as it does on the gossip port.
         ServerMethod.WanPacket or ServerMethod.WanExchange => form == MethodForm.Call,
 
-        ServerMethod.Backups => form == MethodForm.Call && role == CallerRole.Server,
+        ServerMethod.Backups or ServerMethod.MoveServerReport => form == MethodForm.Call && role == CallerRole.Server,
 
         // Only servers may use Raft, write commands to its log, and change the configuration.
         ServerMethod.Raft => form == MethodForm.Message && role == CallerRole.Server,
@@ -71,6 +72,7 @@ public static class CallerRights
         ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket or ServerMethod.Doctor => 4 * 1024,
         ServerMethod.Leader => 64,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
+        ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl => 128 * 1024,
         _ => 1024 * 1024,
     };
 }

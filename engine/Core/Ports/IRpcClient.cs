@@ -104,6 +104,15 @@ public enum ServerMethod : byte
 
     /// <summary>Returns the server's contact with its leader, at once or when that is lost.</summary>
     Leader = 56,
+
+    /// <summary>A client agent tells how far it has come in a move from Consul, and waits for the next revision.</summary>
+    MoveReport = 60,
+
+    /// <summary>The same from a server. The safety of the switch rests on it.</summary>
+    MoveServerReport = 61,
+
+    /// <summary>A request about the move, with its token, for the leader.</summary>
+    MoveControl = 62,
 }
 
 /// <summary>Address of another server.</summary>

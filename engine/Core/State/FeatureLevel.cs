@@ -12,7 +12,10 @@ public static class FeatureLevel
     /// <summary>
     /// The highest level that this release supports. Raise it with the first command, record or field that the release before cannot read.
     /// </summary>
-    public const int Supported = Consul2;
+    public const int Supported = Move;
+
+    /// <summary>The highest level that a leader puts in force by itself. Only <c>move start</c> needs a higher one.</summary>
+    public const int Usual = Consul2;
 
     /// <summary>The level that access control needs.</summary>
     public const int AccessControl = 2;
@@ -36,6 +39,9 @@ public static class FeatureLevel
 
     /// <summary>The level for the additions of Consul 1.22 to 2.1: named ports, names of tokens, new fields of entries.</summary>
     public const int Consul2 = 8;
+
+    /// <summary>The level that a move from Consul needs.</summary>
+    public const int Move = 9;
 
     /// <summary>Gossip tag of a server with the level it supports. Releases before level 1 have no such tag.</summary>
     public const string Tag = "feature_level";

@@ -8,6 +8,7 @@ using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Move;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
@@ -45,6 +46,7 @@ internal static class StateRegistry
         new FederationStateSnapshot(),
         new LeaseSnapshot(),
         new UploadSnapshot(),
+        new MoveSnapshot(),
     ];
 
     /// <summary>All commands that the log may contain.</summary>
@@ -109,6 +111,7 @@ internal static class StateRegistry
         new CommandType<RegisterLeased>(),
         new CommandType<ExpireLeases>(),
         new CommandType<FencedWrite>(),
+        new CommandType<SetMove>(),
     ];
 }
 
@@ -346,6 +349,9 @@ public enum CommandKind : byte
 
     /// <summary>Pieces are dropped.</summary>
     UploadAbandon = 152,
+
+    /// <summary>The next revision of a move from Consul, optionally with an import.</summary>
+    MoveSet = 160,
 }
 
 /// <summary>Tags of snapshot records. Stored on disk: existing values never change.</summary>
@@ -401,5 +407,6 @@ internal enum SnapshotTag : byte
     NamedAclToken = 70,
     NamingAuthMethod = 71,
     VirtualRanges = 72,
+    Move = 80,
     End = 255,
 }

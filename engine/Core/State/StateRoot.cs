@@ -13,6 +13,7 @@ using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Move;
 using Praetor.Core.State.Peering;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
@@ -42,6 +43,9 @@ public sealed record StateRoot
 
     /// <summary>The current feature level.</summary>
     public int FeatureLevel { get; init; }
+
+    /// <summary>The move from Consul; null in a cluster that did not come by one.</summary>
+    public MoveState? Move { get; init; }
 
     /// <summary>A running restore. Optional.</summary>
     public StagedRestore? Staged { get; init; }
@@ -149,7 +153,8 @@ public sealed record StateRoot
         FeatureLevel >= State.FeatureLevel.AccessControl ? command.EncodeFor(accessorId, tailLength) : command.Encode(tailLength);
 
     /// <summary>The state for an archive, without data that belongs to the servers and waiting clients of this cluster.</summary>
-    public StateRoot ForArchive() => this with { FeatureLevel = 0, Staged = null, Uploads = [], LastRestore = "", Forwarded = DeduplicationTable.Empty };
+    public StateRoot ForArchive() =>
+        this with { FeatureLevel = 0, Move = null, Staged = null, Uploads = [], LastRestore = "", Forwarded = DeduplicationTable.Empty };
 }
 
 /// <summary>

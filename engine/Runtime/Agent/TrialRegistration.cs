@@ -29,6 +29,16 @@ public static class TrialRegistration
         return await registry.StartAsync(new AgentDefinitions { Checks = tried }).ConfigureAwait(false);
     }
 
+    /// <summary>Returns what an agent has after a start on a store; null if a definition is refused.</summary>
+    public static async Task<LocalSnapshot?> LoadAsync(
+        AgentOptions node, CheckRunnerOptions checks, AgentDefinitions definitions, MemoryAgentStore store)
+    {
+        var parts = new AgentParts(new NoCatalog(), store, checks, TimeProvider.System, new Random(0), NullLogger.Instance);
+        using var state = new LocalState(node, checks, parts.Time, parts.Random, parts.Logger);
+        var registry = new LocalRegistry(state, running: null, node, parts);
+        return await registry.StartAsync(definitions).ConfigureAwait(false) is null ? state.Snapshot : null;
+    }
+
     private sealed class NoCatalog : ICatalogAccess
     {
         public ValueTask<NodeReading> ReadNodeAsync(

@@ -8,6 +8,12 @@ using Praetor.Runtime.Server;
 
 namespace Praetor.Runtime.Archives;
 
+/// <summary>An archive whose state waits beside the current one.</summary>
+/// <param name="Commit">Makes it the current one.</param>
+/// <param name="Index">The archive's index.</param>
+/// <param name="Import">What is taken from an archive of Consul's; null for one of this program.</param>
+public sealed record StagedArchive(CommitRestore Commit, long Index, ImportReport? Import);
+
 /// <summary>
 /// Writes archives of the state from a pinned root while the server continues, and restores them through the log (http-core 8.4).
 /// Thread-safe.
@@ -16,6 +22,9 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
 {
     /// <summary>Size of one part of a restore: large enough to be fast, and small enough to let other writes pass in between.</summary>
     private const int RestorePieceBytes = 256 * 1024;
+
+    /// <summary>After a move, new indexes begin so far above the snapshot's. Consul gives some to entries that change no state.</summary>
+    private const long IndexMargin = 1_000_000;
 
     /// <summary>Maximum time for one part of a restore.</summary>
     private static readonly TimeSpan s_restorePatience = TimeSpan.FromMinutes(2);
@@ -62,19 +71,52 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         ImportReport? report = null;
         await OnArchiveThreadAsync(server.Consensus, ended =>
         {
-            DateTimeOffset now = time.GetUtcNow();
-            var options = chosen with
-            {
-                Datacenter = server.Datacenter,
-                Acl = server.Root.Acl,
-                MinQuorum = server.Root.Autopilot?.MinQuorum ?? 0,
-                AgentsDueBy = now + AwaitedAgents.Patience,
-            };
-            var state = ArchiveState.Read(archive, options, now, checksRecords: true, ended);
+            ArchiveState state = Read(server, archive, chosen, ended);
             Restore(server.Consensus, server.Writes, state, condition, ended);
             report = state.Import;
         }, cancellation).ConfigureAwait(false);
         return report;
+    }
+
+    /// <summary>As <see cref="RestoreAsync"/>, for a move: the caller writes the returned command, in a step of its own.</summary>
+    public async Task<StagedArchive> StageAsync(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken cancellation)
+    {
+        StagedArchive? staged = null;
+        await OnArchiveThreadAsync(server.Consensus, ended =>
+        {
+            ArchiveState state = Read(server, archive, chosen, ended);
+            staged = new StagedArchive(Stage(server.Writes, state, IndexMargin, ended), state.Summary.Index, state.Import);
+        }, cancellation).ConfigureAwait(false);
+        return staged!;
+    }
+
+    private ArchiveState Read(ServerRuntime server, Stream archive, ImportOptions chosen, CancellationToken ended)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        var options = chosen with
+        {
+            Datacenter = server.Datacenter,
+            Acl = server.Root.Acl,
+            MinQuorum = server.Root.Autopilot?.MinQuorum ?? 0,
+            AgentsDueBy = now + AwaitedAgents.Patience,
+        };
+        return ArchiveState.Read(archive, options, now, checksRecords: true, ended);
+    }
+
+    private CommitRestore Stage(ServerWrites writes, ArchiveState archive, long margin, CancellationToken ended)
+    {
+        using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
+        string id = Guid.NewGuid().ToString();
+        Insist(writes, () => new BeginRestore(id, state.HighestIndex + margin).Encode(), ended);
+        long pieces = 0;
+        for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
+        {
+            long number = pieces;
+            ReadOnlyMemory<byte> records = piece;
+            Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
+        }
+
+        return new CommitRestore(id, pieces);
     }
 
     private void Restore(
@@ -85,18 +127,8 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
         bool hasAccessControl = HasPolicies(consensus.Root);
-        using var state = new SnapshotPieces(archive.Open(), RestorePieceBytes);
-        string id = Guid.NewGuid().ToString();
-        Insist(writes, () => new BeginRestore(id, state.HighestIndex).Encode(), ended);
-        long pieces = 0;
-        for (ReadOnlyMemory<byte> piece; !(piece = state.Next()).IsEmpty; pieces++)
-        {
-            long number = pieces;
-            ReadOnlyMemory<byte> records = piece;
-            Insist(writes, () => new RestorePiece(id, number, records.Span).Encode(records.Length), ended);
-        }
-
-        var commit = new CommitRestore(id, pieces);
+        CommitRestore commit = Stage(writes, archive, margin: 0, ended);
+        string id = commit.Id;
         Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
         if (archive.Import is { } report)
             ImportLog.Write(log, report);

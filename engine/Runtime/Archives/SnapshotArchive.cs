@@ -35,7 +35,26 @@ public static class SnapshotArchive
         WriteEntry(tar, MetaName, new MemoryStream(metaBytes), time);
         using var state = new StateBody(archived, heap, meta.Size, isThrottled, pace, cancellation);
         WriteEntry(tar, StateName, state, time);
-        string sums = $"{Convert.ToHexStringLower(SHA256.HashData(metaBytes))}  {MetaName}\n{Convert.ToHexStringLower(state.Sum)}  {StateName}\n";
+        WriteSums(tar, metaBytes, state.Sum, time);
+    }
+
+    /// <summary>Writes the archive of a snapshot in Consul's raft directory. It blocks, and saves time by not compressing.</summary>
+    public static void Pack(string directory, Stream output, DateTimeOffset time)
+    {
+        byte[] meta = File.ReadAllBytes(Path.Join(directory, MetaName));
+        using FileStream state = File.OpenRead(Path.Join(directory, StateName));
+        byte[] sum = SHA256.HashData(state);
+        state.Position = 0;
+        using var gzip = new GZipStream(output, CompressionLevel.NoCompression, leaveOpen: true);
+        using var tar = new TarWriter(gzip, TarEntryFormat.Ustar, leaveOpen: true);
+        WriteEntry(tar, MetaName, new MemoryStream(meta), time);
+        WriteEntry(tar, StateName, state, time);
+        WriteSums(tar, meta, sum, time);
+    }
+
+    private static void WriteSums(TarWriter tar, byte[] meta, byte[] stateSum, DateTimeOffset time)
+    {
+        string sums = $"{Convert.ToHexStringLower(SHA256.HashData(meta))}  {MetaName}\n{Convert.ToHexStringLower(stateSum)}  {StateName}\n";
         WriteEntry(tar, SumsName, new MemoryStream(Encoding.ASCII.GetBytes(sums)), time);
     }
 

@@ -42,7 +42,7 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
                 $"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
         if (there.Count < expect || there.Find(static each => each.Expect != 0)?.Id != ownId)
             return null;
-        return new ClusterConfiguration([.. there.Select(static each => new ServerMember(each.Id, each.Address, IsVoter: true))]) { ClusterId = server.NewClusterId };
+        return new ClusterConfiguration([.. there.Select(static each => new ServerMember(each.Id, each.Address, IsVoter: true))]);
     }
 
     private async Task AttemptAsync(CancellationToken cancellation)
@@ -50,15 +50,20 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         if (Wanted() is not { } servers)
             return;
         BirthLog.Attempting(log, expect, string.Join(", ", servers.Servers.Select(static each => each.Address)));
-        if (await TellAllAsync(BootstrapPhase.Promise, servers, cancellation).ConfigureAwait(false) is { } refusal)
-        {
-            // A server that is still starting refuses, too.
+        // A server that is still starting refuses, too.
+        if (await FormAsync(servers.Servers, cancellation).ConfigureAwait(false) is { } refusal)
             Tell(LogLevel.Warning, refusal);
-            return;
-        }
+    }
 
+    /// <summary>Forms a cluster of these empty servers. Returns null, or the address and refusal of one.</summary>
+    public async Task<string?> FormAsync(IReadOnlyList<ServerMember> members, CancellationToken cancellation)
+    {
+        var servers = new ClusterConfiguration([.. members]) { ClusterId = server.NewClusterId };
+        if (await TellAllAsync(BootstrapPhase.Promise, servers, cancellation).ConfigureAwait(false) is { } refusal)
+            return refusal;
         // A majority of the set is enough to elect a leader, which then informs the unreachable servers.
         await TellAllAsync(BootstrapPhase.Begin, servers, cancellation).ConfigureAwait(false);
+        return null;
     }
 
     private async Task<string?> TellAllAsync(BootstrapPhase phase, ClusterConfiguration servers, CancellationToken cancellation)

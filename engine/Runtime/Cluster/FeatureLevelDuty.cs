@@ -28,7 +28,8 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
                 await RaiseAsync().ConfigureAwait(false);
             try
             {
-                await leadershipChange.WaitAsync(server.Root.FeatureLevel < FeatureLevel.Supported ? s_period : Timeout.InfiniteTimeSpan, time, cancellation).ConfigureAwait(false);
+                TimeSpan limit = server.Root.FeatureLevel < FeatureLevel.Usual ? s_period : Timeout.InfiniteTimeSpan;
+                await leadershipChange.WaitAsync(limit, time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {
@@ -60,7 +61,8 @@ public sealed class FeatureLevelDuty(ServerRuntime server, ServerDirectory direc
         }
     }
 
-    private int LevelOf(ServerMember member) => member.Id == ownId ? FeatureLevel.Supported : Math.Min(directory.Find(member.Id)?.FeatureLevel ?? 0, FeatureLevel.Supported);
+    private int LevelOf(ServerMember member) =>
+        member.Id == ownId ? FeatureLevel.Usual : Math.Min(directory.Find(member.Id)?.FeatureLevel ?? 0, FeatureLevel.Usual);
 }
 
 /// <summary>Log events of the feature level.</summary>

@@ -106,6 +106,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
         ServerMethod.Views => Views?.AnswerAsync(from.Id, request, cancellation) ?? ForwardAsync(null, request, cancellation),
         ServerMethod.Doctor => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl =>
+            ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
         ServerMethod.Backups or ServerMethod.Leader => ForwardAsync(_served[(byte)method], request, cancellation),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),

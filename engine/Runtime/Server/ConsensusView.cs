@@ -56,6 +56,9 @@ internal sealed class ConsensusView(ServerOptions options, TimeProvider time, Ap
 
     public bool IsReadyLeader => ReadyTerm is not null;
 
+    /// <summary>True while Consul is the authority.</summary>
+    public bool IsCopy => Root.Move?.IsCopy ?? options.BeginsAsCopy;
+
     /// <summary>Publishes a new position and returns the previous one. Called only by the Raft loop.</summary>
     public ConsensusPosition Publish(ConsensusPosition next) => Interlocked.Exchange(ref _now, next);
 

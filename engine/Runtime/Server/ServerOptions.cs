@@ -24,6 +24,9 @@ public sealed record ServerOptions
     /// <summary>Form a cluster of one server if the log is empty.</summary>
     public bool Bootstrap { get; init; }
 
+    /// <summary>True if a state without a move is a copy, too: this server was started for a move from Consul.</summary>
+    public bool BeginsAsCopy { get; init; }
+
     /// <summary>A new unique cluster id. The server uses it for a cluster that it forms, or that it leads and finds without one.</summary>
     public string NewClusterId { get; init; } = Guid.NewGuid().ToString();
 

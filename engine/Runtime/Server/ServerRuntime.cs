@@ -144,7 +144,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     ServerMeters? ILeadership.Meters => _meters;
 
     /// <summary>Completes when the next batch has been applied.</summary>
-    internal Task NextApplied => _consensus.Applied.Next;
+    public Task NextApplied => _consensus.Applied.Next;
 
     /// <summary>Completes when the server has stopped; faults if a loop died.</summary>
     public Task Stopped => _stopped.Task;
@@ -331,6 +331,12 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     internal ConsensusView Consensus => _consensus;
 
     ValueTask<CommandResult?> ILeadership.TryProposeAsLeaderAsync(CommandBuffer command) => _writes.TryProposeAsLeaderAsync(command);
+
+    /// <summary>The timers leave a copy alone, and so begin with their full times at the switch.</summary>
+    long? ILeadership.ReadyTerm => _consensus.IsCopy ? null : ReadyTerm;
+
+    /// <inheritdoc cref="ServerWrites.ProposeAsLeaderAsync"/>
+    public ValueTask<CommandResult> ProposeAsLeaderAsync(CommandBuffer command) => _writes.ProposeAsLeaderAsync(command);
 
     /// <summary>The leader's session timers, for tests.</summary>
     internal SessionTimers Timers => _sessionTimers;

@@ -4,6 +4,7 @@ using System.Text;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
+using Praetor.Core.State.Move;
 using Praetor.Core.State.Uploads;
 using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
@@ -106,7 +107,9 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
 
     /// <summary>The leader sees only the pieces of an upload, so the server that sends them checks the limits.</summary>
     private async ValueTask<CommandResult?> UploadRefusalAsync(CommandBuffer command, int valueBytes) =>
-        await RefusalAsync(command, valueBytes).ConfigureAwait(false) is { } text ? Refused(text) : null;
+        (await CopyRefusalAsync(command).ConfigureAwait(false) ?? await RefusalAsync(command, valueBytes).ConfigureAwait(false)) is { } text
+            ? Refused(text)
+            : null;
 
     private ValueTask<string?> RefusalAsync(CommandBuffer command, int valueBytes) =>
         options.Admission is { } admission ? admission.RefusalAsync(command.Span, consensus.Root, valueBytes) : default;
@@ -116,6 +119,8 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     /// <summary>Proposes a command on this server, which must lead. The command must stay unchanged until the result arrives.</summary>
     public ValueTask<CommandResult> ProposeHere(CommandBuffer command)
     {
+        if (consensus.IsCopy)
+            return SetMove.MayChangeCopy(CommandTable.KindOf(command.Span)) ? Submit(command) : SubmitAfterSwitchAsync(command);
         ClientWrite.Stamp(command, time.GetUtcNow());
         int needed = LevelOf(command);
         StateRoot root = consensus.Root;
@@ -238,6 +243,18 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     /// <summary>Waits until the state has what a write needs, at most for the hold time.</summary>
     public Task WaitForStateAsync(Func<StateRoot, bool> isReached, CancellationToken cancellation) =>
         consensus.WaitForStateAsync(static (root, isReached) => isReached(root), isReached, consensus.Hold(), cancellation);
+
+    private async ValueTask<CommandResult> SubmitAfterSwitchAsync(CommandBuffer command) =>
+        await CopyRefusalAsync(command).ConfigureAwait(false) is { } why ? Refused(why) : await ProposeHere(command).ConfigureAwait(false);
+
+    /// <summary>It waits for the outcome of a switch, because another datacenter may have heard of that a moment earlier.</summary>
+    private async ValueTask<string?> CopyRefusalAsync(CommandBuffer command)
+    {
+        if (!consensus.IsCopy || SetMove.MayChangeCopy(CommandTable.KindOf(command.Span)))
+            return null;
+        await WaitForStateAsync(static root => root.Move?.Phase != MovePhase.Ready, consensus.Stopping).ConfigureAwait(false);
+        return consensus.IsCopy ? "these servers have only a copy of Consul's state, until `praetor move switch`" : null;
+    }
 
     private async ValueTask<CommandResult> SubmitAtLevelAsync(CommandBuffer command, int needed) => await LevelRefusalAsync(needed).ConfigureAwait(false) is { } refusal
         ? new CommandResult(consensus.Root.ClientIndex, CommandOutcome.Refused, refusal)

@@ -10,7 +10,7 @@ public sealed class CompletionTests : IDisposable
     public void Dispose() => _home.Dispose();
 
     [Theory]
-    [InlineData("consul m", "maint members migrate monitor")]
+    [InlineData("consul m", "maint members migrate monitor move")]
     [InlineData("consul kv ", "delete export get import put")]
     [InlineData("consul kv g", "get")]
     [InlineData("consul operator raft ", "list-peers remove-peer transfer-leader")]

@@ -141,6 +141,12 @@ public sealed class ReferenceTests
             + "from-tls-server-name from-token from-token-file"
         },
         { "monitor", "C", "log-json log-level" },
+        { "move", "group", "" },
+        { "move finish", "C", "format give-up" },
+        { "move rehearse", "C", "duration format" },
+        { "move start", "C", "format" },
+        { "move status", "C", "all format" },
+        { "move switch", "C", "accept-losses format give-up" },
         { "operator", "group", "" },
         { "operator autopilot", "group", "" },
         { "operator autopilot get-config", "C S", "" },

@@ -99,6 +99,42 @@ public sealed class TranslationTests
     }
 
     [Fact]
+    public void Old_intentions_whose_destinations_differ_in_case_share_an_entry()
+    {
+        StateRoot root = Import(Record(12, new { SourceName = "a", DestinationName = "db", Action = "allow" }),
+            Record(12, new { SourceName = "b", DestinationName = "DB", Action = "deny" }));
+
+        Assert.Contains("""{"Name":"b","Action":"deny",""", Document(root, "service-intentions", "db"));
+        Assert.Empty(_report.LeftOut.All);
+    }
+
+    [Theory]
+    [InlineData("*", "default")]
+    [InlineData("default", "*")]
+    public void An_old_intention_for_all_namespaces_yields_to_a_narrower_one(string from, string to)
+    {
+        StateRoot root = Import(
+            Record(12, new { ID = "wide", SourceNS = from, SourceName = "*", DestinationNS = to, DestinationName = "*", Action = "allow" }),
+            Record(12, new { ID = "narrow", SourceName = "*", DestinationName = "*", Action = "deny" }));
+
+        Assert.DoesNotContain("allow", Document(root, "service-intentions", "*"));
+        Assert.Equal(["wide"], Names(_report.LeftOut));
+    }
+
+    [Theory]
+    [InlineData("checks", 70, 5, 0)]
+    [InlineData("gateway-services", 5, 70, 0)]
+    [InlineData("connect-intentions", 5, 5, 70)]
+    public void A_table_whose_index_Consul_shows_in_other_reads_raises_those(string table, long service, long services, long entries)
+    {
+        StateRoot root = Import(Record(0, new { Node = "n", Service = new { ID = "a", Service = "a", ModifyIndex = 5 } }),
+            Record(16, new { Key = table, Value = 70 }));
+
+        Assert.Equal((service, services), (root.Catalog.Service("a").Index, root.Catalog.ServicesIndex));
+        Assert.Equal(entries, root.ConfigEntries.IndexOf("service-intentions"));
+    }
+
+    [Fact]
     public void Entries_that_contradict_each_other_are_kept_and_listed()
     {
         StateRoot root = Import(Entry("service-splitter", new { Name = "tcp", Splits = new[] { new { Weight = 33.34f, Service = "a" }, new { Weight = 66.66f, Service = "b" } } }));

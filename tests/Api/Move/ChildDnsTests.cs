@@ -1,8 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Api.Dns;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
+using Praetor.Api.Dns.Preview;
 using Praetor.Api.Move;
+using Praetor.Tests.Agent;
 using Praetor.Tests.Dns;
 using Praetor.Tests.Support;
 
@@ -11,6 +14,8 @@ namespace Praetor.Tests.Move;
 /// <summary>DNS queries on their way to Consul and back (cli 7.5).</summary>
 public sealed class ChildDnsTests
 {
+    private const int ServerFailure = 2;
+
     private static readonly IPAddress s_remote = IPAddress.Parse("10.1.2.3");
 
     [Theory]
@@ -107,7 +112,73 @@ public sealed class ChildDnsTests
         Assert.Null(await asked[0]);
     }
 
-    private static ChildDns Front(string consul) => new(IPEndPoint.Parse(consul), new DnsZone("consul", null, "dc1"), new ManualTime());
+    [Theory]
+    [InlineData(true, ServerFailure, "NOERROR", 1)]
+    [InlineData(true, 0, "NOERROR", 0)]
+    [InlineData(true, 3, "NXDOMAIN", 0)]
+    [InlineData(false, ServerFailure, "SERVFAIL", 0)]
+    public async Task The_copy_answers_only_what_Consul_fails_during_a_hold(bool isHolding, int code, string told, int fromCopy)
+    {
+        await using var consul = Upstream.Failing(code);
+        await using var copy = new Copy(0);
+        using ChildDns front = Front(consul.Address, copy, isHolding);
+
+        DnsMessage reply = await AskAsync(front, new DnsQuery("web.service.consul"));
+
+        Assert.Equal((told, fromCopy, fromCopy), (reply.Code, reply.Answers.Count, copy.Asked));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task A_slow_Consul_has_25_ms_only_during_a_hold(bool isHolding, int fromCopy)
+    {
+        await using var consul = Upstream.Silent();
+        await using var copy = new Copy(0);
+        var time = new ManualTime();
+        Task<DnsMessage> asked;
+        using (ChildDns front = Front(consul.Address, copy, isHolding, time))
+        {
+            asked = AskAsync(front, new DnsQuery("web.service.consul"));
+            Assert.Equal(isHolding ? [TimeSpan.FromMilliseconds(25)] : [], time.TimesLeft);
+            time.Advance(TimeSpan.FromMilliseconds(25));
+            // Without a hold, only the end of the front ends the query.
+            await (isHolding ? asked : Task.CompletedTask);
+        }
+
+        Assert.Equal(fromCopy, (await asked).Answers.Count);
+    }
+
+    [Fact]
+    public async Task A_late_answer_of_Consul_wins_over_a_copy_that_fails()
+    {
+        using var consul = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var copy = new Copy(ServerFailure);
+        var time = new ManualTime();
+        using ChildDns front = Front(consul.Client.LocalEndPoint!.ToString()!, copy, isHolding: true, time);
+        Task<DnsMessage> asked = AskAsync(front, new DnsQuery("web.service.consul"));
+        time.Advance(TimeSpan.FromMilliseconds(25));
+        await AgentHarness.UntilAsync(() => copy.Asked == 1, "the copy is not asked");
+
+        UdpReceiveResult query = await consul.ReceiveAsync().WaitAsync(TimeSpan.FromMinutes(1));
+        await consul.SendAsync(Upstream.Reply(query.Buffer, 0, (null, 1, [10, 0, 0, 9])), query.RemoteEndPoint);
+
+        Assert.Equal(["10.0.0.9"], (await asked).AnswerData);
+    }
+
+    [Fact]
+    public async Task After_the_switch_only_Praetor_answers()
+    {
+        await using var consul = Upstream.Knowing(10, 0, 0, 9);
+        await using var copy = new Copy(0);
+        using ChildDns front = Front(consul.Address, copy);
+        front.IsSwitched = true;
+
+        Assert.Equal(["10.0.0.1"], (await AskAsync(front, new DnsQuery("web.service.consul"))).AnswerData);
+    }
+
+    private static ChildDns Front(string consul, Copy? copy = null, bool isHolding = false, ManualTime? time = null) =>
+        new(IPEndPoint.Parse(consul), new DnsZone("consul", null, "dc1"), time ?? new()) { Praetor = copy, IsHolding = () => isHolding };
 
     private static async Task<DnsMessage> AskAsync(
         ChildDns front, DnsQuery query, DnsTransport transport = DnsTransport.Udp, IPAddress? client = null)
@@ -115,5 +186,25 @@ public sealed class ChildDnsTests
         (byte[]? frame, int length) = await front.FrameAsync(query.ToBytes(), transport, client ?? s_remote, CancellationToken.None)
             .AsTask().WaitAsync(TimeSpan.FromMinutes(1));
         return DnsMessage.Parse(frame.AsSpan(2..length));
+    }
+
+    /// <summary>Praetor's DNS, which gives a code and one address.</summary>
+    private sealed class Copy(int code) : IDnsListener
+    {
+        public int Asked { get; private set; }
+
+        public ValueTask<byte[]?> QueryAsync(
+            ReadOnlyMemory<byte> packet, DnsTransport transport, IPAddress? client, string? token, CancellationToken cancellation)
+        {
+            Asked++;
+            return new(Upstream.Reply(packet.ToArray(), code, (null, 1, [10, 0, 0, 1])));
+        }
+
+        public ValueTask<AnswerPreview> PreviewAsync(ReadOnlyMemory<byte> question, string reader, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public void Reload(DnsOptions options) => throw new NotSupportedException();
+
+        public ValueTask DisposeAsync() => default;
     }
 }

@@ -19,13 +19,16 @@ internal sealed class ScriptedChild : IAsyncDisposable
     private readonly HttpServer _front;
     private readonly string _path;
 
+    public Hold Hold { get; }
+
     public ScriptedChild(HttpOptions? options = null, TimeProvider? time = null, string? reloadError = null)
     {
         options ??= new HttpOptions();
         _path = Path.Join(_directory.Path, "http.sock");
         _connections = new ChildConnections(_path, null, options.UseEventLoops, time ?? new Support.ManualTime());
         var child = new ChildHttp(_connections, static field => field == "DNSPort" ? "53"u8.ToArray() : null, () => reloadError);
-        var services = new ApiServices(null, options, TimeProvider.System, NullLoggerFactory.Instance) { PassAll = child.PassAsync };
+        Hold = new Hold(child.TryPassAsync, time ?? new Support.ManualTime());
+        var services = new ApiServices(null, options, TimeProvider.System, NullLoggerFactory.Instance) { PassAll = Hold.AnswerAsync };
         _front = new HttpServer(services, new RouteTable());
         _front.Start([new IPEndPoint(IPAddress.Loopback, 0)]);
         Client = new HttpClient { BaseAddress = new Uri($"http://{_front.EndPoints[0]}") };

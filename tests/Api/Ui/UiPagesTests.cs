@@ -108,7 +108,7 @@ public sealed class UiPagesTests : IAsyncLifetime
     [Fact]
     public async Task All_files_together_stay_small()
     {
-        const int MaxBytes = 158 * 1024;
+        const int MaxBytes = 161 * 1024;
         int bytes = 0;
         foreach (string name in EmbeddedUi.Instance.Names)
             bytes += (await EmbeddedUi.Instance.FindAsync(name, CancellationToken.None))!.Value.Content.Length;

@@ -99,6 +99,8 @@ public sealed class DiagnosisTests
         ["backups are late"] = (Facts("s1 s2", s_well with { BackupAgeMs = 3 * Hour, BackupError = "full" }),
             "critical backups s1: for 3h0m0s. The last backup failed: full"),
         ["a restore is due"] = (Facts("s1", s_well with { Unrestored = "a.snap" }), "critical backups s1: a.snap"),
+        ["a move is left to finish"] = (Reporting(report => ServerReport.Decode((report with { AwaitsFinish = true }).Encode())),
+            "warning move : is not finished"),
         ["development mode is one finding"] = (Only("s1", static agent => agent with
         {
             HasAcls = false,

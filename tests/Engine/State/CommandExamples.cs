@@ -11,6 +11,7 @@ using Praetor.Core.State.History;
 using Praetor.Core.State.Kv;
 using Praetor.Core.State.Leases;
 using Praetor.Core.State.Mesh;
+using Praetor.Core.State.Move;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Core.State.Replication;
 using Praetor.Core.State.Restore;
@@ -32,6 +33,23 @@ internal static class CommandExamples
     private const string Third = "33333333-3333-3333-3333-333333333333";
 
     private static readonly SortedList<string, string> s_map = new() { ["a"] = "1", ["b"] = "" };
+
+    private static readonly MoveState s_move = new()
+    {
+        Revision = 2,
+        Phase = MovePhase.Ready,
+        Attempt = 3,
+        Servers = [new("dc2", "a", "n1", "10.0.0.1", 8302)],
+        Survivor = "b",
+        Fenced = ["c"],
+        Decider = "dc3",
+        DecidersAttempt = 4,
+        Abort = "why",
+        CopyIndex = 6,
+        CopiedAtMs = 7,
+        Rehearsal = 8,
+        Token = "t",
+    };
 
     private static readonly NodeRecord s_node = new()
     {
@@ -225,7 +243,10 @@ internal static class CommandExamples
         .Append(("none", Done(new SetIntention("", "", default, 0).Encode())))
         .Append(("all", Done(new SetVirtualRanges(new(VirtualRange.Default4, VirtualRange.Parse("fd77::/64", isIPv6: true))).Encode())))
         .Append(("named", Done(new SetToken(new AclToken { AccessorId = "n", SecretId = "ns", Name = "m-1" }, AclWrite.Put).Encode())))
-        .Append(("naming", Done(new SetAuthMethod(new AuthMethod { Name = "m", Type = "jwt", TokenNameFormat = "m" }).Encode())));
+        .Append(("naming", Done(new SetAuthMethod(new AuthMethod { Name = "m", Type = "jwt", TokenNameFormat = "m" }).Encode())))
+        .Append(("none", Done(new SetMove(new MoveState { Revision = 1 }).Encode())))
+        .Append(("all", Done(new SetMove(s_move, new CommitRestore("r", 1)).Encode())))
+        .Append(("last", Done(new SetMove(s_move).Encode())));
 
     /// <summary>Those whose effects are frozen as a snapshot. A history would sign what they leave.</summary>
     public static IEnumerable<(string Name, byte[] Command)> WithoutHistory() => Restores().Concat(Catalog()).Concat(Keys()).Concat(Sessions()).Concat(Others()).Concat(

@@ -59,7 +59,7 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
          | cat\ [^>]*$
          | curl\ (?!.*\ -[XdT]\ )(?!.*&$)
          | (praetor|east)\ (members|top|doctor|health|catalog|kv\ get|config\ (list|read)|peering\ list|intention\ (check|match)
-             |connect\ explain|acl\ (explain|audit)|operator\ (raft\ list-peers|autopilot\ state))\b )
+             |move\ status|connect\ explain|acl\ (explain|audit)|operator\ (raft\ list-peers|autopilot\ state))\b )
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Reader();
 }

@@ -1,5 +1,5 @@
 // What `praetor doctor` finds: faults of the cluster itself, each with its remedy.
-import { get, token } from './api.js';
+import { facts, get, root, token } from './api.js';
 import { count, someOf } from './format.js';
 import { html } from './html.js';
 import { status } from './icons.js';
@@ -61,7 +61,9 @@ const isCritical = finding => finding.Severity === 'critical';
 /** @param {Finding} each */
 const item = each => html`<li>${status(each.Severity)}<div>
   <p><b>${each.Topic}</b>${origin({ dc: each.dc, peer: '' })} <span class="dim">${someOf(each.Nodes ?? [])}</span></p>
-  <p>${each.Text}</p><p class="dim">Remedy: ${each.Remedy}</p></div></li>`;
+  <p>${each.Text}</p><p class="dim">Remedy: ${each.Remedy}</p>
+  ${each.Topic === 'move' && each.dc === facts.datacenter
+    && html`<p><a href=${`${root}operator/move/ui/`}>Show the move</a></p>`}</div></li>`;
 
 /** @param {Finding[]} all */
 export function findingsCard(all) {

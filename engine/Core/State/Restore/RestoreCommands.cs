@@ -101,6 +101,7 @@ public sealed record CommitRestore(string Id, long Pieces) : ICommand<CommitRest
         state.Continue(staged.Root with
         {
             FeatureLevel = before.FeatureLevel,
+            Move = before.Move,
             LastRestore = Id,
             // Later writes get higher indexes than either state has shown. If an archive has ever pushed them beyond the range of clients,
             // start again.

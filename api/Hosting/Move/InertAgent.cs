@@ -1,0 +1,173 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.IO.Pipelines;
+using Praetor.Api.Config;
+using Praetor.Api.Config.Sources;
+using Praetor.Api.Dns;
+using Praetor.Api.Http;
+using Praetor.Api.Http.Agent;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Rehearsal;
+using Praetor.Api.Move.Servers;
+using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Agent.Checks;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Routing;
+
+namespace Praetor.Api.Hosting.Move;
+
+/// <summary>
+/// Praetor's own agent while Consul answers. It gets the reloads and tokens that Consul gets, and is asked about the move and its copy.
+/// It may be missing, or be started again. Thread-safe.
+/// </summary>
+internal sealed class InertAgent(ConsulApi consul, ChildHttp http, Func<ChildDns?> dns)
+{
+    private const string TokenPath = "/v1/agent/token/";
+    private const int MaxTokenBodyBytes = 4096;
+
+    private static readonly TimeSpan s_filesLimit = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<string, DatacenterRequest> _tokens = new();
+    private volatile Parts? _parts;
+    private Task _comparing = Task.CompletedTask;
+
+    /// <summary>The token of requests without one. Secret.</summary>
+    public string DefaultToken => _parts?.Context.Tokens[AgentTokens.Default] ?? "";
+
+    /// <summary>Returns why an agent could not start with a configuration, or null. Most parts start only after the switch.</summary>
+    public Func<AgentConfig, Task<string?>> Refusal { get; set; } = static _ => Task.FromResult<string?>(null);
+
+    /// <summary>Takes an agent that has opened its datacenter, and returns its DNS.</summary>
+    public IDnsListener? Attach(AgentContext context, AgentCertificates certificates, IDatacenter datacenter)
+    {
+        RouteTable state = StateEndpoints.Of(context, datacenter.Pools);
+        datacenter.ServeCopy(state, HttpApi.OptionsOf(context.Config));
+        IDnsListener? names = DnsApi.Start(context, datacenter);
+        var sampler = new Sampler(datacenter.AskAsync, names, state, context.Time);
+        _parts = new Parts(context, certificates, datacenter, sampler);
+        foreach ((string name, DatacenterRequest set) in _tokens)
+            context.Tokens.Set(name, TokenEndpoint.ReadSecret(set.Body.Span));
+        dns()?.Praetor = names;
+        return names;
+    }
+
+    /// <summary>Forgets the agent, which has failed or has taken over.</summary>
+    public void Detach(bool hasFailed)
+    {
+        _parts = null;
+        Sample(null);
+        if (hasFailed)
+            dns()?.Praetor = null;
+    }
+
+    /// <summary>Follows a reload. An unusable configuration stops the agent, so that its host does not count as moved.</summary>
+    public async Task ReloadAsync()
+    {
+        if (_parts is not { Context: var context } parts)
+            return;
+        ConfigLoad load = context.Setup.Load();
+        if ((load.Error ?? parts.Certificates.Reload(load.Config!) ?? await Refusal(load.Config!).ConfigureAwait(false)) is { } error)
+            context.Fail(new AgentStartException(error));
+        else
+            await context.ApplyAsync(load.Config!).ConfigureAwait(false);
+    }
+
+    /// <summary>Gives a restarted Consul the tokens that it had got through the front. It takes them once it has a leader.</summary>
+    public async Task SetTokensAgainAsync(string token, TimeProvider time, CancellationToken cancellation)
+    {
+        foreach (string name in _tokens.Keys)
+        {
+            for (int tries = 0; tries < 60; tries++)
+            {
+                if ((await consul.AskAsync(_tokens[name] with { Token = token }, cancellation).ConfigureAwait(false)).Status == 200)
+                    break;
+                await Task.Delay(TimeSpan.FromSeconds(1), time, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Passes a request to Consul, and keeps a token that Consul has accepted for itself.</summary>
+    public ValueTask<bool> TryPassAsync(ApiRequest request, CancellationToken interrupted) =>
+        request.Method == "PUT" && request.EncodedPath.StartsWith(TokenPath, StringComparison.Ordinal)
+            ? TryPassTokenAsync(request, interrupted)
+            : http.TryPassAsync(request, interrupted);
+
+    /// <summary>Takes a request about the move to the leader.</summary>
+    public async Task<MoveAnswer> AskAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            if (_parts is { } parts)
+                return await parts.Datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
+        }
+        catch (NoServersException) when (request.Verb == MoveVerb.Status)
+        {
+            return MoveStatus.None.AnswerFor(Authorizer.Everything);
+        }
+        catch (NoServersException)
+        {
+            return MoveAnswer.Error(409, "this client agent knows none of Praetor's servers. Ask a server");
+        }
+
+        return MoveAnswer.Error(409, "this host takes no part in the move yet, and its log says why. Ask a server");
+    }
+
+    public void BeginRehearsal(long copyIndex, int hosts)
+    {
+        if (_parts is not { Context: var context } parts)
+            return;
+        parts.Sampler.Begin(copyIndex, hosts);
+        Sample(parts.Sampler);
+        _comparing = Task.Run(async () =>
+        {
+            using var limit = new CancellationTokenSource(s_filesLimit, context.Time);
+            AgentConfig config = context.Current;
+            CheckRunnerOptions checks = LocalServices.OptionsOf(config, static () => throw new InvalidOperationException("no check runs"));
+            var setup = new LocalSetup(LocalServices.IdentityOf(config), checks, LocalServices.DefinitionsOf(config));
+            await parts.Sampler.CompareFilesAsync(config.Keys.Text("data_dir"), setup, consul.AskAsync, context.Tokens.OfAgent, limit.Token)
+                .ConfigureAwait(false);
+        });
+    }
+
+    /// <summary>Returns the encoded counts.</summary>
+    public async Task<byte[]> EndRehearsalAsync()
+    {
+        Sample(null);
+        await Task.WhenAll(_comparing, _parts?.Sampler.Settled ?? _comparing).WaitAsync(s_filesLimit)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _parts?.Sampler.End() ?? [];
+    }
+
+    private void Sample(Sampler? sampler)
+    {
+        http.Sampler = sampler;
+        dns()?.Sampler = sampler;
+    }
+
+    private async ValueTask<bool> TryPassTokenAsync(ApiRequest request, CancellationToken interrupted)
+    {
+        PipeReader reader = request.BodyReader;
+        ReadResult read;
+        while ((read = await reader.ReadAsync(CancellationToken.None).ConfigureAwait(false))
+            is { IsCompleted: false, Buffer.Length: <= MaxTokenBodyBytes })
+            reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+        byte[] body = read.IsCompleted ? read.Buffer.ToArray() : [];
+        reader.AdvanceTo(read.Buffer.Start);
+        if (!await http.TryPassAsync(request, interrupted).ConfigureAwait(false))
+            return false;
+        if (request.Answer.Status == 200 && body.Length > 0 && TokenEndpoint.NameOf(request.Path[TokenPath.Length..]) is { } name)
+        {
+            // The agent may write it to disk.
+            await Task.Yield();
+            _tokens[name] = new DatacenterRequest("PUT", request.Path) { Body = body };
+            _parts?.Context.Tokens.Set(name, TokenEndpoint.ReadSecret(body));
+        }
+
+        return true;
+    }
+
+    private sealed record Parts(AgentContext Context, AgentCertificates Certificates, IDatacenter Datacenter, Sampler Sampler);
+}

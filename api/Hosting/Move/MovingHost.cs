@@ -1,0 +1,212 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Dns;
+using Praetor.Api.Http.Connections;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
+using Praetor.Core;
+using Praetor.Core.Gossip;
+using Praetor.Core.Move;
+using Praetor.Core.State.Move;
+using Praetor.Runtime;
+
+namespace Praetor.Api.Hosting.Move;
+
+/// <summary>
+/// This host's part in a move: it stores each revision, carries it out, and lets it be confirmed. It outlives the agents that a front
+/// starts beside Consul. Thread-safe.
+/// </summary>
+/// <param name="files">Where the revision is stored.</param>
+/// <param name="front">Null for an agent that was started after its switch.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider time, ILogger log)
+{
+    private readonly ChangeSignal _learned = new();
+    private readonly ChangeSignal _confirmed = new();
+    private readonly TaskCompletionSource _consulIsGone = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _tookOver = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile HostOrder _order = new(files.Load(), null);
+    private volatile string _note = "";
+    private volatile byte[] _counts = [];
+    private long _done;
+    private long _rehearsal;
+
+    public FrontHost? Front => front;
+
+    public ILogger Log => log;
+
+    /// <summary>This host's id; empty until its agent has started for the first time.</summary>
+    public string NodeId { get; set; } = files.StoredNodeId();
+
+    /// <summary>The highest revision that is stored; null before the start.</summary>
+    public MoveState? Known => _order.Move;
+
+    public bool IsSwitched => Known is { IsCopy: false };
+
+    /// <summary>True from a <see cref="Note"/> until the leader notes a report.</summary>
+    public bool IsLeftOut => _note.Length > 0;
+
+    /// <summary>True if the stored revision lets Consul run.</summary>
+    public bool RunsConsul => HostDuty.Of(Known, NodeId, 0).RunsConsul;
+
+    /// <summary>Completes when the next revision has been carried out.</summary>
+    public Task NextDone => _confirmed.Next;
+
+    /// <summary>Takes the reports that a server makes to itself; null on a client agent.</summary>
+    public HostTable? OwnServer { get; set; }
+
+    /// <summary>Completes when Consul's files are set aside.</summary>
+    public Task Finished => _finished.Task;
+
+    /// <summary>Adds the servers of the move to the members that a pool knows.</summary>
+    public Func<IReadOnlyList<Member>> WithServers(Func<IReadOnlyList<Member>> gossip, bool isWan) =>
+        new MoveMembers(() => Known, gossip, isWan).All;
+
+    /// <summary>Logs why this host cannot take part, once for each reason.</summary>
+    public void Note(string reason)
+    {
+        // Addresses and errors of the system follow the colon, and vary.
+        string kind = reason.Split(':')[0];
+        if (Interlocked.Exchange(ref _note, kind) != kind)
+            MoveLog.CannotTakePart(log, reason);
+    }
+
+    /// <summary>Returns what the leader is told now.</summary>
+    public HostReport Report(AgentContext context) => new(
+        context.Config.NodeName, NodeId, context.Config.Server ? "" : context.Tokens.OfAgent,
+        Known?.Revision ?? 0, Volatile.Read(ref _done), _counts);
+
+    /// <summary>Takes a server's answer to a report. Only the reporter calls it.</summary>
+    /// <exception cref="IOException">The revision cannot be stored.</exception>
+    public void Learn(HostReport report, HostOrder order)
+    {
+        if (order.Refusal.Length > 0)
+            Note(order.Refusal);
+        else if (order.IsNoted && Interlocked.Exchange(ref _note, "").Length > 0)
+            MoveLog.TakesPart(log);
+        if (order.IsNoted && report.Counts.Length > 0)
+            Interlocked.CompareExchange(ref _counts, [], report.Counts);
+        if (order.Move is not { } move || move.Revision <= (Known?.Revision ?? 0))
+            return;
+        files.Store(move);
+        if (move.Phase != Known?.Phase)
+            MoveLog.NewPhase(log, move.Phase, move.Attempt, move.Phase == MovePhase.Copying ? move.Abort : "");
+        _order = order.Checks.Length > 0 ? order : order with { Checks = _order.Checks };
+        _learned.Raise();
+    }
+
+    /// <summary>Carries out each revision, until the finish. It fails if Consul cannot be started, or its files not be copied.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        for (long since = time.GetTimestamp(); ;)
+        {
+            Task learned = _learned.Next;
+            HostOrder order = _order;
+            long silentMs = (long)time.GetElapsedTime(since).TotalMilliseconds;
+            HostDuty duty = HostDuty.Of(order.Move, NodeId, silentMs);
+            await (duty.IsSwitched ? SwitchAsync(order, cancellation) : CarryOutAsync(order, duty, learned, cancellation))
+                .ConfigureAwait(false);
+            Volatile.Write(ref _done, order.Move?.Revision ?? 0);
+            _confirmed.Raise();
+            if (order.Move?.Phase == MovePhase.Finished)
+                return;
+            long limitMs = duty is { Holds: true, RunsConsul: true } ? HostDuty.HoldLimitMs - silentMs : Timeout.Infinite;
+            await learned.WaitAsync(TimeSpan.FromMilliseconds(limitMs), time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            since = learned.IsCompleted ? time.GetTimestamp() : since;
+        }
+    }
+
+    /// <summary>
+    /// Lets an agent follow the move, before it binds its ports. Behind a front it returns when Consul is gone, with the agent's DNS.
+    /// </summary>
+    /// <exception cref="AgentStartException">The agent has failed meanwhile.</exception>
+    public async Task<IDnsListener?> FollowAsync(
+        AgentContext context, AgentCertificates certificates, IDatacenter datacenter, CancellationToken cancellation)
+    {
+        IDnsListener? dns = front?.Agent.Attach(context, certificates, datacenter);
+        context.RunInBackground("report of the move", new Reporter(this, context, datacenter.Calls).RunAsync);
+        if (front is null)
+        {
+            context.RunInBackground("move", RunAsync);
+            return null;
+        }
+
+        if (await Task.WhenAny(_consulIsGone.Task, context.Died).WaitAsync(cancellation).ConfigureAwait(false) != _consulIsGone.Task)
+            throw new AgentStartException((await context.Died.ConfigureAwait(false)).Message);
+        return dns;
+    }
+
+    /// <summary>Call it when the agent is whole. It joins the servers, and gets the held requests.</summary>
+    public void TakeOver(AgentContext context, IDatacenter datacenter, HttpServer http)
+    {
+        var lan = new MoveMembers(() => Known, () => datacenter.Pools.Lan.Loop.Servers, isWan: false);
+        context.RunInBackground("join of the move", stopping => lan.JoinAsync(datacenter.Pools.Lan.Loop, time, stopping));
+        var wan = new MoveMembers(() => Known, () => datacenter.Pools.WanMembers, isWan: true);
+        if (datacenter.Pools.Wan is { } others)
+            context.RunInBackground("join of the move", stopping => wan.JoinAsync(others.Loop, time, stopping));
+        front?.Release(context, http);
+        _tookOver.TrySetResult();
+    }
+
+    /// <summary>After a restart, Consul answers stale reads from its last snapshot until it has a leader again.</summary>
+    private async Task SaveAsync(string token, CancellationToken cancellation)
+    {
+        try
+        {
+            await front!.Consul.SaveAsync(token, isStale: true, Stream.Null, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (MoveControl.IsExpected(failure))
+        {
+            MoveLog.NotSaved(log, failure.Message);
+        }
+    }
+
+    private async Task CarryOutAsync(HostOrder order, HostDuty duty, Task learned, CancellationToken cancellation)
+    {
+        front!.Hold.Set(!duty.RunsConsul ? HoldKind.All : duty.Holds ? HoldKind.Most : HoldKind.None);
+        if (order.Move?.Phase == MovePhase.Holding || !duty.RunsConsul)
+            await front.Hold.DrainAsync().ConfigureAwait(false);
+        if (!duty.RunsConsul)
+            await front.Child.KillAsync().ConfigureAwait(false);
+        else if (front.Child.Run() && order.Move is { } aborted)
+            front.Agent.SetTokensAgainAsync(aborted.Token, time, cancellation).Detach("tokens of Consul");
+        if (order.Move is not { } move)
+            return;
+        if (move is { Phase: MovePhase.Saving } && move.Survivor != NodeId && move.OwnServers.Any(each => each.Id == NodeId))
+            await Task.WhenAny(SaveAsync(move.Token, cancellation), learned).ConfigureAwait(false);
+        if (_rehearsal != 0 && move.Rehearsal != _rehearsal)
+            _counts = await front.Agent.EndRehearsalAsync().ConfigureAwait(false);
+        if (move.Rehearsal != 0 && move.Rehearsal != _rehearsal)
+            front.Agent.BeginRehearsal(move.CopyIndex, order.Hosts);
+        _rehearsal = move.Rehearsal;
+    }
+
+    private async Task SwitchAsync(HostOrder order, CancellationToken cancellation)
+    {
+        if (front is not null && !_consulIsGone.Task.IsCompleted)
+        {
+            await front.EndConsulAsync().ConfigureAwait(false);
+            files.TakeOver(order.Checks, time.GetUtcNow());
+            _consulIsGone.SetResult();
+        }
+
+        await _tookOver.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        if (!files.HasTakenOver)
+            files.Seal();
+        if (order.Move!.Phase != MovePhase.Finished)
+            return;
+        try
+        {
+            files.SetConsulAside();
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            MoveLog.NotSetAside(log, cause.Message);
+        }
+
+        _finished.TrySetResult();
+    }
+}

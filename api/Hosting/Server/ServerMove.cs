@@ -1,0 +1,67 @@
+using Praetor.Api.Hosting.Move;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
+using Praetor.Core.Ports;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Archives;
+using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Hosting.Server;
+
+/// <summary>A server's part in a move from Consul. Every server answers, because a host may return long after the finish.</summary>
+internal static class ServerMove
+{
+    /// <summary>Calls that use the extra port at the finish, its own among them, end in this time.</summary>
+    private static readonly TimeSpan s_closingGrace = TimeSpan.FromSeconds(5);
+
+    public static MoveControl Open(
+        AgentContext context, ServerRuntime server, ICallerResolver? callers, IRpcClient calls, Federation others, ServerRpcHandler callee)
+    {
+        (TimeProvider time, MovingHost? move) = (context.Time, context.Setup.Move);
+        var hosts = new HostTable(server, callers, time);
+        MoveLeader? leader = null;
+        if (move?.Front is { } front)
+        {
+            var copies = new Copies(server, front.Consul, new ArchiveJobs(time, context.Log), context.Config, time);
+            leader = new MoveLeader(new LeaderParts(
+                server, context.Config, front.Consul, front.Program, copies, hosts, new OtherMoves(others, time),
+                time, move.Log, context.Stopping));
+            context.RunInBackground("move", leader.RunAsync);
+        }
+
+        if (move is not null)
+        {
+            move.OwnServer = hosts;
+            context.RunInBackground("hosts of the move", hosts.RunAsync);
+        }
+
+        var control = new MoveControl(server, callers, calls, hosts, time)
+        {
+            Leader = leader,
+            Consul = move?.Front?.Consul,
+            Form = (members, cancelled) =>
+                new ClusterBootstrap(server, new(static () => []), context.Config.NodeId, members.Count, calls, time, context.Log)
+                    .FormAsync(members, cancelled),
+        };
+        callee.Serve(ServerMethod.MoveReport, (report, cancelled) => hosts.AnswerAsync(report, isServer: false, cancelled));
+        callee.Serve(ServerMethod.MoveServerReport, (report, cancelled) => hosts.AnswerAsync(report, isServer: true, cancelled));
+        callee.Serve(ServerMethod.MoveControl, async (request, cancelled) =>
+            (await control.AnswerAsync(MoveRequest.Decode(request.Span), cancelled).ConfigureAwait(false)).Encode());
+        return control;
+    }
+
+    /// <summary>Listens at the extra port until the finish.</summary>
+    /// <exception cref="AgentStartException">The port is in use.</exception>
+    public static async Task ListenAsync(AgentContext context, MovingHost move, ServerPort port, CancellationToken cancellation)
+    {
+        await port.ListenAsync(context.Config.Ports.Server + ExtraPort.Offset, cancellation).ConfigureAwait(false);
+        context.RunInBackground("extra port", async stopping =>
+        {
+            await move.Finished.WaitAsync(stopping).ConfigureAwait(false);
+            await Task.Delay(s_closingGrace, context.Time, stopping).ConfigureAwait(false);
+            await port.CloseAsync().ConfigureAwait(false);
+        });
+    }
+}

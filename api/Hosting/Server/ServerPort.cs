@@ -1,0 +1,43 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using System.Net.Sockets;
+using Praetor.Core.Ports;
+using Praetor.Transport.Rpc;
+
+namespace Praetor.Api.Hosting.Server;
+
+/// <summary>A port at which a server answers other nodes. Its place among the parts is where it is created.</summary>
+internal sealed class ServerPort
+{
+    private readonly AgentContext _context;
+    private readonly RpcServer _rpc;
+
+    public ServerPort(AgentContext context, NodeIdentity identity, IRpcHandler callee, AgentCertificates certificates)
+    {
+        Counter<long> accepted = context.Meter.CreateCounter<long>("rpc.accept_conn");
+        RpcOptions options = NodeCalls.OptionsOf(context.Config);
+        _context = context;
+        _rpc = context.Keep(new RpcServer(identity, callee, options, certificates.Rpc, context.Time, context.LogOf("agent.rpc"))
+        {
+            OnAccepted = () => accepted.Add(1),
+        });
+        context.OnReload(config => _rpc.Limit.MaxPerAddress = config.Limits.RpcMaxConnsPerClient);
+    }
+
+    /// <exception cref="AgentStartException">The port is in use.</exception>
+    public async Task ListenAsync(int port, CancellationToken cancellation)
+    {
+        var endPoint = new IPEndPoint(_context.Config.Addresses.Bind, port);
+        try
+        {
+            await _rpc.StartAsync(endPoint, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception cause) when (cause is IOException or SocketException)
+        {
+            throw new AgentStartException(
+                $"Failed to start Consul server: Failed to start RPC layer: listen tcp {endPoint}: {cause.Message}", cause);
+        }
+    }
+
+    public ValueTask CloseAsync() => _rpc.DisposeAsync();
+}

@@ -1,0 +1,55 @@
+using Praetor.Api.Http;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Core.Acl;
+using Praetor.Core.Codec;
+
+namespace Praetor.Api.Move;
+
+/// <summary>The routes of the move (move 1). The leader judges the token. Thread-safe.</summary>
+/// <param name="ask">Takes a request to the leader.</param>
+internal sealed class MoveEndpoints(Func<MoveRequest, CancellationToken, Task<MoveAnswer>> ask)
+{
+    public const string Path = "/v1/operator/move";
+
+    private static readonly TimeSpan s_longestRehearsal = TimeSpan.FromHours(1);
+
+    public void Map(RouteTable routes)
+    {
+        RouteRules change = RouteRules.Agent.Needing(AclResource.Operator, AclLevel.Write);
+        routes.Map("GET", Path, AnswerOf(MoveVerb.Status), RouteRules.Agent.Needing(AclResource.Operator, AclLevel.Read));
+        routes.Map("PUT", Path + "/start", AnswerOf(MoveVerb.Start), change);
+        routes.Map("PUT", Path + "/rehearse", AnswerOf(MoveVerb.Rehearse), change);
+        routes.Map("PUT", Path + "/switch", AnswerOf(MoveVerb.Switch), change);
+        routes.Map("PUT", Path + "/finish", AnswerOf(MoveVerb.Finish), change);
+    }
+
+    private ApiHandler AnswerOf(MoveVerb verb) => async request =>
+    {
+        long duration = 60 * GoDuration.Second;
+        if (request.Query.Get("dc") is { Length: > 0 } other && other != request.Options.Datacenter)
+        {
+            await request.RespondErrorAsync(400, "ask an agent of that datacenter about its move").ConfigureAwait(false);
+            return;
+        }
+
+        if (request.Query.TryGet("duration", out string? given)
+            && !(GoDuration.TryParse(given, out duration, out _) && duration > 0 && GoDuration.ToTimeSpan(duration) <= s_longestRehearsal))
+        {
+            await request.RespondErrorAsync(400, "duration must be a time above 0, and at most 1h").ConfigureAwait(false);
+            return;
+        }
+
+        var asked = new MoveRequest(verb, request.Token)
+        {
+            GivenUp = [.. request.Query.All("give-up")],
+            AcceptsLosses = request.Query.Has("accept-losses") && request.Query.Get("accept-losses") != "false",
+            Duration = verb == MoveVerb.Rehearse ? GoDuration.ToTimeSpan(duration) : TimeSpan.Zero,
+        };
+        // A switch goes on without its caller.
+        MoveAnswer answer = await ask(asked, verb == MoveVerb.Rehearse ? request.ClientGone : request.Aborted).ConfigureAwait(false);
+        if (answer.Status == 200)
+            await request.SendAsync(200, ContentTypes.Json, answer.Body).ConfigureAwait(false);
+        else
+            await request.RespondErrorAsync(answer.Status, answer.Text).ConfigureAwait(false);
+    };
+}

@@ -1,0 +1,106 @@
+using System.Text;
+using Praetor.Core.Codec;
+
+namespace Praetor.Api.Move;
+
+/// <summary>What a request about the move asks for. Wire format: existing values never change.</summary>
+internal enum MoveVerb : byte
+{
+    Status = 1,
+    Start = 2,
+    Rehearse = 3,
+    Switch = 4,
+    Finish = 5,
+
+    /// <summary>Another datacenter asks this one to take part in its attempt.</summary>
+    Join = 6,
+
+    /// <summary>Another datacenter asks for the move without its token, and whether its phase is complete.</summary>
+    Progress = 7,
+}
+
+/// <summary>A request about the move, on its way to the leader (move 1).</summary>
+/// <param name="Verb">What it asks for.</param>
+/// <param name="Token">The caller's token. Secret.</param>
+internal sealed record MoveRequest(MoveVerb Verb, string Token = "")
+{
+    /// <summary>Nodes, peerings and datacenters that are not to stop the step.</summary>
+    public string[] GivenUp { get; init; } = [];
+
+    public bool AcceptsLosses { get; init; }
+
+    /// <summary>How long a rehearsal compares reads.</summary>
+    public TimeSpan Duration { get; init; }
+
+    /// <summary>For <see cref="MoveVerb.Join"/>: the asking datacenter.</summary>
+    public string Decider { get; init; } = "";
+
+    /// <summary>For <see cref="MoveVerb.Join"/>: its attempt.</summary>
+    public long Attempt { get; init; }
+
+    /// <summary>True if a leader has just seen that all clients have moved. Its successor has not heard a silent one.</summary>
+    public bool AreClientsChecked { get; init; }
+
+    /// <summary>How often a server has passed it on.</summary>
+    public byte Hops { get; init; }
+
+    public bool IsRead => Verb is MoveVerb.Status or MoveVerb.Progress;
+
+    /// <summary>Time for the answer.</summary>
+    public TimeSpan Limit => Verb == MoveVerb.Progress ? TimeSpan.FromSeconds(1) : Duration + TimeSpan.FromSeconds(IsRead ? 15 : 1200);
+
+    public bool GivesUp(string name) => GivenUp.Contains(name, StringComparer.OrdinalIgnoreCase);
+
+    public static MoveRequest Decode(ReadOnlySpan<byte> bytes)
+    {
+        var from = new FieldReader(bytes);
+        return new MoveRequest((MoveVerb)from.Byte(), from.Text())
+        {
+            GivenUp = from.TextList() ?? [],
+            AcceptsLosses = from.Bool(),
+            Duration = TimeSpan.FromMilliseconds(from.Int32()),
+            Decider = from.Text(),
+            Attempt = from.Int(),
+            AreClientsChecked = from.Bool(),
+            Hops = from.Byte(),
+        };
+    }
+
+    public byte[] Encode() => FieldWriter.ToBytes(to =>
+    {
+        to.Byte((byte)Verb);
+        to.Text(Token);
+        to.TextList(GivenUp);
+        to.Bool(AcceptsLosses);
+        to.Int((int)Duration.TotalMilliseconds);
+        to.Text(Decider);
+        to.Int(Attempt);
+        to.Bool(AreClientsChecked);
+        to.Byte(Hops);
+    });
+
+    public override string ToString() => Verb.ToString();
+}
+
+/// <summary>An HTTP status, with JSON or the text of an error.</summary>
+internal sealed record MoveAnswer(int Status, byte[] Body)
+{
+    public string Text => Encoding.UTF8.GetString(Body);
+
+    public static MoveAnswer Error(int status, string text) => new(status, Encoding.UTF8.GetBytes(text));
+
+    public static MoveAnswer Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new FieldReader(bytes.Span);
+        return new MoveAnswer(from.Int32(), from.TakeRest().ToArray());
+    }
+
+    public byte[] Encode() => FieldWriter.ToBytes(to =>
+    {
+        to.Int(Status);
+        to.Raw(Body);
+    });
+}
+
+/// <summary>A step of the move is not possible now. The text says why, and what to do.</summary>
+internal sealed class MoveRefusedException(string message) : Exception(message);

@@ -1,0 +1,96 @@
+using Praetor.Api.Config;
+using Praetor.Core;
+using Praetor.Core.Consensus;
+using Praetor.Core.Gossip;
+using Praetor.Core.Import;
+using Praetor.Core.State;
+using Praetor.Core.State.Move;
+using Praetor.Runtime.Archives;
+using Praetor.Runtime.Server;
+using Praetor.Storage;
+
+namespace Praetor.Api.Move.Servers;
+
+/// <summary>The leader's imports of Consul's state, and its writes of the move. Call one method at a time.</summary>
+internal sealed class Copies(ServerRuntime server, ConsulApi consul, ArchiveJobs archives, AgentConfig config, TimeProvider time)
+{
+    /// <summary>What the last import of this server has changed; null if it was no snapshot of Consul's.</summary>
+    public ImportReport? Report { get; private set; }
+
+    /// <summary>How long it took, with Consul's snapshot.</summary>
+    public TimeSpan Time { get; private set; }
+
+    /// <summary>Replaces the copy, and follows Consul's set of servers.</summary>
+    /// <param name="token">The token for Consul, from now on.</param>
+    /// <param name="rehearsal">The rehearsal that begins with this copy; 0 for none.</param>
+    /// <param name="cancellation">Cancels the import.</param>
+    public async Task<MoveState> RefreshAsync(string token, long rehearsal, CancellationToken cancellation)
+    {
+        MoveState move = server.Root.Move ?? new MoveState();
+        if (move.Phase != MovePhase.Copying)
+            throw new MoveRefusedException(MoveStatus.NextOf(move));
+        if (server.Root.FeatureLevel < FeatureLevel.Move)
+            await server.ProposeAsLeaderAsync(new SetFeatureLevel(FeatureLevel.Move).Encode()).ConfigureAwait(false);
+        MoveServer[] servers = await ServersAsync(token, cancellation).ConfigureAwait(false);
+        Task SaveAsync(Stream archive) => consul.SaveAsync(token, isStale: false, archive, cancellation);
+        StagedArchive staged = await StageAsync(SaveAsync, new ImportOptions(), cancellation).ConfigureAwait(false);
+        return await WriteAsync(move.Next(MovePhase.Copying) with { Token = token, Servers = servers, Rehearsal = rehearsal }, staged)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Lets an archive be written, and puts its state beside the current one.</summary>
+    public async Task<StagedArchive> StageAsync(Func<Stream, Task> save, ImportOptions options, CancellationToken cancellation)
+    {
+        long begun = time.GetTimestamp();
+        await using FileStream archive = SpoolFile.Create(config.DataDirectory);
+        await save(archive).ConfigureAwait(false);
+        archive.Position = 0;
+        StagedArchive staged = await archives.StageAsync(server, archive, options with { IsMove = true }, cancellation)
+            .ConfigureAwait(false);
+        (Report, Time) = (staged.Import, time.GetElapsedTime(begun));
+        return staged;
+    }
+
+    /// <summary>Writes the next revision as the leader, optionally with a staged state, and returns it.</summary>
+    public async Task<MoveState> WriteAsync(MoveState next, StagedArchive? staged = null)
+    {
+        if (staged is not null)
+            next = next with { CopyIndex = staged.Index, CopiedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds() };
+        CommandResult result = await server.ProposeAsLeaderAsync(new SetMove(next, staged?.Commit).Encode()).ConfigureAwait(false);
+        return result.IsApplied ? next : throw new IOException(result.Refusal ?? "another step of the move came first");
+    }
+
+    /// <summary>Takes one step towards Consul's set of servers: a new one is added when it reports, and votes one step later.</summary>
+    public Task FollowServersAsync(MoveState move, HostTable hosts)
+    {
+        var now = new ClusterConfiguration(server.Status.Servers);
+        MoveServer[] wanted = move.OwnServers;
+        MoveServer? added = Array.Find(wanted, each => !now.IsVoter(each.Id) && hosts.HasServer(each.Id));
+        ServerMember? gone = now.Servers.FirstOrDefault(each => each.Id != config.NodeId && !wanted.Any(other => other.Id == each.Id));
+        // A refused change is tried again by the next round.
+        return added is not null
+            ? server.ChangeServersAsync(now.With(new ServerMember(added.Id, ExtraPort.Beside(added.Address), now.Contains(added.Id))))
+            : gone is not null ? server.ChangeServersAsync(now.Without(gone.Id))
+            : Task.CompletedTask;
+    }
+
+    private async Task<MoveServer[]> ServersAsync(string token, CancellationToken cancellation)
+    {
+        ConsulServer[] own = await consul.ServersAsync(token, cancellation).ConfigureAwait(false);
+        Member[] lan = await consul.MembersAsync(token, isWan: false, cancellation).ConfigureAwait(false);
+        Member[] wan =
+            config.Addresses.SerfWan is null ? [] : await consul.MembersAsync(token, isWan: true, cancellation).ConfigureAwait(false);
+        MoveServer Near(ConsulServer each) =>
+            new("", each.Id, each.Node, each.Address, Array.Find(lan, member => member.Name == each.Node)?.Port ?? config.Ports.SerfLan);
+        MoveServer Far(Member each) => new(Tag(each, "dc"), Tag(each, "id"), each.Name, AddressOf(each), each.Port);
+        MoveServer[] servers =
+            [.. own.Select(Near), .. wan.Where(each => Tag(each, "dc") is { Length: > 0 } name && name != config.Datacenter).Select(Far)];
+        Array.ForEach(servers, static each => ExtraPort.Parse(each.Address));
+        return servers;
+    }
+
+    private static string AddressOf(Member server) =>
+        $"{(Hosts.IsIPv6(server.Addr) ? $"[{server.Addr}]" : server.Addr)}:{Tag(server, "port")}";
+
+    private static string Tag(Member member, string name) => member.Tags.GetValueOrDefault(name, "");
+}

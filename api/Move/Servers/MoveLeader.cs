@@ -1,0 +1,307 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Config;
+using Praetor.Api.Move.Rehearsal;
+using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Core.Gossip;
+using Praetor.Core.Move;
+using Praetor.Core.State.Move;
+using Praetor.Runtime.Server;
+
+namespace Praetor.Api.Move.Servers;
+
+/// <summary>What a server in front of Consul leads a move with.</summary>
+internal sealed record LeaderParts(
+    ServerRuntime Server, AgentConfig Config, ConsulApi Consul, string Program, Copies Copies, HostTable Hosts, OtherMoves Others,
+    TimeProvider Time, ILogger Log, CancellationToken Stopping);
+
+/// <summary>The leader's steps before the switch, and the switch. One runs at a time. Thread-safe.</summary>
+internal sealed class MoveLeader(LeaderParts parts)
+{
+    /// <summary>What a hold takes besides its import: five revisions that each server stores, and the start of the agents.</summary>
+    private const long FixedHoldMs = 100;
+
+    private static readonly TimeSpan s_refreshPeriod = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_refreshLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_round = TimeSpan.FromSeconds(1);
+
+    /// <summary>Time for the hosts to find a new leader, or to confirm.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
+
+    private int _isBusy;
+    private volatile bool _isOperated;
+    private volatile SwitchRun? _run;
+    private volatile string? _refreshError;
+    private long? _failedAt;
+
+    /// <summary>How long the last attempt of this leader held writes.</summary>
+    public long HoldMs { get; private set; }
+
+    /// <summary>The progress of the attempt that this server runs; null without one.</summary>
+    public Progress? Progress => _run?.Progress;
+
+    private ServerRuntime Server => parts.Server;
+
+    /// <summary>Keeps the copy fresh, and ends what an earlier leader has begun. Runs until the switch.</summary>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        while (Server.Root.Move is not { IsCopy: false })
+        {
+            Task changed = Server.NextLeadershipChange;
+            if (Server.IsReadyLeader && TryEnter())
+            {
+                try
+                {
+                    if (Server.Root.Move is { IsCopy: true } move)
+                        await TendAsync(move, cancellation).ConfigureAwait(false);
+                }
+                catch (Exception failure) when (MoveControl.IsExpected(failure) && !cancellation.IsCancellationRequested)
+                {
+                    (_refreshError, _failedAt) = (Server.IsReadyLeader ? failure.Message : null, parts.Time.GetTimestamp());
+                    MoveLog.NotRefreshed(parts.Log, failure.Message);
+                }
+                finally
+                {
+                    Leave();
+                }
+            }
+
+            await changed.WaitAsync(s_round, parts.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Returns the status before the switch.</summary>
+    public async Task<MoveStatus> StatusAsync(CancellationToken cancellation)
+    {
+        if (Server.Root.Move is not { Phase: MovePhase.Copying } move)
+            return MoveStatus.None with { Move = Server.Root.Move };
+        List<Obstacle> general = [];
+        Member[] members = [];
+        try
+        {
+            members = await parts.Consul.MembersAsync(move.Token, isWan: false, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is IOException or PermissionDeniedException)
+        {
+            general.Add(new Obstacle("consul", failure.Message, $"Look at the log of {parts.Config.NodeName}"));
+        }
+
+        if (_refreshError is { } error)
+            general.Add(new Obstacle("copy", $"it cannot be refreshed: {error}", "Mend that, and run `praetor move start` again"));
+        if (parts.Config.Cluster.FederatesThroughGateways)
+            general.Add(new Obstacle("federation", "it goes through mesh gateways", "Let the servers reach each other directly first"));
+        string[] others = OtherMoves.NamesIn(move);
+        Progress?[] found = await Task.WhenAll(others.Select(name => parts.Others.ProgressAsync(name, cancellation))).ConfigureAwait(false);
+        general.AddRange(others.Where((_, at) => found[at] is not { Move.Phase: <= MovePhase.Saving }).Select(static name => new Obstacle(
+            name, "this datacenter has no copy, or does not answer", "Run `praetor move start` there, and open the extra port", true)));
+        string[] voters = [.. Server.Status.Servers.Where(static each => each.IsVoter).Select(static each => each.Id)];
+        MoveStatus status = MoveStatus.Before(Server.Root, members, parts.Hosts, voters) with { HoldMs = HoldMs };
+        status.Obstacles.AddRange(general);
+        return status;
+    }
+
+    /// <summary>Imports with a new token.</summary>
+    public async Task StartAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        await EnterAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+            await SettledStatusAsync(request, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            Leave();
+        }
+    }
+
+    /// <summary>Lets the hosts compare reads with a fresh copy. Returns the report, or null if it has passed the leadership on.</summary>
+    public async Task<MoveAnswer?> TryRehearseAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        await EnterAsync(cancellation).ConfigureAwait(false);
+        var counts = new ConcurrentDictionary<string, byte[]>();
+        try
+        {
+            if (await PassLeadershipAsync(request.Token, cancellation).ConfigureAwait(false))
+                return null;
+            // The switch will rely on these answers.
+            await parts.Consul.ConfirmLeaderAsync(request.Token, cancellation).ConfigureAwait(false);
+            await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
+            await parts.Consul.SaveAsync(request.Token, isStale: true, Stream.Null, cancellation).ConfigureAwait(false);
+            MoveState move = await RefreshAsync(request.Token, Server.Root.Move!.Revision + 1, cancellation).ConfigureAwait(false);
+            await Task.Delay(request.Duration, parts.Time, cancellation).ConfigureAwait(false);
+            parts.Hosts.OnCounts = (node, bytes) => counts[node] = bytes;
+            move = await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
+            await parts.Hosts.WaitForAsync(move, withClients: true, s_patience * 3).ConfigureAwait(false);
+            List<(string, byte[])> hosts = [];
+            foreach ((string node, byte[] bytes) in counts)
+                hosts.Add((node, bytes));
+            List<string> obstacles = (await StatusAsync(cancellation).ConfigureAwait(false)).Obstacles.ConvertAll(static each => $"{each}");
+            long holdMs = FixedHoldMs + (long)parts.Copies.Time.TotalMilliseconds;
+            return new MoveAnswer(200, RehearsalReport.Write(hosts, parts.Copies.Report, obstacles, holdMs));
+        }
+        finally
+        {
+            parts.Hosts.OnCounts = null;
+            Leave();
+        }
+    }
+
+    /// <summary>
+    /// Makes an attempt. For <see cref="MoveVerb.Join"/> it returns when that has begun, otherwise with the switch. Returns false if it has
+    /// passed the leadership to the server of Consul's leader, which must be asked.
+    /// </summary>
+    public async Task<bool> TrySwitchAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        await EnterAsync(cancellation).ConfigureAwait(false);
+        SwitchRun? run = null;
+        try
+        {
+            run = await BeginAsync(request, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (run is null)
+                Leave();
+        }
+
+        if (run is null)
+            return false;
+        if (request.Verb == MoveVerb.Join)
+            CompleteAsync(run, request).Detach("switch");
+        else if (await CompleteAsync(run, request).ConfigureAwait(false) is { } failure)
+            throw failure;
+        return true;
+    }
+
+    private async Task<SwitchRun?> BeginAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        (await SettledStatusAsync(request, cancellation).ConfigureAwait(false)).Refuse(request);
+        if (await PassLeadershipAsync(request.Token, cancellation).ConfigureAwait(false))
+            return null;
+        request = request with { AreClientsChecked = true };
+        // This copy answers DNS during the hold, and shows that the import will work.
+        MoveState move = await RefreshAsync(request.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+        if (!request.AcceptsLosses && parts.Copies.Report?.Refusal() is { } losses)
+            throw new MoveRefusedException(losses);
+        (await SettledStatusAsync(request, cancellation).ConfigureAwait(false)).Refuse(request);
+        ConsulRaft consul = await parts.Consul.RaftAsync(request.Token, cancellation).ConfigureAwait(false);
+        if (Switcher.Refusal(consul, [.. move.OwnServers.Select(static each => each.Id)]) is { } reason)
+            throw new MoveRefusedException($"{reason}. Try again");
+        // A datacenter that is given up has only a copy, which no request may reach.
+        move = move with { Servers = [.. move.Servers.Where(each => each.Datacenter.Length == 0 || !request.GivesUp(each.Datacenter))] };
+        move = await parts.Copies.WriteAsync(request.Verb == MoveVerb.Join
+            ? Federated.Join(move, parts.Config.NodeId, request.Decider, request.Attempt)
+            : Switcher.Begin(move, parts.Config.NodeId)).ConfigureAwait(false);
+        return _run = new SwitchRun(parts, new SwitchAttempt(move.Attempt, consul));
+    }
+
+    /// <summary>The server of Consul's leader must lead, to read the last snapshot itself. False if nothing has changed.</summary>
+    private async Task<bool> PassLeadershipAsync(string token, CancellationToken cancellation)
+    {
+        ConsulServer[] servers = await parts.Consul.ServersAsync(token, cancellation).ConfigureAwait(false);
+        if (Array.Find(servers, static each => each.IsLeader) is not { } leader || leader.Id == parts.Config.NodeId
+            || !parts.Hosts.HasServer(leader.Id))
+            return false;
+        Task changed = Server.NextLeadershipChange;
+        if (await Server.TransferLeadershipAsync(leader.Id, cancellation).ConfigureAwait(false) is { } refusal)
+            throw new MoveRefusedException($"the server of Consul's leader, {leader.Node}, cannot lead Praetor's: {refusal}");
+        await changed.WaitAsync(s_patience, parts.Time, cancellation).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Returns why there was no switch, or null.</summary>
+    private async Task<Exception?> CompleteAsync(SwitchRun run, MoveRequest request)
+    {
+        try
+        {
+            MoveRequest? join = request.Verb == MoveVerb.Join
+                ? null
+                : new MoveRequest(MoveVerb.Join, request.Token)
+                {
+                    GivenUp = request.GivenUp,
+                    AcceptsLosses = request.AcceptsLosses,
+                    Decider = parts.Config.Datacenter,
+                    Attempt = run.Progress.Move.Attempt,
+                };
+            MoveState outcome = await run.RunAsync(join, parts.Stopping).ConfigureAwait(false);
+            await parts.Hosts.WaitForAsync(outcome, withClients: false, s_patience).ConfigureAwait(false);
+            HoldMs = run.HeldAt is { } since ? (long)parts.Time.GetElapsedTime(since).TotalMilliseconds : 0;
+            if (outcome.IsCopy)
+            {
+                return run.Refusal is { } refusal
+                    ? new MoveRefusedException(refusal)
+                    : new IOException($"the switch was aborted, and Consul goes on: {outcome.Abort}");
+            }
+
+            await parts.Hosts.WaitForAsync(outcome, withClients: true, s_patience).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (MoveControl.IsExpected(failure))
+        {
+            return failure;
+        }
+        finally
+        {
+            _run = null;
+            Leave();
+        }
+    }
+
+    private async Task<MoveStatus> SettledStatusAsync(MoveRequest request, CancellationToken cancellation)
+    {
+        for (long begun = parts.Time.GetTimestamp(); ; await Task.Delay(s_patience / 10, parts.Time, cancellation).ConfigureAwait(false))
+        {
+            MoveStatus status = await StatusAsync(cancellation).ConfigureAwait(false);
+            if (status.Remaining(request).Count == 0 || parts.Time.GetElapsedTime(begun) > s_patience)
+                return status;
+        }
+    }
+
+    private async Task TendAsync(MoveState move, CancellationToken cancellation)
+    {
+        if (move.IsSwitching)
+        {
+            await new SwitchRun(parts, attempt: null).RunAsync(join: null, cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        if (move.Rehearsal != 0)
+            await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
+        await parts.Copies.FollowServersAsync(move, parts.Hosts).ConfigureAwait(false);
+        bool isOld = parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs) > s_refreshPeriod;
+        if (isOld && !(_failedAt is { } failed && parts.Time.GetElapsedTime(failed) < s_refreshPeriod / 10))
+            await RefreshAsync(move.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<MoveState> RefreshAsync(string token, long rehearsal, CancellationToken cancellation)
+    {
+        using var timer = new CancellationTokenSource(s_refreshLimit, parts.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        MoveState move = await parts.Copies.RefreshAsync(token, rehearsal, limit.Token).ConfigureAwait(false);
+        _refreshError = null;
+        return move;
+    }
+
+    /// <summary>An operator waits for a refresh, but not for another operator.</summary>
+    private async Task EnterAsync(CancellationToken cancellation)
+    {
+        for (; !TryEnter(); await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time, cancellation).ConfigureAwait(false))
+        {
+            if (_isOperated || Server.Root.Move is { IsSwitching: true })
+                throw new MoveRefusedException("another step of the move is running. Wait for its end; `praetor move status` tells more");
+        }
+
+        _isOperated = true;
+    }
+
+    private bool TryEnter() => Interlocked.Exchange(ref _isBusy, 1) == 0;
+
+    private void Leave()
+    {
+        _isOperated = false;
+        Volatile.Write(ref _isBusy, 0);
+    }
+}

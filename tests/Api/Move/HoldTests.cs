@@ -1,0 +1,211 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using Praetor.Api.Move;
+using Praetor.Tests.Agent;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Move;
+
+/// <summary>Who answers a request during the switch (move 4).</summary>
+public sealed class HoldTests : IAsyncDisposable
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+
+    private readonly ManualTime _time = new();
+    private readonly ConcurrentQueue<string> _atPraetor = new();
+    private readonly ScriptedChild _child;
+
+    public HoldTests() => _child = new ScriptedChild(time: _time).Listening();
+
+    public ValueTask DisposeAsync() => _child.DisposeAsync();
+
+    [Fact]
+    public async Task A_held_write_reaches_Praetor_once_and_never_Consul()
+    {
+        _child.Hold.Set(HoldKind.Most);
+        Task<HttpResponseMessage> asked = PutAsync("/v1/kv/a");
+        await HeldAsync(s_limit);
+
+        Release();
+
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+        Assert.Equal(["PUT /v1/kv/a value"], _atPraetor);
+        Assert.False(_child.IsCalled);
+    }
+
+    [Fact]
+    public async Task After_an_abort_a_held_write_reaches_Consul()
+    {
+        _child.Hold.Set(HoldKind.All);
+        Task<HttpResponseMessage> asked = PutAsync("/v1/kv/a");
+        await HeldAsync(s_limit);
+
+        _child.Hold.Set(HoldKind.None);
+
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        Assert.EndsWith("\r\n\r\nvalue", await call.ReadAsync("value"), StringComparison.Ordinal);
+        await call.AnswerAsync("consul");
+        Assert.Equal((HttpStatusCode.OK, "consul"), await ReadAsync(asked));
+    }
+
+    [Fact]
+    public async Task A_request_fails_after_five_seconds_in_all_holds_together()
+    {
+        _child.Hold.Set(HoldKind.Most);
+        Task<HttpResponseMessage> asked = PutAsync("/v1/kv/a");
+        await HeldAsync(s_limit);
+        _time.Advance(TimeSpan.FromSeconds(3));
+        _child.Hold.Set(HoldKind.All);
+        await HeldAsync(TimeSpan.FromSeconds(2));
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+
+        (HttpStatusCode status, string text) = await ReadAsync(asked);
+        Release();
+        Assert.Equal(HttpStatusCode.InternalServerError, status);
+        Assert.Matches("^No cluster leader.*not carried out", text);
+        Assert.Equal((0, false), (_atPraetor.Count, _child.IsCalled));
+    }
+
+    [Fact]
+    public async Task A_blocking_read_is_recalled_from_Consul_and_put_to_Praetor()
+    {
+        Task<HttpResponseMessage> asked = _child.Client.GetAsync("/v1/kv/a?index=7");
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync();
+
+        _child.Hold.Set(HoldKind.Most);
+
+        Assert.Equal("", await call.ReadAsync());
+        Release();
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+        Assert.Equal(["GET /v1/kv/a?index=7 "], _atPraetor);
+    }
+
+    [Theory]
+    [InlineData("pass/web")]
+    [InlineData("warn/web")]
+    [InlineData("fail/web")]
+    [InlineData("update/service:web/1")]
+    public async Task A_TTL_update_passes_a_hold(string route)
+    {
+        _child.Hold.Set(HoldKind.Most);
+
+        Task<HttpResponseMessage> asked = PutAsync($"/v1/agent/check/{route}");
+
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync("value");
+        await call.AnswerAsync("consul");
+        Assert.Equal((HttpStatusCode.OK, "consul"), await ReadAsync(asked));
+    }
+
+    [Theory]
+    [InlineData("pass/web", true)]
+    [InlineData("register", false)]
+    [InlineData("deregister/pass", false)]
+    public async Task Other_changes_of_checks_wait_and_all_do_without_Consul(string route, bool isConsulKilled)
+    {
+        _child.Hold.Set(isConsulKilled ? HoldKind.All : HoldKind.Most);
+        Task<HttpResponseMessage> asked = PutAsync($"/v1/agent/check/{route}");
+        await HeldAsync(s_limit);
+
+        Release();
+
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+    }
+
+    [Theory]
+    [InlineData("/v1/kv/a", false)]
+    [InlineData("/v1/agent/check/pass/web", true)]
+    public async Task The_drain_waits_for_a_write_that_Consul_has_got(string path, bool isConsulKilled)
+    {
+        Task<HttpResponseMessage> asked = PutAsync(path);
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync("value");
+        _child.Hold.Set(isConsulKilled ? HoldKind.All : HoldKind.Most);
+
+        Task drained = _child.Hold.DrainAsync();
+
+        Assert.False(drained.IsCompleted);
+        await call.AnswerAsync("consul");
+        Assert.Equal((HttpStatusCode.OK, "consul"), await ReadAsync(asked));
+        // The clock stands still, so this drain does not end by its limit.
+        await AgentHarness.UntilAsync(() => _child.Hold.DrainAsync().IsCompleted, "the answered write still counts");
+    }
+
+    [Fact]
+    public async Task The_drain_gives_up_after_a_second()
+    {
+        Task<HttpResponseMessage> asked = PutAsync("/v1/kv/a");
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync("value");
+        _child.Hold.Set(HoldKind.Most);
+        Task drained = _child.Hold.DrainAsync();
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await drained.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.False(asked.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_read_that_Consul_fails_during_a_hold_is_put_to_Praetor()
+    {
+        Task<HttpResponseMessage> asked = _child.Client.GetAsync("/v1/kv/a");
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync();
+        _child.Hold.Set(HoldKind.Most);
+
+        await call.AnswerAsync("no leader", "500 Internal Server Error");
+
+        await HeldAsync(s_limit);
+        Release();
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(asked));
+    }
+
+    [Theory]
+    [InlineData(true, "no leader")]
+    [InlineData(false, "may have been carried out")]
+    public async Task A_write_that_Consul_has_got_fails_with_it_and_is_not_sent_again(bool isAnswered, string error)
+    {
+        Task<HttpResponseMessage> asked = PutAsync("/v1/kv/a");
+        using ScriptedChild.Call call = await _child.AcceptAsync();
+        await call.ReadAsync("value");
+        Release();
+
+        if (isAnswered)
+            await call.AnswerAsync(error, "500 Internal Server Error");
+        call.Shutdown();
+
+        (HttpStatusCode status, string text) = await ReadAsync(asked);
+        Assert.Equal((HttpStatusCode.InternalServerError, 0), (status, _atPraetor.Count));
+        Assert.Contains(error, text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task No_hold_begins_after_the_release()
+    {
+        Release();
+
+        _child.Hold.Set(HoldKind.All);
+
+        Assert.Equal((HttpStatusCode.OK, "praetor"), await ReadAsync(PutAsync("/v1/kv/a")));
+    }
+
+    private static async Task<(HttpStatusCode, string)> ReadAsync(Task<HttpResponseMessage> asked)
+    {
+        using HttpResponseMessage answer = await asked;
+        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+    }
+
+    private Task<HttpResponseMessage> PutAsync(string path) => _child.Client.PutAsync(path, new StringContent("value"));
+
+    private Task HeldAsync(TimeSpan left) => AgentHarness.UntilAsync(() => _time.TimesLeft.Contains(left), "no request is held");
+
+    private void Release() => _child.Hold.Release(async request =>
+    {
+        _atPraetor.Enqueue($"{request.Method} {request.RawTarget} {Encoding.UTF8.GetString((await request.ReadBodyAsync(100))!)}");
+        await request.SendAsync(200, null, "praetor"u8.ToArray());
+    });
+}

@@ -1,0 +1,122 @@
+using Praetor.Api.Move;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Move;
+using Praetor.Tests.State;
+
+namespace Praetor.Tests.Move;
+
+/// <summary>What the leader makes of the reports of hosts, and what it tells them.</summary>
+public sealed class HostTableTests : IAsyncLifetime
+{
+    private static readonly MoveState s_first = MoveUnderWay.First;
+
+    private MoveUnderWay _move = null!;
+
+    public async ValueTask InitializeAsync() => _move = await MoveUnderWay.StartAsync();
+
+    public ValueTask DisposeAsync() => _move.DisposeAsync();
+
+    [Fact]
+    public async Task A_client_with_the_id_of_a_server_does_not_confirm_for_it()
+    {
+        await _move.WriteAsync(s_first);
+
+        Assert.True((await _move.ReportAsync("c1")).IsNoted);
+        Assert.Equal(("s1", false), (_move.Hosts.SilentServer(s_first)?.Name, _move.Hosts.HasServer("id-s1")));
+
+        await _move.ReportAsync("s1", isServer: true);
+        Assert.Null(_move.Hosts.SilentServer(s_first));
+    }
+
+    [Theory]
+    [InlineData("c2", "c1", "node:write")]
+    [InlineData("c1", "", "node:write")]
+    [InlineData("c1", "unknown", "ACL not found")]
+    public async Task A_client_whose_token_is_refused_learns_of_the_move_but_is_not_noted(string node, string token, string refusal)
+    {
+        await _move.WriteAsync(s_first);
+
+        HostOrder order = await _move.ReportAsync(node, token: token);
+
+        Assert.Equal((1, false, false), (order.Move!.Revision, order.IsNoted, _move.Hosts.HasClient(node)));
+        Assert.Contains(refusal, order.Refusal, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "", "secret")]
+    [InlineData(false, "c1", "")]
+    [InlineData(false, "unknown", "")]
+    public async Task Only_servers_get_the_token_of_the_move(bool isServer, string token, string told)
+    {
+        await _move.WriteAsync(s_first);
+
+        Assert.Equal(told, (await _move.ReportAsync("c1", isServer, token)).Move!.Token);
+    }
+
+    [Fact]
+    public async Task A_report_from_before_the_start_is_not_noted_and_gets_no_token()
+    {
+        using var stop = new CancellationTokenSource();
+        Task running = _move.Hosts.RunAsync(stop.Token);
+        Task<HostOrder> asked = _move.ReportAsync("c1", token: "unknown");
+        Assert.False(asked.IsCompleted);
+
+        await _move.WriteAsync(s_first);
+
+        HostOrder order = await asked;
+        Assert.Equal((1, "", false), (order.Move!.Revision, order.Move.Token, _move.Hosts.HasClient("c1")));
+        await stop.CancelAsync();
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    [Fact]
+    public async Task A_host_with_the_revision_of_an_earlier_move_confirms_nothing()
+    {
+        await _move.WriteAsync(s_first);
+        Task<HostOrder> asked = _move.ReportAsync("s1", isServer: true, done: 9, known: 9);
+
+        _move.Time.Advance(HostReport.WaitIn(s_first));
+
+        Assert.Contains("an earlier move", (await asked).Refusal, StringComparison.Ordinal);
+        Assert.NotNull(_move.Hosts.SilentServer(s_first));
+    }
+
+    [Fact]
+    public async Task A_late_report_takes_no_confirmation_back()
+    {
+        await _move.WriteAsync(s_first);
+        await _move.ReportAsync("s1", isServer: true, done: 1);
+
+        await _move.ReportAsync("s1", isServer: true, done: 0);
+
+        Assert.Null(_move.Hosts.SilentServer(s_first));
+    }
+
+    [Fact]
+    public async Task Nobody_waits_for_a_client_that_has_long_been_silent()
+    {
+        await _move.WriteAsync(s_first);
+        await _move.ReportAsync("c1", done: 0);
+        Assert.True(_move.Hosts.HasSilentClient(s_first));
+
+        _move.Time.Advance(TimeSpan.FromSeconds(15));
+
+        Assert.Equal((false, false), (_move.Hosts.HasSilentClient(s_first), _move.Hosts.HasClient("c1")));
+    }
+
+    [Theory]
+    [InlineData(MovePhase.Switched, "c1", 1)]
+    [InlineData(MovePhase.Switched, "unknown", 0)]
+    [InlineData(MovePhase.Ready, "c1", 0)]
+    public async Task A_host_gets_its_checks_with_the_switch_if_its_token_is_good(MovePhase phase, string token, int checks)
+    {
+        RegisterRequest node = StateHarness.Node("c1") with { Checks = [StateHarness.Check("web", "warning")] };
+        await _move.Server.ProposeAsync(node.Encode(), default);
+        await _move.WriteAsync(s_first with { Phase = phase });
+
+        HostOrder order = await _move.ReportAsync("c1", token: token);
+
+        Assert.Equal(Enumerable.Repeat(new SeededCheck("web", "warning", ""), checks), order.Checks);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Text.Json;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
+using Praetor.Core.Acl;
+using Praetor.Core.Gossip;
+using Praetor.Core.State;
+using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Move;
+using Praetor.Core.State.Peering;
+using Praetor.Core.State.Restore;
+using Praetor.Tests.State;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Move;
+
+/// <summary>The states of hosts, and what stops the next step (move 2).</summary>
+public sealed class MoveStatusTests
+{
+    private const string Free = "no obstacle", Stops = "obstacle", MayGiveUp = "obstacle that can be given up";
+
+    [Theory]
+    [InlineData("c1", true, true, "front", Free)]
+    [InlineData("c1", true, false, "consul", MayGiveUp)]
+    [InlineData("c1", false, true, "down", Free)]
+    [InlineData("s1", true, true, "front", Free)]
+    [InlineData("s1", true, false, "consul", Stops)]
+    [InlineData("s1", false, true, "down", Stops)]
+    [InlineData("s-new", true, true, "front", Stops)]
+    [InlineData("s-removed", false, false, "down", Free)]
+    public async Task Before_the_switch_gossip_and_reports_decide(string node, bool isAlive, bool reports, string state, string effect)
+    {
+        await using MoveUnderWay move = await MoveUnderWay.StartAsync();
+        await move.WriteAsync(MoveUnderWay.First);
+        bool isServer = node[0] == 's';
+        if (reports)
+            await move.ReportAsync(node, isServer);
+        var tags = new Dictionary<string, string> { ["id"] = $"id-{node}", ["role"] = isServer ? "consul" : "node" };
+        MemberStatus seen = isAlive ? MemberStatus.Alive : MemberStatus.Failed;
+        var member = new Member { Name = node, Addr = "10.0.0.1", Tags = tags, Status = seen };
+
+        var status = MoveStatus.Before(move.Server.Root, [member], move.Hosts, ["id-s1"]);
+
+        Assert.Equal((new MovedHost(node, "10.0.0.1", isServer, state), effect), (Assert.Single(status.Hosts), EffectOf(status)));
+    }
+
+    [Theory]
+    [InlineData(PeeringState.Pending, MayGiveUp)]
+    [InlineData(PeeringState.Terminated, Free)]
+    public async Task A_peering_stops_the_switch_until_it_has_ended(PeeringState state, string effect)
+    {
+        await using MoveUnderWay move = await MoveUnderWay.StartAsync();
+        await move.Server.ProposeAsync(new SetPeering(new PeeringRecord { Id = "1", Name = "east", State = state }).Encode(), default);
+        await move.WriteAsync(MoveUnderWay.First);
+
+        Assert.Equal(effect, EffectOf(MoveStatus.Before(move.Server.Root, [], move.Hosts, [])));
+    }
+
+    [Theory]
+    [InlineData(MovePhase.Switched, false, "passing", false, "praetor", Free)]
+    [InlineData(MovePhase.Switched, false, "passing", true, "consul", MayGiveUp)]
+    [InlineData(MovePhase.Switched, false, "critical", true, "down", Free)]
+    [InlineData(MovePhase.Switched, true, "critical", false, "down", MayGiveUp)]
+    [InlineData(MovePhase.Finished, true, "passing", false, "finished", Free)]
+    [InlineData(MovePhase.Finished, false, "passing", true, "consul", Free)]
+    public void After_the_switch_the_catalog_decides(
+        MovePhase phase, bool isServer, string health, bool isAwaited, string state, string effect)
+    {
+        var catalog = new StateHarness();
+        CheckRecord gossip = StateHarness.Check("serfHealth", health);
+        catalog.Register(StateHarness.Node("without-agent"));
+        catalog.Register(StateHarness.Node("n1") with
+        {
+            Service = StateHarness.Service(isServer ? "consul" : "web"),
+            Checks = [isAwaited ? AwaitedAgents.Marked(gossip, new ManualTime().GetUtcNow()) : gossip],
+        });
+
+        var status = MoveStatus.After(catalog.Root with { Move = new MoveState { Phase = phase } });
+
+        Assert.Equal((new MovedHost("n1", "10.0.0.1", isServer, state), effect), (Assert.Single(status.Hosts), EffectOf(status)));
+    }
+
+    [Fact]
+    public void Only_what_can_be_given_up_is()
+    {
+        var status = new MoveStatus(null, [], [new("c1", "old", "Do", true), new("c2", "old", "Do", true), new("s1", "down", "Do")]);
+
+        var refused = Assert.Throws<MoveRefusedException>(() => status.Refuse(new MoveRequest(MoveVerb.Switch) { GivenUp = ["C1", "s1"] }));
+
+        Assert.Matches("it:\n  c2: old. Do\n  s1: down. Do\n.*-give-up", refused.Message);
+    }
+
+    [Fact]
+    public void A_refusal_counts_what_it_does_not_name()
+    {
+        var status = new MoveStatus(null, [], [.. Enumerable.Range(0, 5000).Select(static i => new Obstacle($"s{i}", "down", "Do"))]);
+
+        var refused = Assert.Throws<MoveRefusedException>(() => status.Refuse(new MoveRequest(MoveVerb.Switch)));
+
+        Assert.EndsWith("s19: down. Do\n  and 4980 more: see `praetor move status`", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_answer_has_no_token_and_only_the_nodes_that_the_caller_may_read()
+    {
+        Authorizer rights = Acl.AuthorizerTests.Of("""node "c1" { policy = "read" }""", allowsByDefault: false);
+        var status = new MoveStatus(MoveUnderWay.First.Next(MovePhase.Fencing),
+            [new("c1", "10.0.0.1", false, "front"), new("c2", "10.0.0.2", false, "consul")],
+            [new("c2", "old", "Do") { IsOfNode = true }, new("east", "peered", "Do")]);
+
+        string text = status.AnswerFor(rights).Text;
+
+        using var json = JsonDocument.Parse(text);
+        IEnumerable<string?> All(string list, string field) =>
+            json.RootElement.GetProperty(list).EnumerateArray().Select(each => each.GetProperty(field).GetString());
+        Assert.Equal("switching", json.RootElement.GetProperty("Phase").GetString());
+        Assert.Equal(["c1", "(hidden by ACLs)", "east"], All("Hosts", "Node").Concat(All("Obstacles", "Subject")));
+        Assert.DoesNotMatch("secret|c2", text);
+    }
+
+    private static string EffectOf(MoveStatus status) =>
+        status.Obstacles.Count == 0 ? Free : Assert.Single(status.Obstacles).CanGiveUp ? MayGiveUp : Stops;
+}

@@ -1,0 +1,37 @@
+namespace Praetor.Tests.Simulation.Move;
+
+/// <summary>Faults that the switch must not have, and that the simulation must detect.</summary>
+public enum MoveSabotage
+{
+    None,
+
+    /// <summary>The last snapshot is taken while the fronts hold, and Consul's servers are killed after it.</summary>
+    SnapshotBeforeFence,
+
+    /// <summary>The survivor is believed that it leads.</summary>
+    NoConfirmingRead,
+
+    /// <summary>Term and voters are not compared with those before the attempt.</summary>
+    NoCheckOfTermOrVoters,
+
+    /// <summary>The survivor's voters count although they are not committed.</summary>
+    VotersNotCommitted,
+
+    /// <summary>A snapshot counts although the survivor has committed more than it has applied.</summary>
+    SnapshotBehindCommit,
+
+    /// <summary>A snapshot counts although the removal of a voter can commit more.</summary>
+    QuorumShrinksAfterSnapshot,
+
+    /// <summary>A server forgets its fence when it restarts.</summary>
+    FenceNotStored,
+
+    /// <summary>A fenced server that hears nothing for a while starts Consul.</summary>
+    FenceTimesOut,
+
+    /// <summary>A datacenter that is ready aborts when it has a new leader or waits too long.</summary>
+    ReadyAbortsByItself,
+
+    /// <summary>A new leader leaves the attempt of the former one alone.</summary>
+    AttemptOrphaned,
+}

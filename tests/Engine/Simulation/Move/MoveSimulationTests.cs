@@ -1,0 +1,96 @@
+namespace Praetor.Tests.Simulation.Move;
+
+/// <summary>The switch from Consul. PRAETOR_SIM_FROM and PRAETOR_SIM_SEEDS select the seeds: odd ones have several datacenters.</summary>
+public sealed class MoveSimulationTests
+{
+    private const int UsualSeeds = 1_000;
+    private const string Unsafe = "^(lost write|two clusters|two holders)";
+
+    [Fact]
+    public void A_switch_loses_no_write_has_one_outcome_and_ends_its_hold()
+    {
+        int seeds = ClusterSimulationTests.Setting("PRAETOR_SIM_SEEDS", UsualSeeds);
+        string[] steps = ["Copying", "Saving", "Holding", "Fencing", "Confirm", "Copy", "Ready", "Switched"];
+        HashSet<string> missing = [.. Enum.GetNames<MoveFault>().SelectMany(fault => steps.Select(step => $"{fault} at {step}"))];
+        missing.UnionWith(["Consul elects", "Consul removes a voter", "Consul changes a non-voter"]);
+
+        foreach (int seed in Enumerable.Range(ClusterSimulationTests.Setting("PRAETOR_SIM_FROM", 1), seeds))
+            missing.ExceptWith(new MoveScenario(seed).Run().Events);
+
+        Assert.True(seeds < UsualSeeds || missing.Count == 0, $"never happened: {string.Join(", ", missing)}");
+    }
+
+    [Fact]
+    public void A_seed_determines_the_run() => Assert.Equal(new MoveScenario(3).Run().NowMs, new MoveScenario(3).Run().NowMs);
+
+    [Theory]
+    [InlineData(MoveSabotage.SnapshotBeforeFence, Unsafe, 1)]
+    [InlineData(MoveSabotage.NoConfirmingRead, Unsafe, 55)]
+    [InlineData(MoveSabotage.NoCheckOfTermOrVoters, Unsafe, 33)]
+    [InlineData(MoveSabotage.SnapshotBehindCommit, Unsafe, 211)]
+    [InlineData(MoveSabotage.QuorumShrinksAfterSnapshot, Unsafe, 3924)]
+    [InlineData(MoveSabotage.FenceNotStored, Unsafe, 245)]
+    [InlineData(MoveSabotage.FenceTimesOut, Unsafe, 35)]
+    [InlineData(MoveSabotage.ReadyAbortsByItself, "^two outcomes", 287)]
+    [InlineData(MoveSabotage.AttemptOrphaned, "^endless hold", 2)]
+    public void Every_sabotage_is_found(MoveSabotage sabotage, string violation, int knownSeed)
+    {
+        // Some sabotages also keep switches from succeeding, which is not what is looked for.
+        Exception? found = Enumerable.Range(1, 20_000).Prepend(knownSeed)
+            .Select(seed => Record.Exception(() => new MoveScenario(seed, sabotage).Run()))
+            .FirstOrDefault(static each => each is not (null or { InnerException.Message: "no switch without faults" }));
+
+        Exception cause = Assert.IsType<SimulationException>(found).InnerException!;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{sabotage}: {found.Message.Split('\n')[0]}");
+        Assert.Matches(violation, cause.Message);
+    }
+
+    [Fact]
+    public void Voters_that_are_not_committed_abort_the_attempt() =>
+        Assert.Equal("Consul does not commit its log", LetFormerVotersElect(MoveSabotage.None));
+
+    [Fact]
+    public void A_fence_for_voters_that_are_not_committed_loses_writes() =>
+        Assert.StartsWith("lost write", Assert.Throws<InvalidOperationException>(
+            static () => LetFormerVotersElect(MoveSabotage.VotersNotCommitted)).Message, StringComparison.Ordinal);
+
+    /// <summary>
+    /// Assumed: five servers; a message, a sync or a kill takes 5 ms, and a quarter of the reports wait for another turn; the leader
+    /// takes 10,000 reports or answers a second, those of servers first; the last snapshot takes 1 s to take and stage.
+    /// </summary>
+    [Fact]
+    public void The_hold_of_5000_agents_is_short_although_one_is_silent()
+    {
+        var world = new MoveScenario(1, layout: new MoveLayout(5, 0, 5_000, LeaseMs: 2_500, CopyMs: 1_000)) { TickMs = 5 };
+        ModelHost[] hosts = world.Datacenters[0].Hosts;
+        world.Settle();
+        hosts[^1].CutUntilMs = world.NowMs + 6_000;
+
+        world.Switch();
+
+        long holdMs = hosts.Max(static host => host.LongestHoldMs);
+        TestContext.Current.TestOutputHelper?.WriteLine($"longest hold: {holdMs} ms");
+        Assert.InRange(holdMs, 2_000, 2_500);
+    }
+
+    /// <summary>
+    /// Too rare for seeds: only the survivor knows that a voter was removed. After the consistent read, that one and the third elect a
+    /// leader. Returns why the attempt was aborted.
+    /// </summary>
+    private static string LetFormerVotersElect(MoveSabotage sabotage)
+    {
+        var world = new MoveScenario(1, sabotage, new MoveLayout(3, 0, 1, LeaseMs: 10_000, CopyMs: 0));
+        ModelDatacenter datacenter = world.Datacenters[0];
+        world.Settle();
+        ModelHost[] servers = [.. datacenter.Servers.OrderBy(static server => !server.Consul!.IsLeader)];
+        (ModelHost survivor, ModelHost slow, ModelHost removed) = (servers[0], servers[1], servers[2]);
+        slow.Consul!.StalledUntilMs = removed.ConsulCutUntilMs = long.MaxValue;
+        world.RunUntil(() => survivor.Consul!.Last.Voters.Length == 2, "no removal");
+        datacenter.Ask(new SwitchRequest());
+        world.RunUntil(() => world.Events.Contains("Confirm"), "no consistent read");
+
+        (slow.Consul.StalledUntilMs, slow.ConsulCutUntilMs, slow.CutUntilMs) = (0, long.MaxValue, world.NowMs + 2_500);
+        world.RunUntil(() => !datacenter.Move.IsSwitching, "no outcome");
+        return datacenter.Move.Abort;
+    }
+}
