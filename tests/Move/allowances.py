@@ -1,4 +1,4 @@
-"""What a restart of plain Consul costs. Nothing else excuses a finding, and nothing excuses a lost write or a second holder."""
+"""What a restart of plain Consul, a fault and giving a host up cost. Nothing excuses a lost write or a second holder."""
 
 from typing import NamedTuple
 
@@ -9,6 +9,8 @@ REQUESTS_SETTLE = 1
 INSTANCES_SETTLE = 8
 # Seconds by which the snapshot that a server starts from may be older than the signal.
 SNAPSHOT_AGE = 2
+# Seconds from the end of a fault until all agents are ready: after one of a server, and after one of a client.
+LONGEST_RECOVERY, LONGEST_RETURN = 30, 60
 
 
 class Restart(NamedTuple):
@@ -24,7 +26,38 @@ class Restart(NamedTuple):
         return self.signalled <= event["end"] and event["start"] <= self.ready + settle
 
 
-def for_failure(event, restarts):
+class Fault(NamedTuple):
+    host: str
+    server: bool
+    begin: float
+    healed: float
+    ready: float
+    # True if the host is away for so long that it loses its sessions.
+    ends_sessions: bool = False
+
+    def overlaps(self, event, settle):
+        return self.begin <= event["end"] and event["start"] <= self.ready + settle
+
+
+class Switch(NamedTuple):
+    """From the command that commits until Praetor has taken over on all hosts that can be reached."""
+
+    begin: float
+    end: float
+    given_up: tuple = ()
+
+
+def for_disturbance(event, run):
+    """The name of the allowance for a request that fails or is slow, outside of restarts, or None."""
+    if any(event["host"] in switch.given_up and switch.begin <= event["end"] for switch in run.switches):
+        return "host that is given up"
+    for fault in run.faults:
+        if (fault.server or fault.host == event["host"]) and fault.overlaps(event, REQUESTS_SETTLE):
+            return "fault of a server" if fault.server else "fault of the own host"
+    return None
+
+
+def for_failure(event, run):
     """The name of the allowance for a failed request, or None."""
     # A request fails when it ends. Only one that was never answered met its fate earlier.
     def during(restart, settle):
@@ -32,7 +65,7 @@ def for_failure(event, restarts):
 
     if event["cause"] == "crash":
         return None
-    for restart in restarts:
+    for restart in run.restarts:
         if restart.host == event["host"] and during(restart, REQUESTS_SETTLE):
             return "own agent restarts"
         if restart.host == event.get("target") and during(restart, INSTANCES_SETTLE):
@@ -41,18 +74,25 @@ def for_failure(event, restarts):
         from_servers = event["cause"] == "servers" or (event["op"] == "call" and event["cause"] == "connection")
         if restart.server and from_servers and during(restart, REQUESTS_SETTLE):
             return "a server restarts"
-    return None
+    return for_disturbance(event, run)
 
 
-def for_lost_session(event, restarts):
+def for_lost_session(event, run):
     """A client that gets SIGTERM leaves the cluster, which ends its sessions."""
-    own = any(restart.host == event["host"] and restart.covers(event["end"], INSTANCES_SETTLE) for restart in restarts)
+    if any(fault.ends_sessions and fault.host == event["host"] and fault.overlaps(event, INSTANCES_SETTLE) for fault in run.faults):
+        return "session of a host that is cut off"
+    own = any(restart.host == event["host"] and restart.covers(event["end"], INSTANCES_SETTLE) for restart in run.restarts)
     return "session of a restarted host" if own else None
 
 
-def for_instance(answer, change, restarts):
+def for_instance(answer, change, run):
     """The name of the allowance for an answer that does not show a change of an instance, or None."""
-    for restart in restarts:
+    for fault in (fault for fault in run.faults if fault.overlaps(answer, INSTANCES_SETTLE)):
+        if fault.host == change["host"]:
+            return "instance of a host with a fault"
+        if fault.server and fault.begin - SNAPSHOT_AGE <= change["end"] <= fault.ready:
+            return "change during a fault of a server"
+    for restart in run.restarts:
         if restart.host == change["host"] and restart.overlaps(answer, INSTANCES_SETTLE):
             return "instance of a restarted host"
         if restart.server and restart.signalled - SNAPSHOT_AGE <= change["end"] <= restart.ready:

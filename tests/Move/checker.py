@@ -16,14 +16,18 @@ DEAD_INSTANCE = "dead instance in an answer"
 FAILED_REQUEST = "failed request"
 ADMITTED = "stranger admitted"
 SLOW_RESTART = "slow restart"
+SLOW_RECOVERY = "slow recovery"
+SLOW_DNS = "slow DNS query"
 TOO_LITTLE = "too little done"
 
 # Seconds that a change may take to show in reads that are not consistent.
 LAG = 3
 # Seconds that a program may go without a success.
 LONGEST_SILENCE = 60
+# Seconds that a DNS query may take during a switch. It is less than a hold with a silent client.
+LONGEST_QUERY = 0.5
 
-# How many successes of which operation each program needs, before the first restart and again after the last.
+# How many successes of which operation each program needs, before the move and again after it.
 PROOF = {
     "writer": ("write", 3),
     "contender": ("hold", 1),
@@ -50,6 +54,10 @@ class Run(NamedTuple):
     programs: list
     restarts: list
     begin: float
+    faults: tuple = ()
+    switches: tuple = ()
+    # When the last step of the move had ended.
+    moved: float = 0
 
 
 class Finding(NamedTuple):
@@ -70,8 +78,11 @@ def succeeded(event):
 
 def judge(run):
     """All findings, in the order of time. Those without an allowance are violations."""
-    checks = (writes, holders, sessions, indexes, instances, requests, restarts, effort)
-    return sorted((found for check in checks for found in check(run)), key=lambda found: found.time)
+    findings = [found for check in (sessions, indexes, instances, requests, queries, restarts, effort) for found in check(run)]
+    for name in {event["datacenter"] for event in run.events}:
+        part = run._replace(events=[event for event in run.events if event["datacenter"] == name])
+        findings += [*writes(part), *holders(part)]
+    return sorted(findings, key=lambda found: found.time)
 
 
 def writes(run):
@@ -104,7 +115,7 @@ def holders(run):
 def sessions(run):
     for event in run.events:
         if event.get("lost"):
-            yield finding(LOST_SESSION, event, f"noticed at {event['op']}", allowances.for_lost_session(event, run.restarts))
+            yield finding(LOST_SESSION, event, f"noticed at {event['op']}", allowances.for_lost_session(event, run))
 
 
 def indexes(run):
@@ -136,7 +147,7 @@ def comparisons(run):
     states = list(certain_states(run))
     for answer in (event for event in run.events if "instances" in event):
         for change, since, until in states:
-            if since <= answer["start"] and answer["end"] <= until:
+            if since <= answer["start"] and answer["end"] <= until and answer["datacenter"] == change["datacenter"]:
                 yield answer, change
 
 
@@ -145,7 +156,7 @@ def instances(run):
         healthy = change["state"] == "healthy"
         if healthy != (change["instance"] in answer["instances"]):
             text = f"{change['instance']} ({change['program']} of {change['host']}) is {change['state']}"
-            allowance = allowances.for_instance(answer, change, run.restarts)
+            allowance = allowances.for_instance(answer, change, run)
             yield finding(MISSING_INSTANCE if healthy else DEAD_INSTANCE, answer, text, allowance)
 
 
@@ -154,34 +165,49 @@ def requests(run):
         if event.get("admitted"):
             yield finding(ADMITTED, event, "got an answer")
         if "error" in event and (event["end"] >= run.begin or event["cause"] == "crash"):
-            yield finding(FAILED_REQUEST, event, f"{event['op']}: {event['error']}", allowances.for_failure(event, run.restarts))
+            yield finding(FAILED_REQUEST, event, f"{event['op']}: {event['error']}", allowances.for_failure(event, run))
+
+
+def queries(run):
+    for event in (event for event in run.events if event["op"] == "resolve"):
+        during = any(switch.begin <= event["end"] and event["start"] <= switch.end for switch in run.switches)
+        if during and (seconds := event["end"] - event["start"]) > LONGEST_QUERY:
+            yield finding(SLOW_DNS, event, f"{seconds:.1f} s", allowances.for_disturbance(event, run))
 
 
 def restarts(run):
     for restart in run.restarts:
         if (seconds := restart.ready - restart.signalled) > allowances.LONGEST_RESTART:
             yield Finding(SLOW_RESTART, restart.host, restart.ready, f"{seconds:.0f} s")
+    for fault in run.faults:
+        if (seconds := fault.ready - fault.healed) > (allowances.LONGEST_RECOVERY if fault.server else allowances.LONGEST_RETURN):
+            yield Finding(SLOW_RECOVERY, fault.host, fault.ready, f"{seconds:.0f} s")
 
 
 def shortfalls(run, since, until, period):
     """The programs that prove too little in a period."""
     done = Counter((event["host"], event["program"], event["op"]) for event in run.events
                    if succeeded(event) and since <= event["start"] and event["end"] <= until)
+    given_up = {host for switch in run.switches if switch.begin < since for host in switch.given_up}
     for host, program in run.programs:
         op, needed = PROOF[program]
-        if (count := done[host, program, op]) < needed:
+        if host not in given_up and (count := done[host, program, op]) < needed:
             yield Finding(TOO_LITTLE, host, since, f"{program}: {count} of {needed} times {op} {period}")
 
 
 def effort(run):
-    first = min((restart.signalled for restart in run.restarts), default=run.begin)
-    last = max((restart.ready for restart in run.restarts), default=run.begin)
+    steps = [*(restart.signalled for restart in run.restarts), *(step.begin for step in (*run.faults, *run.switches))]
+    first = min(steps, default=run.begin)
+    last = max(run.begin, run.moved, *(restart.ready for restart in run.restarts))
     yield from shortfalls(run, run.begin, first, "before the move")
     yield from shortfalls(run, last, float("inf"), "after the move")
     previous = {}
     for event in (event for event in run.events if succeeded(event)):
         program = event["host"], event["program"]
-        if program in run.programs and (silence := event["end"] - previous.get(program, run.begin)) > LONGEST_SILENCE:
+        since = previous.get(program, run.begin)
+        own = [fault for fault in run.faults if fault.host == event["host"]]
+        silence = event["end"] - since - sum(max(0, min(fault.ready, event["end"]) - max(fault.begin, since)) for fault in own)
+        if program in run.programs and silence > LONGEST_SILENCE:
             yield finding(TOO_LITTLE, event, f"no success for {silence:.0f} s")
         previous[program] = event["end"]
     for state in sorted({"healthy", "failed", "gone"} - {change["state"] for _, change in comparisons(run)}):

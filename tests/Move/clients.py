@@ -37,7 +37,8 @@ class Answer(NamedTuple):
 class Api:
     """One connection to an agent, kept open between requests. With a folder of certificates it uses HTTPS."""
 
-    def __init__(self, token, address="127.0.0.1", certificates=None, timeout=TIMEOUT):
+    def __init__(self, token, address="127.0.0.1", certificates=None, timeout=TIMEOUT, datacenter=""):
+        self.datacenter = datacenter
         self.headers = {"X-Consul-Token": token} if token else {}
         if certificates:
             context = ssl.create_default_context(cafile=certificates / "consul-agent-ca.pem")
@@ -53,6 +54,8 @@ class Api:
         return self.send("PUT", path, body, accept)
 
     def send(self, method, path, body, accept):
+        if self.datacenter:
+            path += f"{'&' if '?' in path else '?'}dc={self.datacenter}"
         # An idle connection is readable only when the agent has closed it.
         if self.connection.sock and select.select([self.connection.sock], [], [], 0)[0]:
             self.connection.close()

@@ -1,9 +1,11 @@
 """The processes of all hosts: it starts them, knows when an agent is ready, and restarts one as an installation does."""
 
+import json
 import os
 import subprocess
 import sys
 import time
+from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 
@@ -35,23 +37,34 @@ def eventually(what, condition, pause=0.2):
 
 
 class Cluster:
-    def __init__(self, directory, servers, consul, praetor):
+    def __init__(self, directory, hosts, consul, praetor):
         self.directory, self.consul, self.praetor = directory, consul, praetor
-        self.hosts = layout.hosts(servers)
+        self.hosts = hosts
+        self.datacenters = sorted({host.datacenter for host in hosts})
         self.servers = [host for host in self.hosts if host.server]
         self.clients = [host for host in self.hosts if host.moves and not host.server]
-        self.secrets = configuration.create_secrets(directory, consul)
+        self.secrets = configuration.create_secrets(directory, consul, self.datacenters)
         self.units, self.agents, self.programs, self.restarts = {}, {}, {}, []
+        self.faults, self.switches = [], []
         self.started = now()
 
     def say(self, text):
         print(f"{now() - self.started:6.1f} s  {text}", flush=True)
 
-    def api(self, host, timeout=10):
-        return Api(self.secrets["management"], host.address, timeout=timeout)
+    def named(self, name):
+        return next(host for host in self.hosts if host.name == name)
+
+    def servers_of(self, datacenter):
+        return [host for host in self.servers if host.datacenter == datacenter]
+
+    def api(self, host, timeout=10, datacenter=""):
+        return Api(self.secrets["management"], host.address, timeout=timeout, datacenter=datacenter)
+
+    def log(self, host, name):
+        return self.directory / f"{host.name}.{name}.log"
 
     def spawn(self, host, log, command, **variables):
-        with (self.directory / f"{host.name}.{log}.log").open("a") as output:
+        with self.log(host, log).open("a") as output:
             return subprocess.Popen(network.on(host, *command), env={**os.environ, **variables}, cwd=self.directory,
                                     stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
@@ -63,38 +76,59 @@ class Cluster:
     def configure(self, host, servers):
         configuration.write(self.directory, host, servers, self.secrets)
 
-    def add(self, hosts, servers, program):
+    def add(self, hosts, servers, program, **variables):
         for host in hosts:
             network.add(host)
             self.configure(host, servers)
-            self.start_agent(host, program)
+            self.start_agent(host, program, **variables)
+
+    def add_consul(self, hosts, fronted):
+        for host in hosts:
+            if fronted and host.moves:
+                self.add([host], self.servers, self.praetor, PRAETOR_MOVE_FROM=str(self.consul))
+            else:
+                self.add([host], self.servers, self.consul)
 
     def start_agent(self, host, program, **variables):
         self.units[host] = partial(self.start_agent, host, program, **variables)
         self.agents[host] = self.spawn(host, "agent", [program, "agent", f"-config-dir={self.directory}/{host.name}.d"], **variables)
 
-    def start(self):
+    def start(self, fronted):
         """Returns when Consul runs on all hosts, and the programs find each other."""
-        self.add(self.servers, self.servers, self.consul)
-        self.await_servers(self.servers)
+        primary = self.servers_of(layout.PRIMARY)
+        self.add_consul(primary, fronted)
+        self.await_servers(primary)
         api = self.api(self.servers[0])
         configuration.create_tokens(api, self.secrets)
         api.put(JOURNAL, [])
         eventually("the mesh's CA", lambda: api.get("connect/ca/roots").body["Roots"])
         for source, action in (("app", "allow"), ("guest", "deny")):
             api.send("POST", "connect/intentions", {"SourceName": source, "DestinationName": "db", "Action": action}, (200,))
-        self.add([host for host in self.hosts if not host.server], self.servers, self.consul)
+        for name in self.datacenters[1:]:
+            self.add_consul(servers := self.servers_of(name), fronted)
+            self.await_servers(servers)
+            eventually(f"the tokens in {name}", partial(Api(self.secrets["program"], servers[0].address).put, JOURNAL, []))
+        self.add_consul([host for host in self.hosts if not host.server], fronted)
         for host in self.hosts:
             self.await_agent(host)
             if host.mesh_service:
                 proxy = [self.consul, "connect", "proxy", "-sidecar-for", host.mesh_service]
                 self.spawn(host, "proxy", proxy, CONSUL_HTTP_TOKEN=self.secrets["mesh"])
-            command = [sys.executable, Path(__file__).with_name("host.py"), host.name, len(self.servers), self.directory, self.consul]
-            self.programs[host] = self.spawn(host, "programs", command)
-        steady = {host.instance(program) for host in self.hosts for program in host.programs if program in layout.STEADY}
+            self.start_programs(host)
         for host in self.servers:
-            eventually("all instances", lambda host=host: steady <= set(resolve("web.service.consul", "tcp", host.address)))
-        eventually("the mesh", lambda: api.get("health/connect/db?passing").body)
+            for name in self.datacenters:
+                eventually(f"all instances of {name}", partial(self.finds_instances, host, name))
+        if any(host.mesh_service for host in self.hosts):
+            eventually("the mesh", lambda: api.get("health/connect/db?passing").body)
+
+    def start_programs(self, host):
+        command = [sys.executable, Path(__file__).with_name("host.py"), json.dumps(asdict(host)), self.directory, self.consul]
+        self.programs[host] = self.spawn(host, "programs", command)
+
+    def finds_instances(self, server, datacenter):
+        hosts = [host for host in self.hosts if host.datacenter == datacenter]
+        steady = {host.instance(program) for host in hosts for program in host.programs if program in layout.STEADY}
+        return steady <= set(resolve(f"web.service.{datacenter}.consul", "tcp", server.address))
 
     def await_servers(self, servers):
         def all_vote():
@@ -119,11 +153,19 @@ class Cluster:
 
     def repeat_raced_start(self, host):
         """On a busy machine, a client of Consul 1.7.3 may panic in its first moment. Only that is started again, as systemd would."""
-        log = self.directory / f"{host.name}.agent.log"
+        log = self.log(host, "agent")
         if self.agents[host].poll() and "monitorACLMode" in log.read_text(errors="replace").partition("\npanic: ")[2]:
             self.say(f"Consul has panicked at its start on {host.name}")
             log.rename(log.with_suffix(".panic.log"))
             self.units[host]()
+
+    def await_return(self, servers):
+        """Waits until servers whose Consul has started again are whole, and all hosts reach them."""
+        self.await_servers(self.servers)
+        for server in servers:
+            self.await_replay(server)
+        for host in self.hosts:
+            self.use_up_dead_streams(host)
 
     def await_replay(self, server):
         """A restarted server answers stale reads before it has applied its log."""
@@ -159,10 +201,7 @@ class Cluster:
         self.start_agent(host, program, **variables)
         self.await_agent(host)
         if host.server:
-            self.await_servers(self.servers)
-            self.await_replay(host)
-            for other in self.hosts:
-                self.use_up_dead_streams(other)
+            self.await_return([host])
         self.restarts.append(Restart(host.name, host.server, signalled, now()))
         self.say(f"{host.name}{', the leader,' if leader else ''} runs {Path(program).name} after {now() - signalled:.1f} s")
 

@@ -6,7 +6,7 @@ import os
 import subprocess
 import uuid
 
-from layout import APPLICATION_PORT, MESH_TARGET, SIDECAR_PORT, UPSTREAM_PORT
+from layout import APPLICATION_PORT, MESH_TARGET, PRIMARY, SIDECAR_PORT, UPSTREAM_PORT
 
 READ_CATALOG = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }'
 RULES = {
@@ -19,12 +19,13 @@ RULES = {
 }
 
 
-def create_secrets(directory, consul):
+def create_secrets(directory, consul, datacenters):
     secrets = {name: str(uuid.uuid4()) for name in ("management", *RULES)}
     secrets["gossip"] = base64.b64encode(os.urandom(32)).decode()
     (directory / "secrets.json").write_text(json.dumps(secrets))
     (directory / "tls").mkdir()
-    for command in ("ca create", "cert create -server", "cert create -client", "cert create -cli"):
+    certificates = [f"cert create -{kind} -dc={name}" for name in datacenters for kind in ("server", "client")]
+    for command in ("ca create", "cert create -cli", *certificates):
         subprocess.run([consul, "tls", *command.split()], cwd=directory / "tls", check=True, stdout=subprocess.DEVNULL)
     return secrets
 
@@ -43,9 +44,11 @@ def write(directory, host, servers, secrets):
         (folder / "services.json").write_text(json.dumps({"services": services}, indent=2))
 
 
-def agent(directory, host, servers, secrets):
+def agent(directory, host, all_servers, secrets):
+    servers = [server for server in all_servers if server.datacenter == host.datacenter]
     settings = {
         "node_name": host.name,
+        "datacenter": host.datacenter,
         "data_dir": f"/run/data/{host.name}",
         "bind_addr": '{{ GetInterfaceIP "eth0" }}',
         "client_addr": "0.0.0.0",
@@ -65,11 +68,16 @@ def agent(directory, host, servers, secrets):
     if host.auto_encrypt:
         settings["auto_encrypt"] = {"tls": True}
     else:
-        stem = f"{directory}/tls/dc1-{'server' if host.server else 'client'}-consul-0"
+        stem = f"{directory}/tls/{host.datacenter}-{'server' if host.server else 'client'}-consul-0"
         settings.update(cert_file=f"{stem}.pem", key_file=f"{stem}-key.pem", verify_incoming=True, ports={"https": 8501})
     if host.server:
         settings.update(server=True, bootstrap_expect=len(servers), auto_encrypt={"allow_tls": True}, performance={"raft_multiplier": 2})
-        settings["acl"]["tokens"]["master"] = secrets["management"]
+        settings["acl"]["tokens"]["master" if host.datacenter == PRIMARY else "replication"] = secrets["management"]
+    if remote := [server.address for server in all_servers if server not in servers]:
+        settings["primary_datacenter"] = PRIMARY
+        if host.server:
+            settings.update(retry_join_wan=remote, retry_interval_wan="1s")
+            settings["acl"]["enable_token_replication"] = True
     return settings
 
 

@@ -24,11 +24,12 @@ class Recorder:
 
     def __init__(self, directory, host):
         self.host = host
-        self.file = (directory / f"{host}.history").open("a", buffering=1)
+        self.file = (directory / f"{host.name}.history").open("a", buffering=1)
         self.lock = threading.Lock()
 
     def note(self, program, op, start, end, **facts):
-        line = json.dumps({"host": self.host, "program": program, "op": op, "start": start, "end": end, **facts})
+        where = {"host": self.host.name, "datacenter": self.host.asks}
+        line = json.dumps({**where, "program": program, "op": op, "start": start, "end": end, **facts})
         with self.lock:
             self.file.write(line + "\n")
 

@@ -1,4 +1,4 @@
-"""The process that runs all programs of one host. SIGTERM lets them finish. Usage: host.py NAME SERVERS DIRECTORY CONSUL"""
+"""The process that runs all programs of one host. SIGTERM lets them finish. Usage: host.py HOST_AS_JSON DIRECTORY CONSUL"""
 
 import json
 import signal
@@ -34,18 +34,18 @@ def run(program):
         program.note("crash", now(), now(), cause="crash", error=repr(error))
 
 
-def main(name, servers, directory, consul):
-    host = next(host for host in layout.hosts(int(servers)) if host.name == name)
+def main(description, directory, consul):
+    host = layout.Host(**json.loads(description))
     directory = Path(directory)
     stopped = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stopped.set())
 
     application = ThreadingHTTPServer(("127.0.0.1", layout.APPLICATION_PORT), Application)
-    application.name = name
+    application.name = host.name
     threading.Thread(target=application.serve_forever, daemon=True).start()
 
     secrets = json.loads((directory / "secrets.json").read_text())
-    recorder = Recorder(directory, name)
+    recorder = Recorder(directory, host)
     programs = [Program(program, host, directory, consul, secrets, recorder, stopped) for program in host.programs]
     threads = [threading.Thread(target=run, args=[program]) for program in programs]
     for thread in threads:
@@ -53,7 +53,7 @@ def main(name, servers, directory, consul):
     for thread in threads:
         thread.join()
     # Checks and other hosts still call the application. It ends with the namespace.
-    (directory / f"{name}.ended").touch()
+    (directory / f"{host.name}.ended").touch()
     threading.Event().wait()
 
 

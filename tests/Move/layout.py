@@ -5,6 +5,7 @@ from dataclasses import dataclass
 BRIDGE = "10.47.0.254"
 APPLICATION_PORT, SIDECAR_PORT, UPSTREAM_PORT = 9000, 21000, 9191
 MESH_TARGET = "c2"
+PRIMARY = "dc1"
 
 # The instances of the service `web` that stay healthy. Each has an address of its own, by which answers are compared.
 STEADY = ("file-http", "file-ttl", "api-http", "api-ttl")
@@ -23,6 +24,13 @@ class Host:
     https: bool = False
     auto_encrypt: bool = False
     mesh_service: str = ""
+    datacenter: str = PRIMARY
+    # Another datacenter, which all its programs ask.
+    remote: str = ""
+
+    @property
+    def asks(self):
+        return self.remote or self.datacenter
 
     @property
     def address(self):
@@ -42,6 +50,19 @@ def hosts(servers):
         Host("c4", 14, ON_CLIENTS, https=True),
         # Its programs pass no front.
         Host("stays", 15, ("writer", "contender"), moves=False),
+    ]
+
+
+def federation():
+    """In each datacenter, one host asks the other. It reads what the hosts there write and register."""
+    across = ("writer", "key-watcher", "health-watcher", "dns-udp", "dns-tcp", "stranger")
+    at_home = (*ON_SERVERS, "contender", "churn")
+    return [
+        Host("s1", 1, across, server=True, https=True, remote="dc2"),
+        Host("s2", 2, at_home, server=True),
+        Host("s3", 3, at_home, server=True),
+        Host("t1", 32, at_home, server=True, datacenter="dc2"),
+        Host("d1", 33, across, datacenter="dc2", remote=PRIMARY),
     ]
 
 

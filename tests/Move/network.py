@@ -31,6 +31,15 @@ def add(host):
     ip(f"-n {host.name} link set lo up")
 
 
+def cut(host):
+    """Its link stays up, and all packets vanish."""
+    ip(f"link set to-{host.name} nomaster")
+
+
+def heal(host):
+    ip(f"link set to-{host.name} master hosts")
+
+
 def on(host, *command):
     """The command that runs another on a host, under the same process id."""
     return ["ip", "netns", "exec", host.name, *map(str, command)]

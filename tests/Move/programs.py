@@ -15,6 +15,8 @@ from layout import MESH_TARGET, UPSTREAM_PORT
 JOURNAL, LOCK = "kv/app/journal", "kv/app/lock"
 WAIT = 5
 CHURN_PHASE = 7
+# While this file exists, writers and DNS callers ask five times as often, so that so short a hold meets some of them.
+HURRY = "hurry"
 
 
 class Program:
@@ -24,15 +26,16 @@ class Program:
         self.name, self.host, self.consul, self.stopped = name, host, consul, stopped
         self.token = secrets["program"]
         self.certificates = directory / "tls" if host.https else None
-        self.api = Api(self.token, certificates=self.certificates)
+        self.api = Api(self.token, certificates=self.certificates, datacenter=host.remote)
+        self.hurry = directory / HURRY
         self.attempt = partial(recorder.attempt, name)
         self.note = partial(recorder.note, name)
 
-    def rounds(self, pause):
+    def rounds(self, pause, hurries=False):
         """Counts until the host stops. The pauses vary, so that no two programs keep step."""
         for number in itertools.count():
             yield number
-            if self.stopped.wait(pause * random.uniform(0.7, 1.3)):
+            if self.stopped.wait(pause * random.uniform(0.7, 1.3) / (5 if hurries and self.hurry.exists() else 1)):
                 return
 
 
@@ -46,9 +49,9 @@ def read_journal(program):
 
 def writer(program):
     """Appends to the list that all writers share, so that each read shows every write before it."""
-    for number in program.rounds(1):
+    for number in program.rounds(1, hurries=True):
         if answer := read_journal(program):
-            entry = f"{program.host.name}.{number}"
+            entry = f"{program.host.name}.{os.getpid()}.{number}"
             with program.attempt("write", entry=entry) as event:
                 event["accepted"] = program.api.put(f"{JOURNAL}?cas={answer.body[0]['ModifyIndex']}", [*value_of(answer), entry]).body
 
@@ -89,18 +92,30 @@ def take_turn(program, session):
         program.api.put(f"{LOCK}?release={session}", program.host.name)
 
 
+def lock_child(times):
+    """The child of `consul lock` prints the time for as long as it runs."""
+    return f'for _ in $(seq {times}); do read -r time _ </proc/uptime; echo "held $time"; sleep 0.4; done'
+
+
+def held_times(output):
+    return [float(line.split()[1]) for line in output.splitlines() if line.startswith("held ")]
+
+
+def note_hold(note, times, lock):
+    if len(times) > 1:
+        # /proc/uptime is rounded down to a hundredth.
+        note("hold", times[0] + 0.01, times[-1], lock=lock)
+
+
 def consul_lock(program):
-    """Consul's own command. Its child prints the time for as long as it runs."""
-    child = 'for _ in 1 2 3 4; do read -r time _ </proc/uptime; echo "held $time"; sleep 0.4; done'
+    """Consul's own command."""
     environment = {**os.environ, "CONSUL_HTTP_TOKEN": program.token, "SHELL": "/bin/sh"}
     for _ in program.rounds(2):
         with program.attempt("command") as event:
-            result = subprocess.run([program.consul, "lock", f"-timeout={WAIT}s", "app/command", child],
+            result = subprocess.run([program.consul, "lock", f"-timeout={WAIT}s", "app/command", lock_child(4)],
                                     env=environment, capture_output=True, text=True)
-            times = [float(line.split()[1]) for line in result.stdout.splitlines() if line.startswith("held ")]
-            if len(times) > 1:
-                # /proc/uptime is rounded down to a hundredth.
-                program.note("hold", times[0] + 0.01, times[-1], lock="kv/app/command")
+            times = held_times(result.stdout)
+            note_hold(program.note, times, "kv/app/command")
             if "invalid session" in result.stderr:
                 event["lost"] = True
             elif "timeout during lock acquisition" in result.stderr:
@@ -129,14 +144,15 @@ def health_watcher(program):
 
 
 def dns_caller(program, transport):
-    for _ in program.rounds(0.5):
+    name = f"web.service.{program.host.remote}.consul" if program.host.remote else "web.service.consul"
+    for _ in program.rounds(0.5, hurries=True):
         with program.attempt("resolve") as event:
-            event["instances"] = resolve("web.service.consul", transport)
+            event["instances"] = resolve(name, transport)
 
 
 def stranger(program):
     """Reads the journal without a token."""
-    api = Api(None, certificates=program.certificates)
+    api = Api(None, certificates=program.certificates, datacenter=program.host.remote)
     for _ in program.rounds(2):
         with program.attempt("trespass") as event:
             event["admitted"] = api.get(JOURNAL, accept=(200, 403)).status == 200

@@ -12,6 +12,7 @@ from pathlib import Path
 import allowances
 import checker
 import history
+import layout
 import network
 import report
 from clients import value_of
@@ -24,9 +25,9 @@ from ways import WAYS
 LONGEST_PROOF = 60
 
 
-def collect(cluster, begin):
+def collect(cluster, begin, moved=0):
     programs = [(host.name, program) for host in cluster.hosts for program in host.programs]
-    return checker.Run(history.read(cluster.directory), programs, cluster.restarts, begin)
+    return checker.Run(history.read(cluster.directory), programs, cluster.restarts, begin, cluster.faults, cluster.switches, moved)
 
 
 def let_programs_work(cluster, since, at_least):
@@ -37,25 +38,26 @@ def let_programs_work(cluster, since, at_least):
 
 def read_everywhere(cluster):
     """The last writes need a read after them, too."""
-    for host in cluster.hosts:
-        with history.Recorder(cluster.directory, host.name).attempt("driver", "read") as event:
-            event["entries"] = value_of(cluster.api(host).get(f"{JOURNAL}?consistent"))
+    for host in (host for host in cluster.hosts if host.moves or not cluster.switches):
+        with history.Recorder(cluster.directory, host).attempt("driver", "read") as event:
+            event["entries"] = value_of(cluster.api(host, datacenter=host.remote).get(f"{JOURNAL}?consistent"))
 
 
 def play(cluster, way):
     """True if the checker's verdict is the one that the way must get."""
-    cluster.start()
+    cluster.start(way.fronted)
     begin = now()
     cluster.say(f"Consul {cluster.api(cluster.servers[0]).get('agent/self').body['Config']['Version']} and the programs run")
     let_programs_work(cluster, begin, 6)
     way.move(cluster)
-    let_programs_work(cluster, cluster.restarts[-1].ready, allowances.INSTANCES_SETTLE)
+    moved = now()
+    let_programs_work(cluster, moved, allowances.INSTANCES_SETTLE)
     cluster.stop_programs()
     read_everywhere(cluster)
     cluster.say("the programs have ended")
 
-    run = collect(cluster, begin)
-    (cluster.directory / "run.json").write_text(json.dumps({"origin": cluster.started, "begin": begin, "restarts": run.restarts}))
+    run = collect(cluster, begin, moved)
+    (cluster.directory / "run.json").write_text(json.dumps({"origin": cluster.started, **run._replace(events=[])._asdict()}))
     findings = checker.judge(run)
     report.show(run, findings, cluster.started)
     report.save(cluster.directory / "findings.txt", findings, cluster.started)
@@ -86,8 +88,10 @@ def main():
     for name in [name for name in os.environ if name.startswith(("CONSUL_", "PRAETOR_")) or name.lower().endswith("_proxy")]:
         del os.environ[name]
     os.environ.update(CHECKPOINT_DISABLE="1", HOME=str(options.directory))
+    way = WAYS[options.way]
+    hosts = way.hosts or layout.hosts(max(options.servers, way.least_servers))
     try:
-        return 0 if play(Cluster(options.directory, options.servers, options.consul, options.praetor), WAYS[options.way]) else 1
+        return 0 if play(Cluster(options.directory, hosts, options.consul, options.praetor), way) else 1
     except (Stuck, Failure, subprocess.SubprocessError) as error:
         report.show_logs(options.directory)
         print(f"FAILED: {error}")

@@ -3,14 +3,19 @@
 import unittest
 
 import checker
-from allowances import INSTANCES_SETTLE, LONGEST_RESTART, REQUESTS_SETTLE, Restart
+from allowances import INSTANCES_SETTLE, LONGEST_RECOVERY, LONGEST_RESTART, LONGEST_RETURN, REQUESTS_SETTLE, Fault, Restart, Switch
 
 CLIENT = Restart("c1", False, 100, 105)
 SERVER = Restart("s1", True, 200, 205)
+SERVER_FAULT = Fault("s1", True, 300, 305, 310)
+CUT = Fault("c3", False, 400, 450, 460, ends_sessions=True)
+FREEZE = Fault("c4", False, 400, 401, 401)
+SWITCH = Switch(400, 405, ("stays",))
 
 
 def event(op, start, end=None, host="c1", program="writer", **facts):
-    return {"host": host, "program": program, "op": op, "start": start, "end": start + 0.1 if end is None else end, **facts}
+    end = start + 0.1 if end is None else end
+    return {"host": host, "datacenter": "dc1", "program": program, "op": op, "start": start, "end": end, **facts}
 
 
 def write(start, entry, **facts):
@@ -33,15 +38,16 @@ def failure(end, host, cause, op="read", start=None, **facts):
     return event(op, end - 0.1 if start is None else start, end, host, cause=cause, error="text", **facts)
 
 
-def violations(events, programs=(), restarts=(CLIENT, SERVER)):
-    run = checker.Run(sorted(events, key=lambda one: one["start"]), list(programs), list(restarts), 0)
+def violations(events, programs=(), restarts=(CLIENT, SERVER), **steps):
+    run = checker.Run(sorted(events, key=lambda one: one["start"]), list(programs), list(restarts), 0, **steps)
     return [found.kind for found in checker.judge(run) if not found.allowance]
 
 
 class Case(unittest.TestCase):
     def shows(self, kinds, *events):
         """Leaves out that so short a history proves too little."""
-        self.assertEqual(kinds, [kind for kind in violations(events) if kind != checker.TOO_LITTLE])
+        found = violations(events, faults=[SERVER_FAULT, CUT, FREEZE], switches=[SWITCH])
+        self.assertEqual(kinds, [kind for kind in found if kind != checker.TOO_LITTLE])
 
 
 class Writes(Case):
@@ -145,6 +151,56 @@ class Requests(Case):
         self.assertIn(checker.SLOW_RESTART, violations([], restarts=[Restart("c1", False, 0, LONGEST_RESTART + 1)]))
 
 
+class Switches(Case):
+    def test_a_switch_excuses_nothing(self):
+        self.shows([checker.FAILED_REQUEST], failure(402, "c1", "servers"))
+        self.shows([checker.LOST_SESSION], event("renew", 402, lost=True))
+
+    def test_a_host_that_is_given_up_may_fail_from_the_switch_on(self):
+        self.shows([], failure(401, "stays", "servers"), failure(900, "stays", "timeout"))
+        self.shows([checker.FAILED_REQUEST], failure(399, "stays", "servers"))
+
+    def test_its_writes_and_its_holds_count_like_all_others(self):
+        self.shows([checker.LOST_WRITE], write(401, "a", host="stays"), event("read", 402, entries=[]))
+        self.shows([checker.SECOND_HOLDER], hold(399, 403, "stays"), hold(402, 404, "c1"))
+
+    def test_a_query_during_a_switch_is_fast_unless_its_host_has_a_fault(self):
+        self.shows([checker.SLOW_DNS], event("resolve", 401, 402))
+        self.shows([], event("resolve", 401), event("resolve", 10, 11), event("resolve", 401, 402, "c3"))
+
+    def test_each_datacenter_has_its_own_list_and_instances(self):
+        self.shows([], write(1, "a"), change(1, "healthy"), event("watch", 10, datacenter="dc2", entries=[], instances=[]))
+        self.shows([checker.LOST_WRITE], write(1, "a", datacenter="dc2"), event("read", 2, host="c2", datacenter="dc2", entries=[]))
+
+
+class Faults(Case):
+    def test_that_of_a_server_lets_requests_fail_everywhere_while_it_lasts(self):
+        self.shows([], failure(301, "c1", "servers"), failure(310, "c2", "timeout"))
+        for end in (299, 311 + REQUESTS_SETTLE):
+            self.shows([checker.FAILED_REQUEST], failure(end, "c1", "servers"))
+
+    def test_that_of_a_client_costs_only_its_own_requests_and_instances(self):
+        self.shows([], failure(420, "c3", "servers"), change(1, "healthy", host="c3"), answer(420))
+        self.shows([checker.FAILED_REQUEST], failure(420, "c1", "servers"))
+        self.shows([checker.MISSING_INSTANCE], change(1, "healthy"), answer(420))
+
+    def test_that_of_a_server_delays_only_the_changes_of_that_time(self):
+        self.shows([], change(301, "healthy"), answer(306))
+        self.shows([checker.MISSING_INSTANCE], change(1, "healthy"), answer(306))
+
+    def test_only_a_host_that_is_cut_off_may_lose_its_session(self):
+        self.shows([], event("renew", 461, host="c3", lost=True))
+        for other in (event("renew", 401, host="c4", lost=True), event("renew", 306, lost=True)):
+            self.shows([checker.LOST_SESSION], other)
+
+    def test_none_excuses_a_second_holder(self):
+        self.shows([checker.SECOND_HOLDER], hold(399, 446, "c3"), hold(445, 447, "c1"))
+
+    def test_a_recovery_has_a_limit(self):
+        for fault in (Fault("s1", True, 0, 1, LONGEST_RECOVERY + 2), Fault("c3", False, 0, 1, LONGEST_RETURN + 2)):
+            self.assertIn(checker.SLOW_RECOVERY, violations([], faults=[fault]))
+
+
 class Effort(unittest.TestCase):
     STATES = [change(1, "healthy"), change(1, "failed", "b"), change(1, "gone", "c"), answer(10, "a")]
 
@@ -157,6 +213,11 @@ class Effort(unittest.TestCase):
     def test_a_program_works_before_during_and_after_the_move(self):
         for times in ([50, *range(100, 300, 10)], range(0, 220, 10), [*range(0, 100, 10), *range(210, 300, 10)]):
             self.assertEqual([checker.TOO_LITTLE], self.with_writes_at(times))
+
+    def test_a_host_that_is_given_up_works_only_before_the_switch(self):
+        events = [*self.STATES, *(write(time, str(time), host="stays") for time in range(3))]
+        self.assertEqual([], violations(events, [("stays", "writer")], switches=[SWITCH], moved=410))
+        self.assertEqual([checker.TOO_LITTLE], violations(self.STATES, [("stays", "writer")], switches=[SWITCH], moved=410))
 
     def test_refused_writes_prove_nothing(self):
         self.assertIn(checker.TOO_LITTLE, self.with_writes_at(range(0, 300, 10), accepted=False))

@@ -2,25 +2,31 @@
 
 import sys
 import time
+from functools import partial
 from typing import NamedTuple
 
 import checker
+import faults
 import layout
+import network
+import steps
+from allowances import INSTANCES_SETTLE, REQUESTS_SETTLE, Fault
 from clients import HTTP_PORT
-from cluster import Stuck
+from cluster import Stuck, eventually
+from history import now
 
 # An operator looks at a host before going to the next. It also leaves a time between two servers in which nothing is allowed.
 PAUSE = 4
 
 
-def in_turn(cluster, hosts, install):
+def in_turn(cluster, hosts, install, pause=PAUSE):
     for host in hosts:
         install(cluster, host)
-        time.sleep(PAUSE)
+        time.sleep(pause)
 
 
-def every_host(cluster, install):
-    in_turn(cluster, [*cluster.servers_with_leader_last(), *cluster.clients], install)
+def every_host(cluster, install, pause=PAUSE):
+    in_turn(cluster, [*cluster.servers_with_leader_last(), *cluster.clients], install, pause)
 
 
 def install_consul(cluster, host):
@@ -59,16 +65,110 @@ def front(cluster):
     in_turn(cluster, [cluster.clients[0], cluster.servers[0]], install_consul)
 
 
+def switch(cluster):
+    every_host(cluster, install_front, REQUESTS_SETTLE)
+    install_consul(cluster, cluster.clients[0])
+    install_front(cluster, cluster.clients[0])
+    steps.prepare(cluster)
+    steps.require_refusal(cluster, "stays")
+    switch_and_finish(cluster)
+
+
+def switch_and_finish(cluster):
+    # No allowance of an earlier step reaches into the switch.
+    last = max((step.ready for step in (*cluster.restarts, *cluster.faults)), default=0)
+    time.sleep(max(0, last + INSTANCES_SETTLE - now()))
+    steps.await_commit(cluster, steps.begin_switch(cluster))
+    steps.finish(cluster)
+
+
+def leader_killed(cluster):
+    steps.prepare(cluster)
+    *others, leader = cluster.servers_with_leader_last()
+    with faults.in_the_hold(cluster, leader) as attempt:
+        begin = now()
+        faults.kill(cluster, leader)
+    if others:
+        steps.await_abort(cluster, others[0])
+    healed = now()
+    faults.boot(cluster, leader)
+    recover(cluster, attempt, leader, begin, healed)
+
+
+def abort(cluster):
+    """A follower hangs, so it confirms no fence. Others have ended their Consul by then, and must start it again."""
+    steps.prepare(cluster)
+    follower, *_, leader = cluster.servers_with_leader_last()
+    with faults.in_the_hold(cluster, leader) as attempt:
+        begin = now()
+        faults.freeze(cluster, follower)
+    steps.await_abort(cluster, leader)
+    faults.thaw(cluster, follower)
+    recover(cluster, attempt, follower, begin, now())
+
+
+def recover(cluster, attempt, server, begin, healed):
+    steps.await_abort(cluster, server)
+    cluster.await_return(cluster.servers)
+    cluster.faults.append(Fault(server.name, True, begin, healed, now()))
+    cluster.say(f"Consul is whole again after {now() - healed:.1f} s")
+    attempt.output(1)
+    steps.await_fronts(cluster)
+    switch_and_finish(cluster)
+
+
+def holder_cut_off(cluster):
+    """The holder's front hears of the hold, and of nothing after it. Its host stays away until another has had the lock."""
+    holder, rival = cluster.named("c3"), cluster.named("c1")
+    first = faults.LockCommand(cluster, holder, times=10_000)
+    eventually("the first holder", first.times)
+    second = faults.LockCommand(cluster, rival, times=4)
+    steps.prepare(cluster)
+    with faults.in_the_hold(cluster, holder) as attempt:
+        begin = now()
+        network.cut(holder)
+        cluster.say(f"{holder.name} is cut off")
+    steps.await_commit(cluster, attempt, absent=[holder])
+    steps.finish(cluster, absent=[holder])
+    second.await_success()
+    for command in (first, second):
+        command.record()
+    cluster.say(f"{holder.name} has held the lock until {first.times()[-1] - begin:.0f} s after the cut, and {rival.name} "
+                f"from {second.times()[0] - begin:.0f} s")
+    network.heal(holder)
+    healed = now()
+    steps.await_states(cluster, [holder], "praetor", "finished")
+    eventually(f"the Consul of {holder.name} to end", partial(steps.has_no_consul, cluster, holder))
+    cluster.await_agent(holder)
+    cluster.faults.append(Fault(holder.name, False, begin, healed, now(), ends_sessions=True))
+    cluster.say(f"{holder.name} is an agent of Praetor after {now() - healed:.1f} s")
+
+
+def federation(cluster):
+    steps.prepare(cluster)
+    switch_and_finish(cluster)
+
+
 class Way(NamedTuple):
     move: object
     # The violations that the checker has to find. Where there are none, it may find none.
     must_show: frozenset = frozenset()
+    # True if the hosts run Praetor in front of Consul from their first start.
+    fronted: bool = False
+    least_servers: int = 1
+    # Other hosts than the usual ones.
+    hosts: tuple = ()
 
 
 WAYS = {
     "restart": Way(restart),
     "replace": Way(replace, frozenset({checker.LOST_WRITE, checker.SECOND_HOLDER, checker.MISSING_INSTANCE})),
     "front": Way(front),
+    "switch": Way(switch),
+    "leader-killed": Way(leader_killed, fronted=True),
+    "holder-cut-off": Way(holder_cut_off, fronted=True),
+    "abort": Way(abort, fronted=True, least_servers=3),
+    "federation": Way(federation, fronted=True, hosts=layout.federation()),
 }
 
 if __name__ == "__main__":
