@@ -29,7 +29,7 @@ internal sealed class ChildDns(IPEndPoint child, DnsZone zone, TimeProvider time
     /// <summary>Praetor's own DNS. During a hold it answers from the copy what Consul does not. Optional.</summary>
     public IDnsListener? Praetor { get; set; }
 
-    /// <summary>Tells whether requests are held.</summary>
+    /// <summary>Tells whether requests are held, and the copy is in reach.</summary>
     public Func<bool> IsHolding { get; init; } = static () => false;
 
     /// <summary>True when only <see cref="Praetor"/> is asked.</summary>

@@ -110,7 +110,8 @@ def abort(cluster):
 def recover(cluster, attempt, server, begin, healed):
     steps.await_abort(cluster, server)
     cluster.await_return(cluster.servers)
-    cluster.faults.append(Fault(server.name, True, begin, healed, now()))
+    starts = {host.name: cluster.log(host, "agent").read_text(errors="replace").count("in front of Consul:") for host in cluster.servers}
+    cluster.faults.append(Fault(server.name, True, begin, healed, now(), restarted=[name for name, count in starts.items() if count > 1]))
     cluster.say(f"Consul is whole again after {now() - healed:.1f} s")
     attempt.output(1)
     steps.await_fronts(cluster)

@@ -27,6 +27,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
 {
     private const string OwnFolder = OwnDirectory.OfMove;
 
+    private static readonly TimeSpan s_contactTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_probeInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_leaderInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_leaderLimit = TimeSpan.FromSeconds(45);
@@ -45,6 +46,9 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     public ConsulApi Consul { get; private set; } = null!;
 
     public Hold Hold { get; private set; } = null!;
+
+    /// <summary>When one of Praetor's servers has last answered.</summary>
+    public long HeardAt { get; set; }
 
     public InertAgent Agent { get; private set; } = null!;
 
@@ -100,6 +104,9 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         await _context.StopAsync().ConfigureAwait(false);
     }
 
+    /// <summary>A host that is cut off must not answer from what it remembers of the copy, where Consul would fail.</summary>
+    private bool HoldsInContact() => Hold.IsHolding && _context.Time.GetElapsedTime(HeardAt) < s_contactTime;
+
     /// <summary>Returns the directory for Consul's sockets, which no other user can enter.</summary>
     private string OpenDirectory(string data)
     {
@@ -150,7 +157,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     private void ListenDns(AgentConfig config, List<(Socket Udp, Socket Tcp)> bound)
     {
         var zone = new DnsZone(config.Dns.Domain, config.Dns.AltDomain, config.Datacenter);
-        _dns = _context.Keep(new ChildDns(_plan.Dns, zone, _context.Time) { IsHolding = () => Hold.IsHolding });
+        _dns = _context.Keep(new ChildDns(_plan.Dns, zone, _context.Time) { IsHolding = HoldsInContact });
         var log = new RequestLog(_context.LogOf("agent.dns"), _context.Time);
         DnsListeners listeners = _context.Keep(new DnsListeners(_dns, static _ => null, _context.Time, log));
         bound.ForEach(each => listeners.Listen(each.Udp, each.Tcp));

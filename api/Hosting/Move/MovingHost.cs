@@ -81,6 +81,7 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     /// <exception cref="IOException">The revision cannot be stored.</exception>
     public void Learn(HostReport report, HostOrder order)
     {
+        front?.HeardAt = time.GetTimestamp();
         if (order.Refusal.Length > 0)
             Note(order.Refusal);
         else if (order.IsNoted && Interlocked.Exchange(ref _note, "").Length > 0)

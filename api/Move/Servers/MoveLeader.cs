@@ -20,7 +20,7 @@ internal sealed record LeaderParts(
 internal sealed class MoveLeader(LeaderParts parts)
 {
     /// <summary>What a hold takes besides its import: five revisions that each server stores, and the start of the agents.</summary>
-    private const long FixedHoldMs = 100;
+    private const long FixedHoldMs = 150;
 
     private static readonly TimeSpan s_refreshPeriod = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_refreshLimit = TimeSpan.FromMinutes(10);
