@@ -156,6 +156,11 @@ public sealed class RouteRightsTests
         PUT /v1/kv/{rest}|named|x|key:write named
         DELETE /v1/kv/{rest}|named||key:write named
         GET /v1/openapi.json|||200 *
+        GET /v1/operator/move|||operator:read
+        PUT /v1/operator/move/start|||operator:write
+        PUT /v1/operator/move/rehearse|||operator:write
+        PUT /v1/operator/move/switch|||operator:write
+        PUT /v1/operator/move/finish|||operator:write
         GET /v1/operator/move/ui/{rest}|||200 *
         GET /v1/operator/autopilot/configuration|||operator:read
         PUT /v1/operator/autopilot/configuration||{}|operator:write

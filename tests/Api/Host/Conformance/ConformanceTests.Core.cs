@@ -198,6 +198,12 @@ public sealed partial class ConformanceTests
         GET /v1/operator/usage||200|{"Usage":
         GET /v1/agent/top||200|{"Node":
         GET /v1/operator/doctor||200|{"Findings":[
+        GET /v1/operator/move||200|{"Phase":"none"
+        PUT /v1/operator/move/rehearse?duration=2h||400|duration must be
+        PUT /v1/operator/move/start||409|Run Praetor in front of Consul
+        PUT /v1/operator/move/rehearse||409|Run Praetor in front of Consul
+        PUT /v1/operator/move/switch||409|Run Praetor in front of Consul
+        PUT /v1/operator/move/finish||409|Run Praetor in front of Consul
         GET /v1/operator/top||200|{"Node":
         GET /v1/operator/top?limit=0||400|limit must be a number from 1 to 1000
         GET /v1/operator/kv-replication||200|[]

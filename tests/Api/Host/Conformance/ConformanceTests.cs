@@ -73,7 +73,8 @@ public sealed partial class ConformanceTests
     {
         await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
         JsonElement paths = (await cluster.Agents[0].JsonAsync("/v1/openapi.json")).GetProperty("paths");
-        var tabled = Rows.Where(static row => row.Status is 200 or 404 or 401 or 503 or 500).Select(static row => (row.Method, Path: row.Target.Split('?')[0])).ToList();
+        var tabled = Rows.Where(static row => row.Status is 200 or 404 or 401 or 409 or 503 or 500)
+            .Select(static row => (row.Method, Path: row.Target.Split('?')[0])).ToList();
 
         var missing = new List<string>();
         foreach (JsonProperty path in paths.EnumerateObject())

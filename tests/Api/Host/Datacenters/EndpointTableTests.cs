@@ -9,7 +9,9 @@ public sealed class EndpointTableTests
     private const string OfPrimary = @"^(PUT|POST|DELETE) /v1/(acl/(policy|role)|config|connect/intentions)";
 
     /// <summary>These ignore the parameter. All others follow it, so a new endpoint does unless it is named here.</summary>
-    private const string OfThisOne = @"/v1/(agent/(?!connect/ca/roots)|catalog/(de)?register|internal/service-virtual-ip|\w+/datacenters|event/list|\w+/keyring|peering|openapi|internal/mesh/node|internal/ui/(metrics-|local-checks))";
+    private const string OfThisOne = @"/v1/(operator/move|"
+        + @"agent/(?!connect/ca/roots)|catalog/(de)?register|internal/service-virtual-ip|\w+/datacenters|event/list|"
+        + @"\w+/keyring|peering|openapi|internal/mesh/node|internal/ui/(metrics-|local-checks))";
 
     /// <summary>These would end the agent, or never end.</summary>
     private const string NotAsked = "/v1/agent/(leave|monitor|metrics/stream)";
