@@ -29,12 +29,12 @@ internal static class DnsApi
             Agent = config.NodeName,
             Meters = new DnsMeters(context.Meter, config.NodeName),
             Token = () => context.Tokens.OfDns,
-            Options = OptionsOf(config),
+            Options = OptionsOf(context),
         };
         try
         {
             IDnsListener listener = context.Keep(datacenter.ListenDns(options));
-            context.OnReload(changed => listener.Reload(OptionsOf(changed)));
+            context.OnReload(_ => listener.Reload(OptionsOf(context)));
             return listener;
         }
         catch (SocketException cause)
@@ -64,6 +64,11 @@ internal static class DnsApi
             return $"error starting DNS server: {cause.Message}";
         }
     }
+
+    /// <summary>Returns the present settings. Replies from a copy are not kept, or they would stand in for Consul's newer ones.</summary>
+    public static DnsOptions OptionsOf(AgentContext context) => context.Setup.Move is { IsSwitched: false }
+        ? OptionsOf(context.Current) with { LastKnownMaxAge = TimeSpan.Zero }
+        : OptionsOf(context.Current);
 
     private static DnsOptions OptionsOf(AgentConfig config) => new()
     {

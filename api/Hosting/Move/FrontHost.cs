@@ -88,6 +88,7 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     public void Release(AgentContext agent, HttpServer http)
     {
         Agent.Detach(hasFailed: false);
+        _dns?.Praetor?.Reload(DnsApi.OptionsOf(agent));
         agent.OnReload(config => _tls?.Reload(AgentCertificates.HttpsSettings(config)));
         _http!.Successor = http;
         Hold.Release(http.AdoptAsync);
