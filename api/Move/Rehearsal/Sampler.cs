@@ -151,6 +151,8 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
             : read.IsRaw ? (ours.Body.Span.SequenceEqual(consul.Body.Span) ? [] : ["the value"])
             : AnswerComparison.Between(read.Route, consul.Body.Span, ours.Body.Span);
         string route = $"GET {read.Route}";
+        // If a row was written again, the index of the answer has not dated it.
+        bool isDated = read.IsDated && !fields.Any(static field => field.EndsWith("ModifyIndex", StringComparison.Ordinal));
         if (fields.Count == 0)
             tally.Add(route, Outcome.Equal);
         else if (ours.Status == 403 && ours.Text.Contains("ACL not found", StringComparison.Ordinal))
@@ -158,7 +160,7 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         else if (ours.Status is 429 or 503 || (ours.Status == 500 && ours.Text.Contains("leader", StringComparison.Ordinal)))
             tally.Add(route, Outcome.Failed);
         else
-            tally.Add(route, read.IsDated ? Outcome.Different : Outcome.Undated, fields);
+            tally.Add(route, isDated ? Outcome.Different : Outcome.Undated, fields);
     }
 
     private void Queue(Run run, string route, Func<CancellationToken, Task> compare)

@@ -80,6 +80,16 @@ public sealed partial class SamplerTests
     }
 
     [Fact]
+    public async Task A_row_that_was_written_again_is_no_proof_of_a_difference()
+    {
+        _copy = static () => Answer(200, """[{"ModifyIndex":7}]""");
+
+        await PassAsync("/v1/kv/a", """[{"ModifyIndex":8}]""");
+
+        Assert.Equal(1, (int)Report()["Routes"]![0]!["Undated"]!);
+    }
+
+    [Fact]
     public async Task A_token_that_the_copy_does_not_know_is_newer()
     {
         _copy = static () => Answer(403, "ACL not found");
