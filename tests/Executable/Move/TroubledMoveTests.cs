@@ -51,7 +51,7 @@ public sealed class TroubledMoveTests : IDisposable
         await _cluster.ExpectAsync("c1", "PUT /v1/acl/policy", body: """{"Name":"operate","Rules":"operator = \"write\""}""");
         await _cluster.ExpectAsync("c1", "PUT /v1/acl/token", body: $$"""{"SecretID":"{{Operator}}","Policies":[{"Name":"operate"}]}""");
         foreach (string token in (string[])["", Operator, $"{Guid.NewGuid()}"])
-            await _cluster.ExpectAsync("s1", $"PUT {Route}/start", 403, "management token", token: token);
+            await _cluster.ExpectAsync("s1", $"PUT {Route}/start", 403, "GET /v1/snapshot", token: token);
         foreach (string step in (string[])["rehearse", "switch", "finish"])
             await _cluster.ExpectAsync("s1", $"PUT {Route}/{step}", 409, "run `praetor move start`");
 
@@ -63,7 +63,7 @@ public sealed class TroubledMoveTests : IDisposable
     {
         await _cluster.ExpectAsync("c1", $"PUT {Route}/finish", 409, "Consul is the authority");
         await _cluster.ExpectAsync("c1", $"GET {Route}", 403, "operator:read", token: "");
-        await _cluster.ExpectAsync("c1", $"PUT {Route}/start", 403, "management token", token: Operator);
+        await _cluster.ExpectAsync("c1", $"PUT {Route}/start", 403, "acl:write", token: Operator);
         foreach (string step in (string[])["rehearse", "switch", "finish"])
             await _cluster.ExpectAsync("c1", $"PUT {Route}/{step}", 403, "acl:write", token: Operator);
     }
