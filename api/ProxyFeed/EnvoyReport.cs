@@ -1,5 +1,6 @@
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.ProxyFeed;
@@ -22,7 +23,7 @@ internal interface IEnvoyStream
     DateTimeOffset Since { get; }
 
     /// <summary>What is left out of its configuration, or keeps it from being built.</summary>
-    IReadOnlyList<string> Problems { get; }
+    IReadOnlyList<ProxyProblem> Problems { get; }
 
     /// <summary>Why the agent has ended the stream. Null while it is open, and empty if Envoy or the network has ended it.</summary>
     string? EndCause { get; }
@@ -79,8 +80,7 @@ internal static class EnvoyReport
 
         json.BeginObject();
         json.MemberIfNotEmpty("EndCause"u8, end is { Length: > 0 } ? XdsRefusal.Clean(end) : "");
-        json.Name("Problems"u8);
-        json.StringListOrEmpty([.. envoy.Problems.Take(MaxTexts).Select(XdsRefusal.Clean)]);
+        ProblemJson.Write(json, [.. envoy.Problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })]);
         WriteNames(json, "Accepted"u8, status, static each => each.Accepted);
         WriteNames(json, "Pending"u8, status, static each => each.Pending);
         WriteNames(json, "Missing"u8, status, static each => each.Missing);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime;
 
 namespace Praetor.Api.ProxyFeed;
@@ -22,7 +23,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     private CancellationTokenSource? _stopping;
     private Task _following = Task.CompletedTask;
     private volatile ProxySetup? _inUse;
-    private volatile string[] _problems = [];
+    private volatile ProxyProblem[] _problems = [];
     private bool _isUnkept;
     private long _keptAt;
 
@@ -39,7 +40,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
     public ProxyPlan? Plan => _inUse?.Plan;
 
     /// <summary>What is missing in its setup, or not current.</summary>
-    public IReadOnlyList<string> Problems => _problems;
+    public IReadOnlyList<ProxyProblem> Problems => _problems;
 
     /// <summary>For the steps of a hand-over, before <see cref="EndAsync"/>.</summary>
     public MeshProxy Proxy => _proxy;
@@ -134,7 +135,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
                     await UseAsync(setup).ConfigureAwait(false);
                 await inputs.EndRoundAsync().ConfigureAwait(false);
                 if (setup is not null || time.GetElapsedTime(begun) > s_quietStart)
-                    Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct(StringComparer.Ordinal)]);
+                    Note(source.Id, [.. inputs.Failures.Concat(_inUse?.Plan.Problems ?? []).Distinct()]);
                 await KeepWhileAsync(inputs.ChangeAsync(stopping)).ConfigureAwait(false);
             }
         }
@@ -162,10 +163,10 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         Keep?.Invoke(SetupJson.Write(_inUse!));
     }
 
-    private void Note(string id, string[] problems)
+    private void Note(string id, ProxyProblem[] problems)
     {
-        foreach (string problem in problems.Except(_problems, StringComparer.Ordinal))
-            FeedLog.Problem(_log, id, problem);
+        foreach (ProxyProblem problem in problems.Except(_problems))
+            FeedLog.Problem(_log, id, problem.Text);
         _problems = problems;
     }
 }

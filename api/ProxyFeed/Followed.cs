@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
@@ -12,6 +13,10 @@ internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
 
     /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
     public bool IsRefused => Failure is { Status: 403 or 404 };
+
+    /// <summary>Returns the failure as a problem; null without one.</summary>
+    public ProxyProblem? ProblemOf(string subject, ProblemKind kind) =>
+        Failure is null ? null : new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken };
 
     public bool IsSameAs(Followed other) => ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text;
 }

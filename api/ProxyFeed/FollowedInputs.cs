@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime;
 
 namespace Praetor.Api.ProxyFeed;
@@ -28,17 +29,18 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
     public bool HasNews => _patience is not null || _inputs.Values.Any(static input => !input.Latest.IsSameAs(input.State));
 
     /// <summary>Why inputs are not current.</summary>
-    public IEnumerable<string> Failures => _inputs.Values.Select(static input => input.State.Failure is { } failure ? $"{input.Subject}: {failure.Text}" : null).OfType<string>();
+    public IEnumerable<ProxyProblem> Failures => _inputs.Values.Select(static input => input.Problem).OfType<ProxyProblem>();
 
     /// <summary>Returns the state of an input, and starts to follow it if it is new.</summary>
     /// <param name="subject">What it is, for operators.</param>
     /// <param name="key">Equal for equal inputs.</param>
     /// <param name="follow">Follows it.</param>
-    public Followed Get(string subject, string key, Follower follow)
+    /// <param name="kind">Of the problem, if it fails.</param>
+    public Followed Get(string subject, string key, Follower follow, ProblemKind kind = ProblemKind.Configuration)
     {
         if (!_inputs.TryGetValue(key, out Input? input))
         {
-            _inputs[key] = input = new Input(subject, follow, Wake, time);
+            _inputs[key] = input = new Input(subject, follow, Wake, time) { Kind = kind };
             if (_patience is null)
                 (_patience = new CancellationTokenSource(s_patience, time)).Token.Register(Wake);
         }
@@ -107,6 +109,10 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         }
 
         public string Subject { get; }
+
+        public ProblemKind Kind { get; init; }
+
+        public ProxyProblem? Problem => State.ProblemOf(Subject, Kind);
 
         public Followed Latest => _latest;
 

@@ -31,9 +31,6 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
     private long _lookedAt = time.GetTimestamp();
     private bool _isServiceDown;
 
-    /// <summary>How the problem of a closed listener begins, given its name or only its id. <c>connect explain</c> looks for it.</summary>
-    public static string ProblemOf(string listener) => $"listener {listener}:";
-
     /// <summary>Returns the service in the name of a cluster: [subset.]service.default... (dataplane 4). Null if it names none.</summary>
     public static string? ServiceOf(string cluster) =>
         cluster.Split(".default.") is [string target, _, ..] ? target.Split('.', '~')[^1] : null;
@@ -51,11 +48,12 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             (ProxyStatus status, ProxyPlan? plan) = (proxy.Status, proxy.Plan);
             Follow(status, plan);
             await RecheckServiceAsync(status, plan, stopping).ConfigureAwait(false);
-            string[] problems = [.. status.Listeners.Where(static each => each.Error.Length > 0)
-                .Select(static each => $"{ProblemOf(each.Name)} {each.Error}")
+            ProxyProblem[] problems = [.. status.Listeners.Where(static each => each.Error.Length > 0)
+                .Select(static each => new ProxyProblem($"listener {each.Name}: {each.Error}", ProblemKind.Bind, each.Name))
                 .Concat(proxy.Problems).Concat(_mismatches.Problems).Take(MaxItems)];
             List<string> closed = plan is null ? [] : Closed(plan, status);
-            string trouble = string.Join('\n', problems.Concat(closed).Concat(status.Clusters.Select(NewsOf)).Append($"{_isServiceDown}"));
+            string trouble = string.Join('\n', problems.Select(static each => each.Text)
+                .Concat(closed).Concat(status.Clusters.Select(NewsOf)).Append($"{_isServiceDown}"));
             if (trouble == reported && look % LooksPerReport != 0)
                 continue;
             reported = trouble;
@@ -151,12 +149,11 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         return reachesAll ? [] : [.. plan.Clusters.Select(static cluster => cluster.Name).Where(name => !reached.Contains(name))];
     }
 
-    private void Write(GoJsonWriter json, ProxyStatus status, ProxyPlan? plan, string[] problems, List<string> closed)
+    private void Write(GoJsonWriter json, ProxyStatus status, ProxyPlan? plan, ProxyProblem[] problems, List<string> closed)
     {
         json.BeginObject();
         json.Member("Connections"u8, status.Listeners.Sum(static listener => listener.Connections));
-        json.Name("Problems"u8);
-        json.StringListOrEmpty(problems);
+        ProblemJson.Write(json, problems);
         json.Name("Certificates"u8);
         json.StringMapOrEmpty(status.Certificates.Take(MaxItems).ToDictionary(static each => each.Name, static each => GoTime.Format(each.ExpiresAt)));
         json.Name("Upstreams"u8);

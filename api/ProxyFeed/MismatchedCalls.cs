@@ -1,5 +1,6 @@
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.ProxyFeed;
@@ -9,15 +10,12 @@ namespace Praetor.Api.ProxyFeed;
 /// </summary>
 internal sealed class MismatchedCalls
 {
-    /// <summary>Begins the problem of a listener that leads to several services.</summary>
-    public const string Problem = "protocol mismatch";
-
     private IReadOnlyList<ListenerStatus>? _before;
     private string _problem = "";
     private int _quiet;
 
     /// <summary>Those that belong to no single cluster, for as long as failed calls would count.</summary>
-    public IEnumerable<string> Problems => _problem.Length > 0 ? [_problem] : [];
+    public IEnumerable<ProxyProblem> Problems => _problem.Length > 0 ? [new(_problem, ProblemKind.Protocol)] : [];
 
     /// <summary>Gives the trends what was counted since the last look.</summary>
     public void Look(IReadOnlyList<ListenerStatus> listeners, ProxyPlan? plan, Dictionary<string, CallTrend> trends)
@@ -40,7 +38,7 @@ internal sealed class MismatchedCalls
             if (ways.TrueForAll(way => ReferenceEquals(way.Entrance, main.Entrance)))
                 trends.GetValueOrDefault(main.Cluster.Name)?.AddMismatches(added, listener.Mismatch);
             else
-                (_problem, _quiet) = ($"{Problem} at {listener.Name}: {listener.Mismatch}", 0);
+                (_problem, _quiet) = ($"protocol mismatch at {listener.Name}: {listener.Mismatch}", 0);
         }
     }
 }

@@ -7,6 +7,7 @@ using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -59,6 +60,8 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         plan.Listeners.SelectMany(static listener => listener.Entrances).Select(static entrance => entrance.Tls?.Certificate ?? "")
             .Concat(plan.Clusters.Select(static cluster => cluster.Tls?.Certificate ?? "")).Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal);
 
+    private Followed Get(string name, string key, Follower follower) => inputs.Get(name, key, follower, ProblemKind.Certificate);
+
     private Followed Leaf(string name, SpiffeId identity, IReadOnlyList<string> hosts, TrustedRoots roots, ProxyCertificate? held)
     {
         (string key, TimeSpan spread) = ($"{identity} {roots.SigningKeyId} {string.Join(' ', hosts)}", source.RootChangeSpread);
@@ -66,18 +69,18 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
             ? new AclRight(AclResource.Mesh, AclLevel.Write)
             : new AclRight(AclResource.Service, AclLevel.Write, identity.Name);
         Follower Sign(Followers by) => by.Leaf(identity, hosts, roots.SigningKeyId, held, spread, source.Leaves);
-        return inputs.Get(name, key, source.Share?.Guarded(key, needed, Sign) ?? Sign(follow));
+        return Get(name, key, source.Share?.Guarded(key, needed, Sign) ?? Sign(follow));
     }
 
     /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
-    private Followed Entry(string name) => inputs.Get(name, name, follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
+    private Followed Entry(string name) => Get(name, name, follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
     {
         using var json = JsonDocument.Parse(answer);
         return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
     }));
 
     private Followed Files(string name, Followed entry) => entry.Value is not ProxyCertificate(string chain, string key) ? entry
-        : inputs.Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
+        : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
         ? Forbidden(refusal)
@@ -91,7 +94,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
         return new ProxyCertificate(pair[0], pair[1]);
     }
 
-    private Followed Refused(string name, string reason) => inputs.Get(name, name, (publish, _) =>
+    private Followed Refused(string name, string reason) => Get(name, name, (publish, _) =>
     {
         publish(new Followed(null, Forbidden(reason)));
         return Task.CompletedTask;

@@ -2,6 +2,7 @@ using System.Net;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.ProxyFeed;
@@ -27,11 +28,11 @@ internal sealed class ProxyFence(IReadOnlyList<string>? directories, Func<int, b
     /// <summary>Returns the plan without what is forbidden. Each omission refuses traffic or drops a log, and becomes a problem of the plan.</summary>
     public ProxyPlan Confine(ProxyPlan plan)
     {
-        var problems = new List<string>(plan.Problems);
+        var problems = new List<ProxyProblem>(plan.Problems);
         bool Passes(string? refusal)
         {
             if (refusal is not null)
-                problems.Add(refusal);
+                problems.Add(new(refusal));
             return refusal is null;
         }
 

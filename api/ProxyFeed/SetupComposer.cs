@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.ProxyFeed;
@@ -18,7 +19,8 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
     /// <summary>Returns the setup; null while an input is missing that it cannot do without.</summary>
-    public ProxySetup? Compose(ProxySetup? inUse) => Complete((ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source)).Value, inUse);
+    public ProxySetup? Compose(ProxySetup? inUse) =>
+        Complete((ProxyPlan?)inputs.Get("plan", "plan", follow.Plan(source), ProblemKind.Plan).Value, inUse);
 
     /// <summary>The same for a plan that the caller follows by itself.</summary>
     /// <param name="plan">Null while there is none.</param>

@@ -4,6 +4,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -16,8 +17,7 @@ internal sealed class AskedPlan(Follower follow, TimeProvider time, Action chang
     private Followed _seen = Followed.Pending;
 
     /// <summary>The catalog gets a new registration a moment after the agent. That is no failure.</summary>
-    public string? Failure =>
-        _seen is { Failure: { } failure } and not { Value: null, Failure.Status: 404 } ? $"plan: {failure.Text}" : null;
+    public ProxyProblem? Failure => _seen is { Value: null, Failure.Status: 404 } ? null : _seen.ProblemOf("plan", ProblemKind.Plan);
 
     /// <exception cref="RpcException">The token is refused, or the server cannot plan for Envoy.</exception>
     public ProxyPlan? Whole()
@@ -34,7 +34,7 @@ internal sealed class AskedPlan(Follower follow, TimeProvider time, Action chang
 
     public IReadOnlyList<(string Cluster, EndpointSet Set)>? Changes()
     {
-        (var before, string? failure) = ((ProxyPlan?)_seen.Value, Failure);
+        (var before, ProxyProblem? failure) = ((ProxyPlan?)_seen.Value, Failure);
         ProxyPlan? plan = Whole();
         if (failure != Failure)
             return null;

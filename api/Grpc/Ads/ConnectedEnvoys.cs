@@ -1,4 +1,5 @@
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -50,7 +51,7 @@ internal sealed class ConnectedEnvoy(AdsClient client, string node, string servi
 
     public DateTimeOffset Since => since;
 
-    public IReadOnlyList<string> Problems
+    public IReadOnlyList<ProxyProblem> Problems
     {
         get;
         set

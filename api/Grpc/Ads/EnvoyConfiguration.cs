@@ -5,6 +5,7 @@ using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -13,7 +14,7 @@ namespace Praetor.Api.Grpc.Ads;
 /// <param name="Resources">Shared with other streams where they are equal.</param>
 /// <param name="Problems">What was left out.</param>
 /// <param name="IsPatched">True if the user may have changed or renamed endpoints, so that they cannot be translated alone.</param>
-internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, IReadOnlyList<string> Problems, bool IsPatched)
+internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, IReadOnlyList<ProxyProblem> Problems, bool IsPatched)
 {
     /// <summary>Translates, patches and encodes a setup.</summary>
     /// <exception cref="PatchException">An override or a required extension has failed.</exception>
@@ -46,6 +47,6 @@ internal sealed record EnvoyConfiguration(IReadOnlyList<XdsResource> Resources, 
             .. all.Listeners.Select(each => shared.Share(XdsType.Listener, each)),
             .. all.Routes.Select(each => shared.Share(XdsType.Route, each)),
         ];
-        return new EnvoyConfiguration(resources, [.. plan.Problems, .. all.Problems], isPatched);
+        return new(resources, [.. plan.Problems, .. all.Problems.Select(static text => new ProxyProblem(text))], isPatched);
     }
 }

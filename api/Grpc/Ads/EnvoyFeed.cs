@@ -7,6 +7,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -26,7 +27,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
     private ProxySetup? _inUse;
-    private IReadOnlyList<string> _leftOut = [];
+    private IReadOnlyList<ProxyProblem> _leftOut = [];
     private Caller _builtFor = Caller.None;
 
     /// <summary>The tokens of the last configuration from <see cref="_inputs"/>; null if they have not given one.</summary>
@@ -274,7 +275,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_inUse is null)
             parts.StreamStart.Record(client.Age.TotalMilliseconds);
         (_inUse, _isPatched) = (setup with { Plan = FarPartOf(setup.Plan) }, built.IsPatched);
-        _leftOut = [.. denied.Select(static name => $"its token may not have the key of {GoQuote.Quote(name)}"), .. built.Problems];
+        static ProxyProblem Denied(string name) =>
+            new($"its token may not have the key of {GoQuote.Quote(name)}", ProblemKind.Certificate, name) { IsOfToken = true };
+        _leftOut = [.. denied.Select(Denied), .. built.Problems];
     }
 
     private static ProxyPlan FarPartOf(ProxyPlan plan) => plan with
@@ -290,9 +293,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         if (_admission.Envoy is not { } envoy)
             return;
-        string[] problems = [.. inputs.Failures.Concat(_leftOut).Distinct(StringComparer.Ordinal)];
-        foreach (string problem in problems.Except(envoy.Problems, StringComparer.Ordinal))
-            parts.Log.Problem(envoy.Id, problem);
+        ProxyProblem[] problems = [.. inputs.Failures.Concat(_leftOut).Distinct()];
+        foreach (ProxyProblem problem in problems.Except(envoy.Problems))
+            parts.Log.Problem(envoy.Id, problem.Text);
         envoy.Problems = problems;
     }
 }

@@ -2,6 +2,7 @@ using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
@@ -49,7 +50,7 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     public bool HasNews => _inputs.HasNews;
 
     /// <summary>Why inputs are not current.</summary>
-    public IEnumerable<string> Failures => Plan.Failure is { } failure ? _inputs.Failures.Prepend(failure) : _inputs.Failures;
+    public IEnumerable<ProxyProblem> Failures => Plan.Failure is { } failure ? _inputs.Failures.Prepend(failure) : _inputs.Failures;
 
     /// <summary>While no server answers, each check of a token makes new objects for the same rights.</summary>
     public static bool AreSame(Caller one, Caller other) => ReferenceEquals(one.Authorizer, other.Authorizer)

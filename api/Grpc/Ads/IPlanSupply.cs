@@ -1,5 +1,6 @@
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -7,7 +8,7 @@ namespace Praetor.Api.Grpc.Ads;
 internal interface IPlanSupply : IAsyncDisposable
 {
     /// <summary>Why the plan is not current; null if it is.</summary>
-    string? Failure { get; }
+    ProxyProblem? Failure { get; }
 
     /// <summary>Returns the newest plan; null while there is none.</summary>
     ProxyPlan? Whole();

@@ -2,6 +2,7 @@ using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Runtime.Server;
 using Praetor.Runtime.Watches;
@@ -25,7 +26,7 @@ internal sealed class StatePlan(ServerRuntime server, PlanRequest request, Autho
     private ulong _missedBits;
     private volatile bool _isWaiting;
 
-    public string? Failure => null;
+    public ProxyProblem? Failure => null;
 
     public ProxyPlan? Whole()
     {

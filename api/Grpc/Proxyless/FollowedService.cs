@@ -4,6 +4,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans.Direct;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
@@ -31,7 +32,7 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
                 HashSet<string> problems = [];
                 ServiceResources? next = Compose(inputs, problems);
                 await inputs.EndRoundAsync().ConfigureAwait(false);
-                problems.UnionWith(inputs.Failures);
+                problems.UnionWith(inputs.Failures.Select(static failure => failure.Text));
                 LogNew(problems);
                 bool isNew = next is not null && (next.Layout != _resources?.Layout || !next.Endpoints.SequenceEqual(_resources.Endpoints));
                 if (isNew)
@@ -44,8 +45,8 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     }
 
     /// <summary>True if asking again will not help. An unknown token ends the streams instead, and their clients keep all.</summary>
-    private static bool IsRefused(Followed input) => input.Failure is { Status: >= 300 and < 500 and not 429 } failure
-        && !failure.Text.Contains("ACL not found", StringComparison.Ordinal);
+    private static bool IsRefused(Followed input) =>
+        input.Failure is { Status: >= 300 and < 500 and not 429, Kind: not FailureKind.UnknownToken };
 
     /// <summary>Returns null while inputs are missing, so that clients keep their resources.</summary>
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)

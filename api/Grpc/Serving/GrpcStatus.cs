@@ -19,7 +19,7 @@ internal static class GrpcStatus
     {
         400 => StatusCode.InvalidArgument,
         401 => StatusCode.FailedPrecondition,
-        403 when failed.Text.Contains("ACL not found", StringComparison.Ordinal) => StatusCode.Unauthenticated,
+        403 when failed.Kind == FailureKind.UnknownToken => StatusCode.Unauthenticated,
         403 => StatusCode.PermissionDenied,
         404 => StatusCode.NotFound,
         413 or 429 => StatusCode.ResourceExhausted,

@@ -2,6 +2,7 @@ using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -38,8 +39,8 @@ internal static class EnvoyReportRules
         shown.Remove("Services");
         if (!seesAll || shown.GetValueOrDefault("Details") is not SortedList<string, object?> details)
             shown.Remove("Details");
-        else if (details.GetValueOrDefault("Problems") is List<object?> problems)
-            details["Problems"] = problems.ConvertAll(each => each is string text ? ProxyRights.Shown(text, rights) : each);
+        else
+            ProblemJson.Show(details, problem => problem.ShownTo(rights));
         return shown;
     }
 

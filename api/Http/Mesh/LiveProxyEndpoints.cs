@@ -7,6 +7,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Mesh;
@@ -120,8 +121,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             !((upstream as SortedList<string, object?>)?.GetValueOrDefault("Service") is string { Length: > 0 } called
                 ? rights.ServiceRead(called)
                 : rights.ServiceReadAll));
-        if (shown.GetValueOrDefault("Problems") is List<object?> problems)
-            shown["Problems"] = problems.ConvertAll(each => each is string text ? Hidden(ProxyRights.Shown(text, rights)) : each);
+        ProblemJson.Show(shown, TextOf);
         if (shown.GetValueOrDefault("Certificates") is SortedList<string, object?> certificates)
         {
             foreach (string name in certificates.Keys.ToArray())
@@ -133,9 +133,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
 
         return shown;
 
-        string Hidden(string problem) =>
-            ProxyFault.OfProblem(problem, report, static _ => true).Called is { Length: > 0 } called && !rights.ServiceRead(called)
+        string TextOf(ProxyProblem problem) => problem.Kind != ProblemKind.Calls
+            && ProxyFault.OfProblem(problem, report, static _ => true).Called is { Length: > 0 } called && !rights.ServiceRead(called)
                 ? "a problem concerns a service that this token may not read"
-                : problem;
+                : problem.ShownTo(rights);
     }
 }

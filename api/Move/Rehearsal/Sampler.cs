@@ -160,7 +160,7 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
         bool isDated = read.IsDated && !fields.Any(static field => field.EndsWith("ModifyIndex", StringComparison.Ordinal));
         if (fields.Count == 0)
             tally.Add(route, Outcome.Equal);
-        else if (ours.Status == 403 && ours.Text.Contains("ACL not found", StringComparison.Ordinal))
+        else if (ours is { Status: 403, Kind: FailureKind.UnknownToken })
             tally.Add(route, Outcome.Newer);
         else if (ours.Status is 429 or 503 || (ours.Status == 500 && ours.Text.Contains("leader", StringComparison.Ordinal)))
             tally.Add(route, Outcome.Failed);

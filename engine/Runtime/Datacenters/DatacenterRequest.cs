@@ -1,4 +1,6 @@
 using System.Text;
+using Praetor.Core;
+using Praetor.Core.Acl;
 
 namespace Praetor.Runtime.Datacenters;
 
@@ -26,6 +28,22 @@ public sealed record DatacenterRequest(string Method, string Target)
     public override string ToString() => $"{Method} {Target}";
 }
 
+/// <summary>Why a request has failed, where the HTTP status does not tell.</summary>
+public enum FailureKind
+{
+    /// <summary>The status says all that is known.</summary>
+    Unspecified,
+
+    /// <summary>The token does not exist.</summary>
+    UnknownToken,
+
+    /// <summary>The token lacks a permission.</summary>
+    Denied,
+
+    /// <summary>The servers refuse the certificate of this agent.</summary>
+    AgentRefused,
+}
+
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>
 /// <param name="status">HTTP status.</param>
 /// <param name="index">X-Consul-Index; 0 without one.</param>
@@ -35,20 +53,31 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     private object? _value;
 
     /// <summary>HTTP status.</summary>
-    public int Status => status;
+    public int Status { get; } = status;
 
     /// <summary>X-Consul-Index; 0 without one.</summary>
     public long Index => index;
 
     /// <summary>The body.</summary>
-    public ReadOnlyMemory<byte> Body => body;
+    public ReadOnlyMemory<byte> Body { get; } = body;
 
     /// <summary>The body as text, for errors.</summary>
-    public string Text => Encoding.UTF8.GetString(body.Span);
+    public string Text => Encoding.UTF8.GetString(Body.Span);
+
+    /// <summary>Why it has failed. Unless it is given, it comes from the words that the HTTP API of all releases has for it.</summary>
+    public FailureKind Kind { get; init; } = status < 400 ? FailureKind.Unspecified : KindOf(Encoding.UTF8.GetString(body.Span));
+
+    /// <summary>True if the token is unknown or lacks a permission.</summary>
+    public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
     /// <summary>The answer to a request that no server has answered.</summary>
     public static DatacenterAnswer Failed(string error) => new(500, 0, Encoding.UTF8.GetBytes(error));
 
     /// <summary>Reads the body, and keeps the result for later calls. All callers must use the same type.</summary>
-    public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(_value ??= read(body));
+    public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(_value ??= read(Body));
+
+    private static FailureKind KindOf(string error) => error.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
+        : PermissionDeniedException.IsDenial(error) ? FailureKind.Denied
+        : error.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
+        : FailureKind.Unspecified;
 }

@@ -78,7 +78,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
         if (answer.Status == 200)
             Volatile.Write(ref _refusedSince, 0);
-        else if (answer.Text.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal))
+        else if (answer.Kind == FailureKind.AgentRefused)
             Interlocked.CompareExchange(ref _refusedSince, time.GetUtcNow().UtcTicks, 0);
         return answer;
     }

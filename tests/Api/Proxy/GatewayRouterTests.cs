@@ -105,7 +105,7 @@ public sealed class GatewayRouterTests
         Route("old", "'PathPrefix':'/a'", ",'PrefixRewrite':'/b'");
         ProxyPlan plan = Plan(OldAndSpare);
         Assert.Equal("old+spare /a", Send(plan, "/a"));
-        Assert.EndsWith("that rewrite the path", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.EndsWith("that rewrite the path", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class GatewayRouterTests
         Write($"'Kind':'service-router','Name':'spare','Routes':[{routes}]");
         ProxyPlan plan = Plan(OldAndSpare);
         Assert.Equal(22, Routes(plan).Count);
-        Assert.EndsWith("over 256 routes", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.EndsWith("over 256 routes", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
     }
 
     [Theory]

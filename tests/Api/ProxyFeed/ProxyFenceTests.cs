@@ -95,7 +95,7 @@ public sealed class ProxyFenceTests
     public void What_is_forbidden_leaves_the_plan_and_becomes_a_problem(string part)
     {
         ProxyPlan plan = s_fence.Confine(PlanReader.Read(Encoding.UTF8.GetBytes($"{{'ID':'p',{part}}}".Replace('\'', '"'))));
-        Assert.Contains("8500", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.Contains("8500", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
         Assert.DoesNotContain("8500", CompactJson.Of(json => PlanJson.Write(json, plan with { Problems = [] })), StringComparison.Ordinal);
     }
 }

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using Praetor.Api.Client;
-using Praetor.Api.ProxyFeed;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Cli.Commands.Connect;
 
@@ -47,7 +47,7 @@ internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement>
     {
         string upstream = destination.Split(':', '/') is ["peer", string peer, string service] ? $"{service}?peer={peer}" : destination;
         List<JsonElement> live = callers.FindAll(static proxy => !EnvoyText.IsEnvoy(proxy) || IsSet(proxy.Field("Envoy"), "Connected"));
-        if (live.Count > 0 && live.TrueForAll(proxy => HasProblem(proxy, LiveReports.ProblemOf(upstream))))
+        if (live.Count > 0 && live.TrueForAll(proxy => HasProblem(proxy, ProblemKind.Bind, upstream)))
             _obstacles.Add("the caller's proxies report that they cannot listen for this upstream");
         else if (live.Count > 0 && live.TrueForAll(proxy => LacksCertificate(proxy, source)))
             _obstacles.Add($"the caller's proxies report that they have no certificate for {source}");
@@ -94,10 +94,11 @@ internal sealed class LiveObstacles(List<JsonElement> callers, List<JsonElement>
 
     /// <summary>A proxy that cannot renew a certificate reports the same problem, but still has the old one.</summary>
     private static bool LacksCertificate(JsonElement proxy, string service) =>
-        HasProblem(proxy, $"leaf/{service}:") && proxy.Field("Certificates").Text($"leaf/{service}").Length == 0;
+        HasProblem(proxy, ProblemKind.Certificate, $"leaf/{service}") && proxy.Field("Certificates").Text($"leaf/{service}").Length == 0;
 
-    private static bool HasProblem(JsonElement proxy, string start) => proxy.Field("Problems").Elements()
-        .Select(static problem => problem.AsText()).Any(problem => problem.StartsWith(start, StringComparison.OrdinalIgnoreCase));
+    private static bool HasProblem(JsonElement proxy, ProblemKind kind, string id) => proxy.Field("Problems").Elements()
+        .Select(static text => ProblemJson.OfOlderRelease(text.AsText()))
+        .Any(problem => problem.Kind == kind && $"{problem.Subject}:".StartsWith($"{id}:", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>An object as JSON, with other values for the members that <paramref name="valueOf"/> knows.</summary>
     public static string Replaced(JsonElement item, Func<string, string?> valueOf)

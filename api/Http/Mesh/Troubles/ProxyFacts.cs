@@ -1,5 +1,6 @@
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Proxies;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
 
@@ -38,8 +39,8 @@ internal sealed class ProxyFacts
 
         var certificates = content.GetValueOrDefault("Certificates") as SortedList<string, object?> ?? [];
         bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived;
-        foreach (string problem in ListOf(content, "Problems").OfType<string>().Take(MaxItems))
-            _faults.Add(ProxyFault.OfProblem(Cut(problem), report, Holds));
+        foreach (ProxyProblem problem in ProblemJson.Read(content).Take(MaxItems))
+            _faults.Add(ProxyFault.OfProblem(problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) }, report, Holds));
         foreach (string name in certificates.Keys.Take(MaxItems).Where(name => !Holds(name)))
             _faults.Add(ProxyFault.OfCertificate(name, TroubleCause.Certificate, Cut($"has an expired certificate: {name}"), report));
         foreach (SortedList<string, object?> each in ListOf(content, "Upstreams").OfType<SortedList<string, object?>>().Take(MaxItems))

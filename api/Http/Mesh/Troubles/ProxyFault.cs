@@ -1,6 +1,4 @@
 using Praetor.Api.Proxy.Observing;
-using Praetor.Api.ProxyFeed;
-using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -47,40 +45,25 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
     /// <summary>True for failed calls whose cause may lie further on.</summary>
     public bool IsSymptom => Cluster.Length > 0 && !IsInbound && Cause != TroubleCause.Protocol;
 
-    /// <summary>Reads a text of <c>Problems</c>, which proxies of all releases write alike.</summary>
-    /// <param name="problem">The text.</param>
+    /// <summary>The fault of a proxy that reports a problem.</summary>
+    /// <param name="problem">The problem.</param>
     /// <param name="report">Where it is from.</param>
     /// <param name="holds">True for the name of a certificate that the proxy has, and that is valid.</param>
-    public static ProxyFault OfProblem(string problem, ProxyReport report, Func<string, bool> holds)
+    public static ProxyFault OfProblem(ProxyProblem problem, ProxyReport report, Func<string, bool> holds)
     {
-        bool isOfToken = Has(problem, "lacks permission") || Has(problem, "Permission denied") || Has(problem, "ACL not found");
-        string CauseOr(string cause) => isOfToken ? TroubleCause.Token : cause;
-        if (ProxyRights.CalledIn(problem) is { } called)
-            return new(CauseOr(TroubleCause.Configuration), $"reports that {problem}", Harm.Outage) { Called = called };
-        string[] parts = problem.Split(": ", 2);
-        (string subject, string reason) = (parts[0], parts[^1]);
-        if (subject.StartsWith("listener ", StringComparison.Ordinal))
+        (string text, ProblemKind kind, string subject) = problem;
+        string cause = problem.IsOfToken ? TroubleCause.Token
+            : kind is ProblemKind.Certificate or ProblemKind.ClosedListener ? TroubleCause.Certificate : TroubleCause.Configuration;
+        return kind switch
         {
-            return subject.EndsWith(" stays closed", StringComparison.Ordinal)
-                ? new(TroubleCause.Certificate, $"reports that {problem}", Harm.Risk) { Closes = true }
-                : OfListener(subject["listener ".Length..], reason, report);
-        }
-
-        if (subject.Split('/')[0] is "leaf" or "inline-certificate" or "file-system-certificate" or "sds" or ServiceKinds.MeshGateway)
-        {
-            bool isHeld = holds(subject);
-            string text = $"cannot {(isHeld ? "renew" : "get")} the certificate {subject}: {reason}";
-            ProxyFault fault = OfCertificate(subject, CauseOr(TroubleCause.Certificate), text, report);
-            return isHeld ? fault with { Harm = Harm.Risk, Closes = false, LacksLeaf = false } : fault;
-        }
-
-        if (subject.StartsWith(MismatchedCalls.Problem, StringComparison.Ordinal))
-            return new(TroubleCause.Protocol, $"reports a {problem}", Harm.Risk);
-        // A proxy without any plan has no way to anything.
-        return new(CauseOr(TroubleCause.Configuration), $"reports a problem: {problem}", Harm.Risk)
-        {
-            Closes = subject == "plan" || Has(problem, "all listeners stay closed"),
-            MayNameOthers = true,
+            ProblemKind.Calls => new(cause, $"reports that {text}", Harm.Outage) { Called = subject },
+            ProblemKind.ClosedListener => new(cause, $"reports that {text}", Harm.Risk) { Closes = true },
+            ProblemKind.Bind => OfListener(subject, text, report),
+            ProblemKind.Certificate when holds(subject) =>
+                new(cause, $"cannot renew the certificate {text}", Harm.Risk) { Called = OfCertificate(subject, cause, "", report).Called },
+            ProblemKind.Certificate => OfCertificate(subject, cause, $"cannot get the certificate {text}", report),
+            ProblemKind.Protocol => new(TroubleCause.Protocol, $"reports a {text}", Harm.Risk),
+            _ => new(cause, $"reports a problem: {text}", Harm.Risk) { Closes = kind == ProblemKind.Plan, MayNameOthers = true },
         };
     }
 
@@ -120,9 +103,9 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
         };
     }
 
-    private static ProxyFault OfListener(string name, string reason, ProxyReport report)
+    private static ProxyFault OfListener(string name, string text, ProxyReport report)
     {
-        var fault = new ProxyFault(TroubleCause.Port, $"cannot open the listener {name}: {reason}", Harm.Outage);
+        var fault = new ProxyFault(TroubleCause.Port, $"cannot open the {text}", Harm.Outage);
         string id = name.Split(':')[0];
         if (id == "envoy_prometheus_metrics_listener" || id.StartsWith("exposed_path_", StringComparison.Ordinal))
             return fault with { Harm = Harm.Risk };
@@ -130,6 +113,4 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
             : id == "public_listener" ? fault with { IsInbound = true }
             : fault with { Listener = id, Called = id == "outbound_listener" ? "" : id.Split('?')[0] };
     }
-
-    private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
 }

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Plans.Routers;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -25,7 +26,7 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
                 continue;
             // The entry decides about TLS, and not the binding: a listener must never fall back to plain text.
             if (listener.Tls?.Certificates?.FirstOrDefault(IsMissing) is { } missing)
-                builder.AddProblem($"listener {listener.Name} stays closed: there is no {missing.Kind} {Codec.GoQuote.Quote(missing.Name)}");
+                StaysClosed(listener.Name, $"there is no {missing.Kind} {Codec.GoQuote.Quote(missing.Name)}");
             else
                 ready.Add(new Ready(listener, [.. routes.Select(route => Usable(route, listener)).OfType<ConfigEntry>()]));
         }
@@ -44,6 +45,9 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
                 AddPort((int)first.Listener.Port, merged);
         }
     }
+
+    private void StaysClosed(string listener, string reason) =>
+        builder.Add(new ProxyProblem($"listener {listener} stays closed: {reason}", ProblemKind.ClosedListener));
 
     /// <summary>A route that asks for a certificate is never served in plain text.</summary>
     private ConfigEntry? Usable(EntryReference reference, ApiListener listener)
@@ -120,7 +124,7 @@ internal sealed class ApiGatewayPlanner(PlanBuilder builder, ServiceRecord regis
 
         if (secret.Length > 0 && builder.Envoy is null)
         {
-            builder.AddProblem($"listener {listener} stays closed: {NeedsEnvoy}");
+            StaysClosed(listener, NeedsEnvoy);
             return null;
         }
 

@@ -81,10 +81,10 @@ public sealed class CallExplainer
             return new CallExplanation(_call, false, "", "", [], [.. _entries], _obstacles);
         }
 
-        List<string> problems = [];
+        List<ProxyProblem> problems = [];
         if (UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, problems.Add))
         {
-            problems.ForEach(Hinder);
+            problems.ForEach(problem => Hinder(problem.Text));
             canCall = false;
         }
 
@@ -109,13 +109,13 @@ public sealed class CallExplainer
     /// <summary>True if required extensions have closed all sidecars of a service, or all instances of a gateway.</summary>
     private bool IsClosed(string service)
     {
-        List<string> problems = [];
+        List<ProxyProblem> problems = [];
         ServiceInstance[] proxies = [.. _root.Catalog.EndpointsOf(service).Instances,
             .. _root.Catalog.Service(service).Instances.Where(static instance => ServiceKinds.IsGateway(instance.Service.Kind))];
         bool isClosed = proxies.Length > 0 && Array.TrueForAll(proxies, proxy =>
             UnsupportedExtensions.CloseProxy(new CentralConfig(proxy.Service, _root.ConfigEntries), proxy.Service.Kind, problems.Add));
-        foreach (string problem in isClosed ? problems : [])
-            Hinder($"proxies of {service}: {problem}");
+        foreach (ProxyProblem problem in isClosed ? problems : [])
+            Hinder($"proxies of {service}: {problem.Text}");
         return isClosed;
     }
 

@@ -158,8 +158,8 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         (string service, string datacenter) = (target.Name.Service, target.Name.Datacenter);
         if (target.Name.Peer.Length > 0 || target.IsExternal || !ServiceRules.IsDnsName(Port))
         {
-            builder.AddProblem($"the port {GoQuote.Quote(Port)} of {GoQuote.Quote(service)} cannot be called: "
-                + "its name must be a DNS label, and the service must be neither in a peer nor external");
+            builder.Add(new ProxyProblem($"the port {GoQuote.Quote(Port)} of {GoQuote.Quote(service)} cannot be called: "
+                + "its name must be a DNS label, and the service must be neither in a peer nor external", ProblemKind.NamedPort, service));
             return cluster;
         }
 
@@ -173,7 +173,8 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
         }
 
         if (builder.AboutEndpoints(service, MeshPorts.NamesIn) is string names && Array.IndexOf(names.Split(' '), Port) < 0)
-            builder.AddProblem($"no sidecar of {GoQuote.Quote(service)} has a port named {GoQuote.Quote(Port)}");
+            builder.Add(new ProxyProblem(
+                $"no sidecar of {GoQuote.Quote(service)} has a port named {GoQuote.Quote(Port)}", ProblemKind.NamedPort, service));
         return cluster with { Source = new SidecarEndpoints(service, having) };
     }
 }

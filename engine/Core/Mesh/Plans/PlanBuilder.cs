@@ -4,6 +4,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
@@ -21,7 +22,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     private readonly SortedDictionary<string, PlanCluster> _clusters = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, PlanListener> _listeners = new(StringComparer.Ordinal);
     private readonly SortedList<string, JwtProvider> _providers = new(StringComparer.Ordinal);
-    private readonly List<string> _problems = [];
+    private readonly List<ProxyProblem> _problems = [];
     private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
 
     public PlanBuilder(StateRoot root, PlanRequest request)
@@ -84,13 +85,13 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     {
         if (_rights.Allows(right))
             return true;
-        AddProblem($"{ProxyRights.FailureOf(right.Name)}: the proxy's token lacks permission {right}");
+        Add(ProxyProblem.OfCalls(right.Name, $"the proxy's token lacks permission {right}") with { IsOfToken = true });
         return false;
     }
 
     /// <summary>True if the proxy must not call a service, because it cannot apply an extension that the service requires.</summary>
     public bool LacksExtension(string service, IReadOnlyList<EnvoyExtensionSettings>? extensions) =>
-        Envoy is null && UnsupportedExtensions.CloseCalls(service, extensions, AddProblem);
+        Envoy is null && UnsupportedExtensions.CloseCalls(service, extensions, Add);
 
     /// <summary>Returns a fact about the mesh endpoints of a service; null without any. Only its change makes a new plan.</summary>
     public object? AboutEndpoints(string service, Func<ServiceView, object?> fact, string peer = "") =>
@@ -211,10 +212,12 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
 
     public void Add(PlanListener listener) => _listeners.TryAdd(listener.Name, listener);
 
-    public void AddProblem(string text)
+    public void AddProblem(string text) => Add(new ProxyProblem(text));
+
+    public void Add(ProxyProblem problem)
     {
-        if (_reported.Add(text))
-            _problems.Add(text);
+        if (_reported.Add(problem.Text))
+            _problems.Add(problem);
     }
 
     /// <summary>Returns the plan with all parts.</summary>

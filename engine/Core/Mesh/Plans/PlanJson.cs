@@ -5,6 +5,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -58,7 +59,8 @@ public static class PlanJson
             Write(json, envoy);
         }
 
-        WriteTexts(json, "Problems"u8, plan.Problems);
+        if (plan.Problems.Count > 0)
+            ProblemJson.Write(json, plan.Problems);
         json.EndObject();
     }
 

@@ -4,6 +4,7 @@ using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans.Envoy;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -45,7 +46,7 @@ public static class PlanReader
         Http = plan.One("HTTP", MeshHttp.Fields),
         MaxHeadKb = (int)plan.Number("MaxRequestHeadersKB"),
         Envoy = plan.One("Envoy", ForEnvoy),
-        Problems = plan.Texts("Problems"),
+        Problems = [.. ProblemJson.Read(plan.Members)],
     };
 
     private static PlanEnvoy ForEnvoy(Part envoy) => new()

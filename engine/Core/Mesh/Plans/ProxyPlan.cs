@@ -70,7 +70,7 @@ public sealed record ProxyPlan
     public PlanEnvoy? Envoy { get; init; }
 
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
-    public IReadOnlyList<string> Problems { get; init; } = [];
+    public IReadOnlyList<ProxyProblem> Problems { get; init; } = [];
 }
 
 /// <summary>How the certificates of a cluster peer are recognized.</summary>

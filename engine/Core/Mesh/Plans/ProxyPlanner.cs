@@ -60,7 +60,7 @@ public static class ProxyPlanner
                 return null;
         }
 
-        bool isClosed = builder.Envoy is null && UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.AddProblem);
+        bool isClosed = builder.Envoy is null && UnsupportedExtensions.CloseProxy(central, proxy.Kind, builder.Add);
         var config = ProxyConfig.Of(central.Config);
         bool hasHeadLimit = config.MaxHeadKb is >= 0 and <= HttpRules.MaxHeadKb;
         // The translation for Envoy reports its own problems.

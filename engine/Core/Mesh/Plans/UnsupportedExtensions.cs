@@ -42,13 +42,13 @@ public static class UnsupportedExtensions
     }
 
     /// <summary>Reports the extensions of a proxy. Returns true if it must close all its listeners.</summary>
-    internal static bool CloseProxy(CentralConfig central, string kind, Action<string> report)
+    internal static bool CloseProxy(CentralConfig central, string kind, Action<ProxyProblem> report)
     {
         bool closes = false;
         foreach (EnvoyExtension extension in central.AllExtensions)
         {
             bool isNeeded = extension.Required && KindOf(extension) == kind;
-            report(Problem(extension.Name, isNeeded ? "all listeners stay closed" : null));
+            report(isNeeded ? new($"all listeners stay closed: {Lacking(extension.Name)}", ProblemKind.Plan) : Skipped(extension.Name));
             closes |= isNeeded;
         }
 
@@ -56,12 +56,12 @@ public static class UnsupportedExtensions
     }
 
     /// <summary>Reports the extensions of a service that its callers would apply. Returns true if they must not call it.</summary>
-    internal static bool CloseCalls(string service, IReadOnlyList<EnvoyExtensionSettings>? extensions, Action<string> report)
+    internal static bool CloseCalls(string service, IReadOnlyList<EnvoyExtensionSettings>? extensions, Action<ProxyProblem> report)
     {
         bool closes = false;
         foreach (EnvoyExtensionSettings extension in (extensions ?? []).Where(static each => each.Name == Lambda))
         {
-            report(Problem(extension.Name, extension.Required ? ProxyRights.FailureOf(service) : null));
+            report(extension.Required ? ProxyProblem.OfCalls(service, Lacking(extension.Name)) : Skipped(extension.Name));
             closes |= extension.Required;
         }
 
@@ -71,9 +71,9 @@ public static class UnsupportedExtensions
     /// <summary>True for an extension of a service that its callers apply.</summary>
     internal static bool IsForCallers(EnvoyExtension extension) => extension.Name == Lambda;
 
-    private static string Problem(string extension, string? consequence) => consequence is null
-        ? $"the built-in proxy does not apply the extension {GoQuote.Quote(extension)}"
-        : $"{consequence}: the built-in proxy cannot apply the required extension {GoQuote.Quote(extension)}";
+    private static ProxyProblem Skipped(string name) => new($"the built-in proxy does not apply the extension {GoQuote.Quote(name)}");
+
+    private static string Lacking(string name) => $"the built-in proxy cannot apply the required extension {GoQuote.Quote(name)}";
 
     /// <summary>An extension is for sidecars, unless its argument ProxyType names a kind of gateway.</summary>
     private static string KindOf(EnvoyExtension extension)

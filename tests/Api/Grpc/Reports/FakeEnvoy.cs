@@ -1,4 +1,5 @@
 using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
 
 namespace Praetor.Tests.Grpc.Reports;
@@ -17,6 +18,8 @@ internal sealed class FakeEnvoy(string id = "web-proxy") : IEnvoyStream
     public DateTimeOffset Since { get; init; } = DateTimeOffset.UnixEpoch;
 
     public IReadOnlyList<string> Problems { get; set; } = [];
+
+    IReadOnlyList<ProxyProblem> IEnvoyStream.Problems => [.. Problems.Select(static text => new ProxyProblem(text))];
 
     public string? EndCause { get; set; }
 

@@ -36,7 +36,7 @@ public sealed class GoldenTests
         }
 
         Assert.Equal(File.ReadAllText(path), text);
-        Assert.Empty(SetupOf(name).Plan.Problems.Concat(made.Problems));
+        Assert.Empty(SetupOf(name).Plan.Problems.Select(static each => each.Text).Concat(made.Problems));
         Strict.CheckReferences(made);
     }
 

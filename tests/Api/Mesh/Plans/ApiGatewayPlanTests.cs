@@ -57,7 +57,7 @@ public sealed class ApiGatewayPlanTests
     {
         ProxyPlan plan = Plan(gateway, listener);
         Assert.Empty(plan.Listeners);
-        Assert.StartsWith("listener l stays closed: TLS.SDS needs Envoy", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.StartsWith("listener l stays closed: TLS.SDS needs Envoy", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ApiGatewayPlanTests
     {
         ProxyPlan plan = Plan(listener: Certificate, route: ToWebWithSecret);
         Assert.Equal("inline-certificate/c", Certificates(plan));
-        Assert.StartsWith("listener l lacks the certificate for web", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.StartsWith("listener l lacks the certificate for web", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class ApiGatewayPlanTests
     {
         ProxyPlan plan = Plan(route: ToWebWithSecret);
         Assert.Empty(plan.Listeners[0].Entrances[0].Hosts!);
-        Assert.Equal(["route r is left out: it has TLS.SDS, and listener l has no TLS"], plan.Problems);
+        Assert.Equal("route r is left out: it has TLS.SDS, and listener l has no TLS", Assert.Single(plan.Problems).Text);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class ApiGatewayPlanTests
     public void The_built_in_proxy_reports_that_it_cannot_choose_curves()
     {
         Write("'Kind':'mesh','TLS':{'Incoming':{'ECDHCurves':['P-384']}}");
-        Assert.StartsWith("ECDHCurves of the mesh entry need Envoy", Assert.Single(Plan().Problems), StringComparison.Ordinal);
+        Assert.StartsWith("ECDHCurves of the mesh entry need Envoy", Assert.Single(Plan().Problems).Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -188,7 +188,7 @@ public sealed class PeerPlanTests
         ProxyPlan plan = mesh.Plan(Web);
 
         Assert.Equal(["north"], plan.Peers.Select(static peer => peer.Name));
-        string problem = Assert.Single(plan.Problems);
+        string problem = Assert.Single(plan.Problems).Text;
         Assert.StartsWith($"peer east has the trust domain {trustDomain} of another cluster", problem, StringComparison.Ordinal);
         Assert.Contains(problem, Explain(mesh, "", "web", "east", "pay").Obstacles);
         Assert.Contains(problem, Explain(mesh, "east", "shop", "", "web").Obstacles);

@@ -20,7 +20,7 @@ public sealed class ExtensionPlanTests
         ProxyPlan plan = Mesh(Entry(kind, name, Required)).Plan("web-21000");
 
         Assert.Empty(plan.Listeners);
-        Assert.Equal([Closed], plan.Problems);
+        Assert.Equal(Closed, Assert.Single(plan.Problems).Text);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class ExtensionPlanTests
         ProxyPlan plan = Mesh(Entry("service-defaults", "web", "{'Name':'builtin/lua'}")).Plan("web-21000");
 
         Assert.Equal(2, plan.Listeners.Count);
-        Assert.Equal(["the built-in proxy does not apply the extension \"builtin/lua\""], plan.Problems);
+        Assert.Equal("the built-in proxy does not apply the extension \"builtin/lua\"", Assert.Single(plan.Problems).Text);
     }
 
     [Theory]

@@ -73,7 +73,7 @@ public sealed class GatewayWayTests
         ProxyPlan plan = Api(",'TLS':{'Certificates':[{'Kind':'inline-certificate','Name':'gone'}]}", ToPay, ToPay);
 
         Assert.Empty(plan.Listeners);
-        Assert.Contains("listener a stays closed: there is no inline-certificate \"gone\"", plan.Problems);
+        Assert.Contains("listener a stays closed: there is no inline-certificate \"gone\"", plan.Problems.Select(static each => each.Text));
     }
 
     [Fact]

@@ -47,6 +47,8 @@ public sealed class PlanReaderTests
     private object Filled(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
+        if (type.IsEnum)
+            return Enum.ToObject(type, 1);
         if (type.IsPrimitive || type == typeof(string))
             return Convert.ChangeType(++_next, type, null);
         if (type.GenericTypeArguments is [Type item])

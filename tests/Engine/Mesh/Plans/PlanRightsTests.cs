@@ -73,7 +73,7 @@ public sealed class PlanRightsTests
         ProxyPlan plan = Plan(Terminating(), $$"""service "bank" { policy = "read" intentions = "deny" } {{WithBank}}""");
 
         Assert.DoesNotContain(Marked, MeshState.Json(plan), StringComparison.Ordinal);
-        Assert.EndsWith("'intention:read' on \"bank\"", Assert.Single(plan.Problems), StringComparison.Ordinal);
+        Assert.EndsWith("'intention:read' on \"bank\"", Assert.Single(plan.Problems).Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class PlanRightsTests
 
         Assert.Contains(Marked, MeshState.Json(Plan(mesh, WithBank)), StringComparison.Ordinal);
         Assert.DoesNotMatch("marked|21001", MeshState.Json(plan));
-        Assert.Equal([problem], plan.Problems);
+        Assert.Equal(problem, Assert.Single(plan.Problems).Text);
     }
 
     private static MeshState Terminating() =>

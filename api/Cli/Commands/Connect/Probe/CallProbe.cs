@@ -84,7 +84,8 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
                 ProxySetup? setup = composer.Complete(
                     plan is null ? null : plan with { Kind = "", ExposesChecks = false, Listeners = [], Clusters = clusters }, null);
                 await inputs.EndRoundAsync().ConfigureAwait(false);
-                Error = inputs.Failures.FirstOrDefault() ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
+                Error = inputs.Failures.FirstOrDefault()?.Text
+                    ?? (limit.IsCancellationRequested ? "the servers have not answered in time" : "");
                 if (Error.Length > 0)
                     return null;
                 if (setup is not null)

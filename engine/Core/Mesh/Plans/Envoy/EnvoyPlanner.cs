@@ -47,7 +47,9 @@ internal sealed class EnvoyPlanner(PlanBuilder builder, Authorizer rights)
             return;
         string name = $"{reference.Kind}/{reference.Name}";
         if (EntryAccess.MissingRead(rights, reference.Kind, reference.Name) is { } missing)
-            builder.AddProblem($"the certificate {GoQuote.Quote(name)} cannot be used: the proxy's token lacks permission {missing}");
+            builder.Add(new ProxyProblem(
+                $"the certificate {GoQuote.Quote(name)} cannot be used: the proxy's token lacks permission {missing}")
+            { IsOfToken = true });
         else if (builder.Find(FileSystemCertificate.Description, reference.Name) is { } entry)
             _files[name] = new PlanCertificateFiles(name, entry.Certificate, entry.PrivateKey);
     }

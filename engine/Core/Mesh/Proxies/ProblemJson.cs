@@ -1,0 +1,83 @@
+using Praetor.Core.Acl;
+using Praetor.Core.Json;
+using Praetor.Core.State.Catalog;
+
+namespace Praetor.Core.Mesh.Proxies;
+
+/// <summary>Problems in plans and reports: the texts in <c>Problems</c>, and the rest at the same place of a second list.</summary>
+public static class ProblemJson
+{
+    private const string Texts = "Problems";
+    private const string Kinds = "ProblemKinds";
+
+    /// <summary>Writes both lists as members.</summary>
+    public static void Write(GoJsonWriter json, IReadOnlyList<ProxyProblem> problems)
+    {
+        json.Name(Texts);
+        json.StringListOrEmpty([.. problems.Select(static problem => problem.Text)]);
+        if (problems.Count == 0)
+            return;
+        json.Name(Kinds);
+        json.ObjectList(problems, problem =>
+        {
+            json.Member("Kind"u8, problem.Kind.ToString());
+            json.MemberIfTrue("Token"u8, problem.IsOfToken);
+            // An older leader hides texts from readers, but not this list. So it points into the text, instead of naming a service.
+            int start = problem.Text.IndexOf(problem.Subject, StringComparison.Ordinal);
+            json.MemberIfNotEmpty("Subject"u8, start < 0 ? problem.Subject : "");
+            json.MemberIfNotZero("Start"u8, Math.Max(start, 0));
+            json.MemberIfNotZero("Length"u8, problem.Subject.Length);
+        });
+    }
+
+    /// <summary>Reads the problems of any object. What is no text is skipped.</summary>
+    public static IEnumerable<ProxyProblem> Read(SortedList<string, object?> owner)
+    {
+        var texts = owner.GetValueOrDefault(Texts) as List<object?> ?? [];
+        var kinds = owner.GetValueOrDefault(Kinds) as List<object?> ?? [];
+        for (int i = 0; i < texts.Count; i++)
+        {
+            if (texts[i] is string text)
+                yield return Typed(text, kinds.ElementAtOrDefault(i) as SortedList<string, object?>) ?? OfOlderRelease(text);
+        }
+    }
+
+    /// <summary>Leaves in an object only the texts that a reader gets.</summary>
+    public static void Show(SortedList<string, object?> owner, Func<ProxyProblem, string> textOf)
+    {
+        if (owner.ContainsKey(Texts))
+            owner[Texts] = new List<object?>(Read(owner).Select(textOf));
+        owner.Remove(Kinds);
+    }
+
+    /// <summary>Finds the kind in the words of a release that sends none.</summary>
+    public static ProxyProblem OfOlderRelease(string text)
+    {
+        string head = text.Split(": ", 2)[0];
+        (ProblemKind kind, string subject) = (text.Split('"', 5), head.Split(' ', 2)) switch
+        {
+            (["calls to ", string service, _, ..], _) => (ProblemKind.Calls, service),
+            (["no sidecar of ", string service, ..], _) => (ProblemKind.NamedPort, service),
+            (["the port ", _, " of ", string service, ..], _) => (ProblemKind.NamedPort, service),
+            (_, ["listener", _]) when head.EndsWith(" stays closed", StringComparison.Ordinal) => (ProblemKind.ClosedListener, ""),
+            (_, ["listener", string name]) => (ProblemKind.Bind, name),
+            (_, ["protocol", _]) => (ProblemKind.Protocol, ""),
+            _ when head is "plan" or "all listeners stay closed" => (ProblemKind.Plan, ""),
+            _ when head.Split('/')[0] is "leaf" or "inline-certificate" or "file-system-certificate" or "sds" or ServiceKinds.MeshGateway =>
+                (ProblemKind.Certificate, head),
+            _ => (ProblemKind.Configuration, ""),
+        };
+        bool isOfToken = PermissionDeniedException.IsDenial(text) || text.Contains("lacks permission", StringComparison.Ordinal);
+        return new(text, kind, subject) { IsOfToken = isOfToken };
+    }
+
+    private static ProxyProblem? Typed(string text, SortedList<string, object?>? item)
+    {
+        if (item is null || !Enum.TryParse(item.GetValueOrDefault("Kind") as string, out ProblemKind kind))
+            return null;
+        int Number(string name, int most) => item.GetValueOrDefault(name) is double number ? (int)Math.Clamp(number, 0, most) : 0;
+        int start = Number("Start", text.Length);
+        string subject = item.GetValueOrDefault("Subject") as string ?? text.Substring(start, Number("Length", text.Length - start));
+        return new(text, kind, subject) { IsOfToken = item.GetValueOrDefault("Token") is true };
+    }
+}

@@ -1,0 +1,53 @@
+using Praetor.Core.Acl;
+
+namespace Praetor.Core.Mesh.Proxies;
+
+/// <summary>What a problem does to a proxy. The names are sent to other agents, and must stay.</summary>
+public enum ProblemKind
+{
+    /// <summary>Something is left out or not current. The text may name any service.</summary>
+    Configuration,
+
+    /// <summary>All calls to the subject, a service, fail.</summary>
+    Calls,
+
+    /// <summary>The calls to one named port of the subject, a service, fail.</summary>
+    NamedPort,
+
+    /// <summary>The subject, a listener, cannot be opened.</summary>
+    Bind,
+
+    /// <summary>A listener of a gateway stays closed for lack of a certificate.</summary>
+    ClosedListener,
+
+    /// <summary>The plan cannot be had, or closes all listeners.</summary>
+    Plan,
+
+    /// <summary>The subject, a certificate, cannot be had or renewed.</summary>
+    Certificate,
+
+    /// <summary>Clients speak another protocol than their listener.</summary>
+    Protocol,
+}
+
+/// <summary>Something that is wrong with a plan, an input or a proxy. Immutable.</summary>
+/// <param name="Text">For people.</param>
+/// <param name="Kind">For code.</param>
+/// <param name="Subject">The name of what it concerns, if the kind has a subject.</param>
+public sealed record ProxyProblem(string Text, ProblemKind Kind = ProblemKind.Configuration, string Subject = "")
+{
+    /// <summary>True if the proxy's token is unknown or lacks a permission.</summary>
+    public bool IsOfToken { get; init; }
+
+    /// <summary>The problem that all calls to a service fail.</summary>
+    public static ProxyProblem OfCalls(string service, string reason) =>
+        new($"calls to {Codec.GoQuote.Quote(service)} fail: {reason}", ProblemKind.Calls, service);
+
+    /// <summary>Returns the text for another reader than the proxy, who may not know of the called service.</summary>
+    public string ShownTo(Authorizer rights) => Kind switch
+    {
+        ProblemKind.Calls when !rights.ServiceRead(Subject) => "calls fail to a service that this token may not read",
+        ProblemKind.NamedPort when !rights.ServiceRead(Subject) => "calls fail to a port of a service that this token may not read",
+        _ => Text,
+    };
+}
