@@ -11,6 +11,8 @@ namespace Praetor.Api.Proxy;
 /// <summary>The built-in data plane for one sidecar or gateway: it does what its latest <see cref="ProxySetup"/> says. Thread-safe.</summary>
 internal sealed class MeshProxy : IAsyncDisposable
 {
+    private const string DrainSetting = "connect.drain_time (or -drain-time)";
+
     private readonly Lock _gate = new();
     private readonly ProxyServices _services;
     private readonly Meter _meter;
@@ -103,7 +105,7 @@ internal sealed class MeshProxy : IAsyncDisposable
         Listener[] listeners;
         lock (_gate)
             listeners = [.. _listeners.All, .. _closed];
-        Array.ForEach(listeners, static listener => listener.AbortDraining());
+        Array.ForEach(listeners, static listener => listener.AbortDraining(DrainSetting));
     }
 
     /// <summary>Stops accepting, and adds the listening sockets to a list. Only <see cref="DrainAsync"/> may follow.</summary>
@@ -132,7 +134,7 @@ internal sealed class MeshProxy : IAsyncDisposable
 
         Task ended = Task.WhenAll(listeners.Select(static listener => listener.Ended));
         await ended.WaitAsync(limit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Array.ForEach(listeners, static listener => listener.Abort());
+        Array.ForEach(listeners, static listener => listener.Abort(DrainSetting));
         await ended.ConfigureAwait(false);
     }
 
@@ -161,7 +163,7 @@ internal sealed class MeshProxy : IAsyncDisposable
             foreach (Listener listener in _closed)
             {
                 if (!_isStopping && _services.Time.GetElapsedTime(listener.ClosedAt) >= ProxyLimits.RemovedListener)
-                    listener.Abort();
+                    listener.Abort($"{ProxyLimits.RemovedListener.TotalMinutes} minutes for a removed listener");
             }
         }
     }

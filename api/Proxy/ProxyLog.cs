@@ -34,6 +34,9 @@ internal static partial class ProxyLog
 
     [LoggerMessage(EventId = 12331, Message = "a client speaks no HTTP: listener={Listener} error={Error}")]
     public static partial void Mismatch(ILogger logger, LogLevel level, string listener, string error);
+
+    [LoggerMessage(12332, LogLevel.Warning, "the end of a drain has cut connections: listener={Listener} count={Count} limit={Limit}")]
+    public static partial void DrainCut(ILogger logger, string listener, int count, string limit);
 }
 
 /// <summary>Lets one log line through every ten seconds, for events that each request can cause. Thread-safe.</summary>

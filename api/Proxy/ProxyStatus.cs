@@ -20,11 +20,14 @@ internal sealed record ListenerStatus(string Name, string Address, int Connectio
 /// <summary>A cluster of the plan. <paramref name="LastError"/> is empty if nothing has failed yet.</summary>
 internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, DateTimeOffset? LastErrorAt)
 {
-    /// <summary>All tries so far: requests, or connections if the protocol has none.</summary>
+    /// <summary>So far: requests, or connections if the protocol has none. See <see cref="Observing.CallCounts"/>.</summary>
     public long Calls { get; init; }
 
-    /// <summary>Those of them that got no answer, or a status from 500 on.</summary>
+    /// <summary>Those of them that met a limit, got no whole response, or one that names a failure of the server.</summary>
     public long Failures { get; init; }
+
+    /// <summary>Those answered with 403 or PERMISSION_DENIED, by an intention or by the service. They are no failures.</summary>
+    public long Forbidden { get; init; }
 
     /// <summary>The <see cref="Observing.TroubleCause"/> of <see cref="LastError"/>.</summary>
     public string LastCause { get; init; } = "";

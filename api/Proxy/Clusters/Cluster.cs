@@ -23,10 +23,6 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     private string _lastCause = "";
     private DateTimeOffset? _lastErrorAt;
 
-    // The calls that are not among the requests of the stats: TCP sessions, and all that got no instance.
-    private long _otherCalls;
-    private long _otherFailures;
-
     public PlanCluster Plan { get; private set; } = first;
 
     public ClientTls? Tls { get; private set; }
@@ -36,6 +32,8 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     public DeadPeers DeadPeers => deadPeers;
 
     public ClusterStats Stats => stats;
+
+    public CallCounts Calls { get; } = new();
 
     /// <summary>True for the service behind a sidecar (dataplane 4). It is never ejected, and only its listener limits it. Names in the mesh have dots.</summary>
     public bool IsLocal { get; } = MeshPorts.IsApplication(first.Name)
@@ -56,12 +54,14 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         get
         {
             DateTimeOffset start = time.GetUtcNow() - Now;
+            (long calls, long failures) = Calls.Totals;
             lock (_gate)
             {
                 return new(Plan.Name, [.. _instances.Select(each => new InstanceStatus(each.Address, each.Endpoint.IsHealthy, start + each.Errors.EjectedUntil, each.Active))], _lastError, _lastErrorAt)
                 {
-                    Failures = stats.Requests.Failed + Volatile.Read(ref _otherFailures),
-                    Calls = stats.Requests.Completed + Volatile.Read(ref _otherCalls),
+                    Failures = failures,
+                    Calls = calls,
+                    Forbidden = Calls.Forbidden,
                     LastCause = _lastCause,
                 };
             }
@@ -121,7 +121,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         }
 
         // Reports have only the members of a failover.
-        (_members is [var first, ..] ? first : this).CountCall(hasFailed: true);
+        (_members is [var first, ..] ? first : this).Calls.Add(hasFailed: true);
         NoteError("no healthy upstream", TroubleCause.Instances);
         return null;
     }
@@ -147,44 +147,49 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         Report(instance, isSuccess: false);
     }
 
-    /// <summary>Counts a call that is no request to an instance.</summary>
-    public void CountCall(bool hasFailed)
-    {
-        Interlocked.Increment(ref _otherCalls);
-        if (hasFailed)
-            Interlocked.Increment(ref _otherFailures);
-    }
-
     /// <summary>A counted TCP session has failed after all. That ejects no instance, because an intention may be the cause.</summary>
     public void NoteUndelivered(Instance instance)
     {
-        Interlocked.Increment(ref _otherFailures);
+        Calls.AddFailure();
         NoteError($"{instance.Address}: the connection was accepted, and closed without a byte", TroubleCause.Errors);
     }
 
     /// <summary>A time-out has ended a call. Its line in the log has a pace of its own, so that other errors cannot hide it.</summary>
-    public void NoteCut(string error)
+    public void NoteCut(string error, Stat cuts)
     {
-        stats.Timeouts.Add(1);
+        cuts.Add(1);
+        KeepError(error, TroubleCause.Errors);
         lock (_gate)
-        {
-            (_lastError, _lastCause, _lastErrorAt) = (error, TroubleCause.Errors, time.GetUtcNow());
             _cutPace ??= new LogPace(time);
-        }
-
         if (_cutPace.IsDue())
-            ProxyLog.Cut(log, Plan.Name, error, stats.Timeouts.Value);
+            ProxyLog.Cut(log, Plan.Name, error, cuts.Value);
     }
 
     public void NoteOverflow()
     {
         stats.Overflows.Add(1);
-        CountCall(hasFailed: true);
+        Calls.Add(hasFailed: true);
         NoteError("overflow: a limit of connections or requests is reached", TroubleCause.Errors);
+    }
+
+    /// <summary>Keeps the reason of a failure for <see cref="Status"/>.</summary>
+    public void KeepError(string error, string cause)
+    {
+        lock (_gate)
+            (_lastError, _lastCause, _lastErrorAt) = (error, cause, time.GetUtcNow());
+    }
+
+    /// <summary>Keeps the reason of a failure, and logs it.</summary>
+    public void NoteError(string error, string cause)
+    {
+        KeepError(error, cause);
+        if (_pace.IsDue())
+            ProxyLog.UpstreamFailed(log, Plan.Name, error);
     }
 
     public void Tick()
     {
+        Calls.Tick();
         foreach (Instance instance in _instances)
             instance.Http1.Sweep();
         lock (_gate)
@@ -240,12 +245,4 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         { Failure: Failure.Protocol or Failure.NoHttp2 } => TroubleCause.Protocol,
         _ => TroubleCause.Errors,
     };
-
-    private void NoteError(string error, string cause)
-    {
-        lock (_gate)
-            (_lastError, _lastCause, _lastErrorAt) = (error, cause, time.GetUtcNow());
-        if (_pace.IsDue())
-            ProxyLog.UpstreamFailed(log, Plan.Name, error);
-    }
 }

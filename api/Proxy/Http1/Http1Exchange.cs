@@ -10,6 +10,7 @@ namespace Praetor.Api.Proxy.Http1;
 internal sealed class Http1Exchange(Connection connection) : Exchange(connection, new RequestHead(), connection.Watchdog)
 {
     private static readonly byte[] s_continue = "HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray();
+    private static readonly byte[] s_processing = "HTTP/1.1 102 Processing\r\n\r\n"u8.ToArray();
 
     private readonly Link _link = connection.Link;
     private readonly MessageReader _reader = new(connection.Link, connection.Entrance!.HeadPolicy);
@@ -21,8 +22,17 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
         for (bool isFirst = true; !_closes; isFirst = false)
         {
             Watchdog.Watch(ProxyLimits.IdleConnection, isResting: true);
-            if (_link.Unread.IsEmpty && !await _link.FillAsync(Watchdog.Token).ConfigureAwait(false))
-                return;
+            try
+            {
+                if (_link.Unread.IsEmpty && !await _link.FillAsync(Watchdog.Token).ConfigureAwait(false))
+                    return;
+            }
+            catch (OperationCanceledException) when (Connection.IsDraining && Watchdog.Reason == Expiry.Idle)
+            {
+                if (!await WaitForLastRequestAsync().ConfigureAwait(false))
+                    return;
+            }
+
             Watchdog.Watch(ProxyLimits.Head);
             Answer? refusal = null;
             try
@@ -67,6 +77,18 @@ internal sealed class Http1Exchange(Connection connection) : Exchange(connection
             || Request.Method == "CONNECT" || Connection.IsDraining;
         ValueTask write = _writer.WriteAsync(response, body, _closes && response.Upgrade is null, !Request.IsHttp10, Watchdog.Token);
         return Request.IsHttp10 && response.ContentLength is null ? ResetUnlessWholeAsync(write) : write;
+    }
+
+    /// <summary>
+    /// HTTP/1.1 cannot announce the end of an idle connection. But a proxy drops one on which bytes arrive unasked, and skips an interim
+    /// response if its request is already on the way. So callers from the mesh get one, and none of their requests meets the end.
+    /// </summary>
+    private async Task<bool> WaitForLastRequestAsync()
+    {
+        Watchdog.Watch(ProxyLimits.IdleWhileDraining, isResting: true);
+        if (Connection.Caller is not null)
+            await _link.WriteAsync(s_processing, Watchdog.Token).ConfigureAwait(false);
+        return await _link.FillAsync(Watchdog.Token).ConfigureAwait(false);
     }
 
     /// <summary>The end of the connection is the end of such a body, so only a reset can show that it broke off.</summary>

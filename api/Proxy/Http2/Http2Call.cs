@@ -11,7 +11,7 @@ namespace Praetor.Api.Proxy.Http2;
 /// <summary>One request to an instance over HTTP/2.</summary>
 internal sealed class Http2Call(Lane lane) : IUpstreamCall
 {
-    private const int RefusedStreamCode = 7;
+    private const int ProtocolErrorCode = 1, RefusedStreamCode = 7;
 
     private static readonly UriCreationOptions s_asWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -52,6 +52,9 @@ internal sealed class Http2Call(Lane lane) : IUpstreamCall
                 HttpProtocolException { ErrorCode: RefusedStreamCode } refused => new UpstreamException(Failure.RefusedStream, refused.Message),
                 _ when lane.Greeting.IsForeign =>
                     new UpstreamException(Failure.NoHttp2, "protocol mismatch: HTTP/2 was expected, but it answered with something else"),
+                var other when _received is null && OddRequests.StatusOf(
+                    request, lane.Greeting.MaxHeadBytes, other is HttpProtocolException { ErrorCode: ProtocolErrorCode }) is { } status =>
+                    (IOException)new OddRequestException(status),
                 var other => new UpstreamException(other is BadMessageException ? Failure.Protocol : Failure.Reset, other.Message),
             };
         }

@@ -38,7 +38,11 @@ internal sealed class Http2Server
     public async Task ServeAsync(Connection connection)
     {
         KestrelHost kestrel = KestrelFor(connection.Entrance!.HeadPolicy.MaxHeadBytes, connection.Entrance.IsEdge);
-        await kestrel.ServeAsync(new Streams(connection, connection.Link.AsStream())).ConfigureAwait(false);
+        var streams = new Streams(connection, new GoAwayStream(connection.Link.AsStream()));
+        Task served = kestrel.ServeAsync(streams);
+        if (await Task.WhenAny(served, streams.Drained.Task).ConfigureAwait(false) != served)
+            await streams.DrainAsync(served).ConfigureAwait(false);
+        await served.ConfigureAwait(false);
         await connection.LingerAsync().ConfigureAwait(false);
     }
 
@@ -60,17 +64,42 @@ internal sealed class Http2Server
         return _kestrels[at]!;
     }
 
-    private sealed class Streams(Connection connection, Stream bytes) : IHttp2Connection
+    private sealed class Streams(Connection connection, GoAwayStream bytes) : IHttp2Connection
     {
+        private readonly TaskCompletionSource _used = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public PipeReader Input { get; } = PipeReader.Create(bytes, new StreamPipeReaderOptions(leaveOpen: true, useZeroByteReads: true));
 
         public PipeWriter Output { get; } = PipeWriter.Create(bytes, new StreamPipeWriterOptions(leaveOpen: true));
 
+        /// <summary>Completes at the start of a drain, with the action that lets Kestrel close after its last stream.</summary>
+        public TaskCompletionSource<Action> Drained { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public CancellationToken Gone => CancellationToken.None;
 
-        public void OnDrain(Action requestClose) => connection.OnDrain(requestClose);
+        public void OnDrain(Action requestClose) => connection.OnDrain(() => Drained.TrySetResult(requestClose));
 
-        public Task AnswerAsync(IFeatureCollection stream) => Http2Exchange.RunAsync(connection, stream);
+        public Task AnswerAsync(IFeatureCollection stream)
+        {
+            _used.TrySetResult();
+            return Http2Exchange.RunAsync(connection, stream);
+        }
+
+        /// <summary>Warns the client, gives its last requests time to arrive, and then lets Kestrel close.</summary>
+        public async Task DrainAsync(Task served)
+        {
+            Task Briefly(Task task) => task.WaitAsync(ProxyLimits.IdleWhileDraining, connection.Services.Time);
+            // The runtime's client fails a request if the connection that it has opened for it goes away unused.
+            await Briefly(Task.WhenAny(served, _used.Task)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            using var ended = new CancellationTokenSource();
+            Task warning = bytes.GoAwayAsync(ended.Token);
+            await Briefly(served).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!served.IsCompleted)
+                (await Drained.Task.ConfigureAwait(false)).Invoke();
+            await served.ConfigureAwait(false);
+            await ended.CancelAsync().ConfigureAwait(false);
+            await warning.ConfigureAwait(false);
+        }
 
         public void Abort() => connection.Abort();
     }

@@ -45,6 +45,9 @@ internal sealed class Watchdog : IDisposable
 
     public Expiry Reason { get; private set; }
 
+    /// <summary>False between two requests, and after the end.</summary>
+    public bool IsBusy => !_isResting && Reason != Expiry.Gone;
+
     private long Now => _time.GetElapsedTime(0).Ticks;
 
     private long IdleAt => Volatile.Read(ref _activeAt) + (_isResting && _isDraining ? ProxyLimits.IdleWhileDraining.Ticks : _idleTicks);

@@ -78,8 +78,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     public void DrainPresent() => Array.ForEach(Connections(), static connection => connection.Drain());
 
     /// <summary>Resets the connections that drain, and leaves the others.</summary>
-    public void AbortDraining() =>
-        Array.ForEach(Array.FindAll(Connections(), static connection => connection.IsDraining), static connection => connection.Abort());
+    public void AbortDraining(string limit) => Cut(Array.FindAll(Connections(), static connection => connection.IsDraining), limit);
 
     /// <summary>Stops accepting, and gives up the socket with the connections in its backlog. Null if it is not open.</summary>
     public async Task<Socket?> ReleaseAsync()
@@ -105,10 +104,17 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     }
 
     /// <summary>Resets the connections that are left after <see cref="Close"/>.</summary>
-    public void Abort()
+    public void Abort(string limit)
     {
         _isAborted = true;
-        Array.ForEach(Connections(), static connection => connection.Abort());
+        Cut(Connections(), limit);
+    }
+
+    private void Cut(Connection[] connections, string limit)
+    {
+        if (connections.Count(static connection => connection.Watchdog.IsBusy) is > 0 and int count)
+            ProxyLog.DrainCut(services.Log, Name, count, limit);
+        Array.ForEach(connections, static connection => connection.Abort());
     }
 
     private Connection[] Connections()

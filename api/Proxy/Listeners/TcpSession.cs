@@ -2,6 +2,7 @@ using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Requests;
+using Praetor.Core.Codec;
 
 namespace Praetor.Api.Proxy.Listeners;
 
@@ -22,18 +23,20 @@ internal static class TcpSession
             connection.Watchdog.Watch(connection.Services.Options.TcpIdleTimeout is { Ticks: > 0 } idle ? idle : ProxyLimits.Never);
             using Link upstream = await instance.ConnectAsync(isHttp2: false, connection.Watchdog.Token).ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
-            instance.Cluster.CountCall(hasFailed: false);
+            instance.Cluster.Calls.Add(hasFailed: false);
             record.UpstreamSource = upstream.Socket.LocalEndPoint;
             await Tunnel.RunAsync(connection.Link, upstream, connection.Watchdog, Received, Sent).ConfigureAwait(false);
         }
         catch (UpstreamException error)
         {
             instance!.Cluster.Report(instance, error);
-            instance.Cluster.CountCall(hasFailed: true);
+            instance.Cluster.Calls.Add(hasFailed: true);
             (record.Flags, record.TlsFailure) = ("UF", error.TlsReason);
         }
         finally
         {
+            if (instance is not null && connection.Watchdog.Reason == Expiry.Idle)
+                NoteCut(connection, instance);
             instance?.Cluster.Connections.Return();
             instance?.Leave();
             connection.Entrance!.Log?.Write(record);
@@ -55,6 +58,15 @@ internal static class TcpSession
             record.BytesSent += count;
             connection.Entrance!.Stats.BytesSent.Add(count);
         }
+    }
+
+    /// <summary>That is no failed call: pools leave their spare connections idle.</summary>
+    private static void NoteCut(Connection connection, Instance instance)
+    {
+        string limit = GoDuration.Format(connection.Services.Options.TcpIdleTimeout.Ticks * TimeSpan.NanosecondsPerTick);
+        instance.Cluster.NoteCut(
+            $"{instance.Address}: time-out: no byte moved for {limit}, as set by connect.tcp_idle_timeout (or -tcp-idle-timeout)",
+            connection.Entrance!.Stats.IdleTimeouts);
     }
 
     /// <summary>Returns the instance, entered and with a place among its cluster's connections. Null if the session is refused.</summary>

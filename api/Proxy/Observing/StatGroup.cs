@@ -86,6 +86,7 @@ internal sealed class EntranceStats : StatGroup
         BytesReceived = NewStat("envoy_tcp_downstream_cx_rx_bytes_total");
         BytesSent = NewStat("envoy_tcp_downstream_cx_tx_bytes_total");
         NoRoute = NewStat("envoy_tcp_downstream_cx_no_route");
+        IdleTimeouts = NewStat("envoy_tcp_idle_timeout");
         ProtocolErrors = NewStat("envoy_http_downstream_cx_protocol_error");
         Requests = new RequestStats(this, "envoy_http_downstream_rq");
         _hidden = kind == "http" ? "envoy_tcp_" : "envoy_http_";
@@ -102,6 +103,8 @@ internal sealed class EntranceStats : StatGroup
     public Stat BytesSent { get; }
 
     public Stat NoRoute { get; }
+
+    public Stat IdleTimeouts { get; }
 
     public Stat ProtocolErrors { get; }
 

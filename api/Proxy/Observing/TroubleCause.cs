@@ -5,6 +5,7 @@ internal static class TroubleCause
 {
     public const string Token = "token";
     public const string Certificate = "certificate";
+    public const string Proxy = "proxy";
     public const string Port = "port";
     public const string LocalService = "local-service";
     public const string Protocol = "protocol";
@@ -12,6 +13,7 @@ internal static class TroubleCause
     public const string Instances = "instances";
     public const string Connection = "connection";
     public const string Tls = "tls";
+    public const string RateLimit = "rate-limit";
     public const string Errors = "errors";
     public const string Configuration = "configuration";
 }

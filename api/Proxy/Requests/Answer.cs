@@ -8,13 +8,15 @@ namespace Praetor.Api.Proxy.Requests;
 /// <summary>A response that the proxy gives itself (dataplane 12.8). <paramref name="Flags"/> and <paramref name="Details"/> are Envoy's words for it in access logs.</summary>
 internal sealed record Answer(int Status, string Text, string? Flags, string Details, Header? Header = null)
 {
+    public const string RateLimitHeader = "x-envoy-ratelimited";
+
     private const string NoResponse = "upstream connect error or disconnect/reset before headers. ";
 
     public static readonly Answer Denied = new(403, "RBAC: access denied", null, "rbac_access_denied");
     public static readonly Answer UpgradeRefused = new(403, "", null, "upgrade_failed");
     public static readonly Answer NoRoute = new(404, "", "NR", "route_not_found");
     public static readonly Answer RequestIncomplete = new(408, "stream timeout", "SI", "stream_idle_timeout");
-    public static readonly Answer RateLimited = new(429, "local_rate_limited", "RL", "local_rate_limited", new("x-envoy-ratelimited", "true"));
+    public static readonly Answer RateLimited = new(429, "local_rate_limited", "RL", "local_rate_limited", new(RateLimitHeader, "true"));
     public static readonly Answer TooLarge = new(500, "Internal Server Error", null, "response_payload_too_large");
     public static readonly Answer NoCluster = new(503, "", "NC", "cluster_not_found");
     public static readonly Answer Drained = new(503, "the connection is closing", null, "connection_drained");

@@ -34,6 +34,9 @@ internal abstract class Exchange
 
     public CallRecord Record { get; }
 
+    /// <summary>After a response has broken off: true if that was in reading from the instance, not in writing to the client.</summary>
+    public bool WasReading => _counted.IsReading;
+
     /// <summary>Tells a client that waits for it to send its body.</summary>
     public abstract ValueTask ContinueAsync();
 
@@ -46,7 +49,7 @@ internal abstract class Exchange
         Record.Status = response.Status;
         if (Entrance.Log is not null)
             Record.KeepHeaders(response);
-        _counted.Source = body;
+        (_counted.Source, _counted.IsReading) = (body, false);
         return WriteAsync(response, body is null ? null : _counted);
     }
 
@@ -72,7 +75,7 @@ internal abstract class Exchange
         }
         catch (Exception error) when (Link.IsBreak(error))
         {
-            Record.Flags = Watchdog.Reason switch { Expiry.Deadline => "UT", Expiry.Idle => "SI", Expiry.None when _counted.IsWaiting => "UC", _ => "DC" };
+            Record.Flags = Watchdog.Reason switch { Expiry.Deadline => "UT", Expiry.Idle => "SI", Expiry.None when WasReading => "UC", _ => "DC" };
             throw;
         }
         finally
@@ -99,7 +102,7 @@ internal abstract class Exchange
             return null;
         IReadOnlyList<VerifiedToken> tokens = access.Verifiers.Length > 0 ? await TokenVerifier.VerifyAsync(access.Verifiers, Request, Watchdog.Token).ConfigureAwait(false) : [];
         if (access.Allows(caller, forwarded, Request, tokens))
-            return Entrance.Limiter?.TryTake(Request) == false ? Answer.RateLimited : null;
+            return Entrance.Limiter?.TryTake(Request) == false ? _forwarder.RefuseForRate() : null;
         Connection.NoteDenied();
         return Answer.Denied;
     }
@@ -119,19 +122,25 @@ internal abstract class Exchange
         public IBody? Source { get; set; }
 
         /// <summary>True while the instance owes the next piece.</summary>
-        public bool IsWaiting { get; private set; }
+        public bool IsReading { get; set; }
 
         public HeaderList? Trailers => Source!.Trailers;
 
         public bool TryRead(out ReadOnlyMemory<byte> piece)
         {
-            IsWaiting = !Source!.TryRead(out piece);
+            IsReading = true;
+            bool hasArrived = Source!.TryRead(out piece);
+            IsReading = false;
             exchange.Record.BytesSent += piece.Length;
             if (!piece.IsEmpty)
                 exchange.Watchdog.Touch();
-            return !IsWaiting;
+            return hasArrived;
         }
 
-        public ValueTask WaitAsync(CancellationToken cancellation) => Source!.WaitAsync(cancellation);
+        public ValueTask WaitAsync(CancellationToken cancellation)
+        {
+            IsReading = true;
+            return Source!.WaitAsync(cancellation);
+        }
     }
 }

@@ -16,6 +16,10 @@ internal sealed class Forwarder(Exchange exchange)
 
     private RequestBody? _body;
 
+    // How the call counts at its end. Null if it does not: its caller has left or is at fault, or its cluster has refused and counted it.
+    private bool? _hasFailed;
+    private long? _stream;
+
     // What the current try holds.
     private Instance? _instance;
     private IUpstreamCall? _call;
@@ -54,6 +58,8 @@ internal sealed class Forwarder(Exchange exchange)
             ForwardedHeaders.Append(Request.Headers, exchange.Connection.Source, share.RequestRules);
         share.RequestRules.Apply(Request, Record);
         ulong? hash = RequestHash.Of(route.HashPolicies, Request, exchange.Connection.Source, out string? cookie);
+        Cluster tried = cluster;
+        (_hasFailed, _stream) = (null, null);
         try
         {
             Begin(route, body);
@@ -61,6 +67,7 @@ internal sealed class Forwarder(Exchange exchange)
             {
                 if (cluster.Pick(hash, exchange.Connection.OriginalDestination) is not { } instance)
                     return Answer.NoInstance;
+                tried = instance.Cluster;
                 if (route.RewritesHost && instance.HostName is { } host && HttpSyntax.IsHost(host))
                     Request.Host = host;
                 if (!await EnterAsync(instance).ConfigureAwait(false))
@@ -69,28 +76,49 @@ internal sealed class Forwarder(Exchange exchange)
                 if (!route.Retries.Wants(retries, failure, _call?.Response) || _body?.CanRewind == false || !TakeRetry(instance.Cluster))
                 {
                     return failure is null ? await RespondAsync(_call!, route, share, cookie).ConfigureAwait(false)
-                        : Answer.Of(failure, retries > 0);
+                        : Fail(Answer.Of(failure, retries > 0));
                 }
 
                 await LeaveAsync().ConfigureAwait(false);
                 // The body went on arriving until the try had ended.
                 if (!TryRewind())
-                    return Answer.Of(failure ?? new UpstreamException(Failure.Reset, ""), retries > 0);
+                    return Fail(Answer.Of(failure ?? new UpstreamException(Failure.Reset, ""), retries > 0));
                 await Task.Delay(RetryPolicy.PauseAfter(retries), Time, Watchdog.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception error) when (Link.IsBreak(error) && Record.Status == 0 && Watchdog.Reason != Expiry.Gone)
+        catch (OddRequestException odd)
         {
+            return Answer.Malformed(odd.Status);
+        }
+        catch (Exception error) when (Link.IsBreak(error) && Watchdog.Reason != Expiry.Gone)
+        {
+            JudgeBreak(error);
+            if (Record.Status != 0)
+                throw;
             return AnswerAfterBreak(error);
         }
         finally
         {
             if (Watchdog.Reason is Expiry.Deadline or Expiry.Idle)
-                NoteCut(route, cluster);
+                NoteCut(route, tried);
+            if (_hasFailed is { } hasFailed)
+                tried.Calls.Add(hasFailed, _stream);
             await LeaveAsync().ConfigureAwait(false);
             ReturnRetry();
             _body?.Release();
         }
+    }
+
+    /// <summary>Counts a request above the rate limit as a failed call to the cluster that it was meant for.</summary>
+    public Answer RefuseForRate()
+    {
+        if (exchange.Entrance.Routes!.Find(Request, out _)?.Draw()?.Cluster is { } cluster)
+        {
+            cluster.NoteError(ResponseVerdict.RateLimited, TroubleCause.RateLimit);
+            cluster.Calls.Add(hasFailed: true);
+        }
+
+        return Answer.RateLimited;
     }
 
     /// <summary>Starts the time-outs, and prepares the body.</summary>
@@ -190,6 +218,8 @@ internal sealed class Forwarder(Exchange exchange)
     private async ValueTask<Answer?> RespondAsync(IUpstreamCall call, Route route, Share share, string? cookie)
     {
         (ResponseHead response, IBody? body) = (call.Response, call.Body);
+        bool isGrpc = Request.IsGrpc;
+        _hasFailed = ResponseVerdict.FailsByHead(_instance!, response, isGrpc);
         Watchdog.Touch();
         if (route.TimeoutEndsWithHead)
             Watchdog.Unlimit();
@@ -202,17 +232,46 @@ internal sealed class Forwarder(Exchange exchange)
         if (exchange.Entrance.Plan.Protocol == "grpc" && Request is { IsHttp2: false, Method: "POST", IsGrpc: true } && response.Status == 200
             && (body = await GrpcBridge.CollectAsync(response, body, Watchdog).ConfigureAwait(false)) is null)
         {
-            return Answer.TooLarge;
+            return Fail(Answer.TooLarge);
         }
 
         if (response.Upgrade is not null)
             Watchdog.ForgetClient();
         if (_body?.Expectation is { } expectation)
             await expectation.EndAsync().ConfigureAwait(false);
-        await exchange.RespondAsync(response, body).ConfigureAwait(false);
+        ValueTask sending = exchange.RespondAsync(response, body);
+        bool mayBeEndless = !sending.IsCompleted && (route.TimeoutEndsWithHead || route.Timeout == ProxyLimits.Never);
+        if (_hasFailed == false && (mayBeEndless || response.Upgrade is not null))
+            _stream = _instance!.Cluster.Calls.BeginStream();
+        await sending.ConfigureAwait(false);
+        if (isGrpc && _hasFailed == false)
+            _hasFailed = ResponseVerdict.FailsByGrpcStatus(_instance!, call.Body?.Trailers);
         if (response.Upgrade is not null)
             await exchange.TunnelAsync(call.Link!).ConfigureAwait(false);
         return null;
+    }
+
+    private Answer Fail(Answer answer)
+    {
+        _hasFailed = true;
+        return answer;
+    }
+
+    /// <summary>A call that broke off has failed, unless its caller has stopped sending or reading.</summary>
+    private void JudgeBreak(Exception error)
+    {
+        bool hasBegun = Record.Status != 0;
+        if (Watchdog.Reason == Expiry.None && (!hasBegun || exchange.WasReading))
+        {
+            _hasFailed = true;
+            string reason = error.GetBaseException().Message;
+            _instance?.Cluster.NoteError($"{_instance.Address}: the response broke off: {reason}", TroubleCause.Errors);
+        }
+        else if (Watchdog.Reason == Expiry.Deadline
+            || (Watchdog.Reason == Expiry.Idle && (hasBegun ? exchange.WasReading : _body?.IsComplete != false)))
+        {
+            _hasFailed = true;
+        }
     }
 
     /// <summary>Counts a call that a time-out has ended, and names the setting.</summary>
@@ -221,7 +280,7 @@ internal sealed class Forwarder(Exchange exchange)
         string what = Watchdog.Reason == Expiry.Idle ? $"no byte moved for {route.IdleLimit.Description}"
             : Record.Status == 0 ? $"no response within {route.RequestLimit.Description}"
             : $"the response was cut after {route.RequestLimit.Description}";
-        (_instance?.Cluster ?? cluster).NoteCut(_instance is null ? $"time-out: {what}" : $"{_instance.Address}: time-out: {what}");
+        cluster.NoteCut(_instance is null ? $"time-out: {what}" : $"{_instance.Address}: time-out: {what}", cluster.Stats.Timeouts);
     }
 
     private Answer AnswerAfterBreak(Exception error)

@@ -22,8 +22,15 @@ internal interface IUpstreamCall
 
     /// <summary>Begins to send, and returns with the head of the response.</summary>
     /// <exception cref="UpstreamException">There is no response.</exception>
+    /// <exception cref="OddRequestException">There is none, and the request is to blame.</exception>
     ValueTask SendAsync(RequestHead request, RequestBody? body, CancellationToken cancellation);
 
     /// <summary>Ends the call in any state. Afterwards it no longer reads the request's body.</summary>
     ValueTask EndAsync();
+}
+
+/// <summary>An instance has refused a request for its form. That says nothing about its health.</summary>
+internal sealed class OddRequestException(int status) : IOException("the instance does not take this request")
+{
+    public int Status => status;
 }

@@ -43,6 +43,7 @@ public abstract class ProxyTest : IAsyncLifetime
 {
     private protected const string Get = "GET / HTTP/1.1\r\nHost: db\r\n\r\n";
     private protected const string Ok = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
+    private protected const string EventStream = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
     private protected const string NoResponse = "upstream connect error or disconnect/reset before headers. ";
 
     private readonly MeshState _state = new();
@@ -257,6 +258,15 @@ public abstract class ProxyTest : IAsyncLifetime
         for (string address = Web.Db; answers.Count < count;)
             answers.Add(await AskAsync("/", header, address));
         return answers;
+    }
+
+    private protected async Task<(Wire Client, Wire Served)> OpenStreamAsync()
+    {
+        Wire client = await ConnectAsync(Web.Db, Get);
+        Wire served = await App.AcceptRequestAsync();
+        await served.SendAsync(EventStream);
+        await client.ReadAsync();
+        return (client, served);
     }
 
     private static string Json(string members) => $"{{{members.Replace('\'', '"')}}}";

@@ -5,7 +5,6 @@ namespace Praetor.Tests.Proxy;
 /// <summary>What time-outs cut, and what they leave alone (dataplane 12.4).</summary>
 public sealed class TimeoutTests : ProxyTest
 {
-    private const string EventStream = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
     private const string Splitter =
         "'Kind':'service-splitter','Name':'db','Splits':[{'Weight':50,'ServiceSubset':'a'},{'Weight':50,'ServiceSubset':'b'}]";
 
@@ -125,13 +124,4 @@ public sealed class TimeoutTests : ProxyTest
         Assert.Single(proxy.Proxy.Status.Clusters, static cluster => cluster.LastError.Length > 0).LastError;
 
     private Task WriteAsClientAsync(string members) => WriteAsync(EntryTexts.Stored($"{{{members}}}".Replace('\'', '"'))[1..^1]);
-
-    private async Task<(Wire Client, Wire Served)> OpenStreamAsync()
-    {
-        Wire client = await ConnectAsync(Web.Db, Get);
-        Wire served = await App.AcceptRequestAsync();
-        await served.SendAsync(EventStream);
-        await client.ReadAsync();
-        return (client, served);
-    }
 }

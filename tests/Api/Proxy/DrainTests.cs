@@ -1,0 +1,88 @@
+using Praetor.Api.Proxy;
+
+namespace Praetor.Tests.Proxy;
+
+/// <summary>A drain loses no request that is on its way, and says what it cuts (mesh 14).</summary>
+public sealed class DrainTests : ProxyTest
+{
+    private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0";
+    private const string GoAway = "\0\0\b\a\0\0\0\0\0";
+
+    [Fact]
+    public async Task A_rested_connection_of_http_1_is_warned_and_serves_a_request_that_crosses_the_warning()
+    {
+        await StartAsync("http", await ServeAsync("served"));
+        Wire caller = await ConnectAsAsync(TestRoot.Local.LeafOf("web"));
+        await caller.SendAsync(Get);
+        await caller.ReadAsync("served");
+        Db.Proxy.DrainPresent();
+        await UntilAsync(() => Time.TimesLeft.Contains(ProxyLimits.IdleWhileDraining));
+        Time.Advance(ProxyLimits.IdleWhileDraining);
+        Assert.StartsWith("HTTP/1.1 102 ", await caller.ReadAsync());
+        await caller.SendAsync(Get);
+        Assert.StartsWith("HTTP/1.1 200 OK\r\nConnection: close\r\n", await caller.ReadAsync("served"));
+    }
+
+    [Fact]
+    public async Task An_idle_connection_of_http_2_is_warned_and_serves_a_request_that_crosses_the_warning()
+    {
+        Wire caller = await WarnedOverHttp2Async();
+        await caller.SendAsync(GetOn(3));
+        await caller.ReadAsync("served");
+    }
+
+    [Fact]
+    public async Task A_client_of_http_2_that_ignores_the_warning_is_closed()
+    {
+        Wire caller = await WarnedOverHttp2Async();
+        Assert.Contains(GoAway + "\0\0\0\u0001", await AsTimePassesAsync(caller.ReadToEndAsync()), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("http")]
+    [InlineData("http2")]
+    public async Task No_write_is_lost_or_repeated_when_it_meets_the_start_of_a_drain(string protocol)
+    {
+        const int Rounds = 50;
+        int writes = 0;
+        await StartAsync(protocol, await ServeAsync(context =>
+        {
+            Interlocked.Increment(ref writes);
+            return context.Request.Body.CopyToAsync(context.Response.Body);
+        }, isHttp2: protocol == "http2"));
+        string body = new('a', 50_000);
+        for (int round = 0; round < Rounds; round++)
+        {
+            var reply = CallAsync(body: new StringContent(body));
+            await Task.Run(Db.Proxy.DrainPresent);
+            Assert.True(body == (await reply).Body, string.Join('\n', Log.Lines));
+        }
+
+        Assert.Equal(Rounds, writes);
+    }
+
+    [Fact]
+    public async Task The_end_of_a_drain_logs_its_setting_and_how_many_connections_it_cuts()
+    {
+        await StartAsync("http");
+        await OpenStreamAsync();
+        await OpenStreamAsync();
+        Task drained = Db.Proxy.DrainAsync(ProxyLimits.Tick);
+        Time.Advance(ProxyLimits.Tick);
+        await drained.WaitAsync(Wire.Patience);
+        Assert.True(Log.Contains("count=2 limit=connect.drain_time"));
+    }
+
+    /// <summary>The frame for GET http://db/.</summary>
+    private static string GetOn(int stream) => $"\0\0\a\u0001\u0005\0\0\0{(char)stream}\u0082\u0086\u0084\u0001\u0002db";
+
+    private async Task<Wire> WarnedOverHttp2Async()
+    {
+        await StartAsync("http", await ServeAsync("served"));
+        Wire caller = await ConnectAsync(Web.Db, Preface + GetOn(1));
+        await caller.ReadAsync("served");
+        Web.Proxy.DrainPresent();
+        await caller.ReadAsync(GoAway + "\u007f\u00ff\u00ff\u00ff");
+        return caller;
+    }
+}

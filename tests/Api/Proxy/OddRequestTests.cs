@@ -1,0 +1,75 @@
+namespace Praetor.Tests.Proxy;
+
+/// <summary>Requests that a server of HTTP/2 refuses without a response are the fault of their caller (dataplane 12.7).</summary>
+public sealed class OddRequestTests : ProxyTest
+{
+    [Theory]
+    [InlineData("/a%00", "db", 0, 400)]
+    [InlineData("/a?%00", "db", 0, 200)]
+    [InlineData("/", "db:", 0, 400)]
+    [InlineData("/", "db", 61_350, 431)]
+    [InlineData("/", "db", 40_000, 431)]
+    public async Task The_caller_learns_what_is_wrong(string target, string host, int padding, int status)
+    {
+        await StartStrictAsync();
+        string request = $"GET {target} HTTP/1.1\r\nHost: {host}\r\nx: {new string('a', padding)}\r\n\r\n";
+        // The first is sent before the limits of the servers are known.
+        Assert.Equal((status, status, 200), (await StatusOfAsync(request), await StatusOfAsync(request), await StatusOfAsync(Get)));
+    }
+
+    [Theory]
+    [InlineData("\r\n")]
+    [InlineData("Content-Length: 1\r\n\r\na")]
+    public async Task No_odd_request_counts_against_the_instance(string end)
+    {
+        await StartStrictAsync();
+        foreach (string head in OddHeads())
+        {
+            if (await StatusOfAsync(head + end) >= 500)
+                Assert.Fail($"{head.Length} bytes: {head[..Math.Min(head.Length, 80)]}\n{string.Join('\n', Log.Lines.TakeLast(3))}");
+        }
+
+        Assert.All(Web.Proxy.Status.Clusters.Concat(Db.Proxy.Status.Clusters), static cluster => Assert.Equal(0, cluster.Failures));
+    }
+
+    private static IEnumerable<string> OddHeads()
+    {
+        static string Head(string target = "/", string host = "db", string headers = "", string method = "PUT") =>
+            $"{method} {target} HTTP/1.1\r\nHost: {host}\r\n{headers}";
+        for (int code = 0; code < 256; code++)
+            yield return Head($"/%{code:x2}", headers: code % 16 == 15 ? $"x: {(char)code}\r\n" : "");
+        foreach (string target in "* // /% /%0 /%%30%30 /%c0%80 /../.. /\\ /\u00ff /?\u00ff /{|}\" http://db:/".Split(' '))
+            yield return Head(target);
+        foreach (string host in ": :1 db: db:x db:1:2 db:99999999999 d%62 [ ] [] [::] [::1] [::1]: [::1]x [::1%25a] [x] . ~ ::1".Split(' '))
+            yield return Head(host: host);
+        foreach (string method in "PRI HEAD TRACE OPTIONS ! 1".Split(' '))
+            yield return Head(method: method);
+        foreach (string header in "te: trailers|TE: Trailers|te: gzip|expect: x|trailer: x|upgrade: x|cookie:|content-type: ;".Split('|'))
+        {
+            yield return Head(headers: $"{header}\r\n");
+            yield return Head(headers: $"{header}\r\n{header}\r\n");
+        }
+
+        for (int count = 90; count <= 100; count++)
+            yield return Head(headers: string.Concat(Enumerable.Range(0, count).Select(static number => $"x{number}: a\r\n")));
+        foreach (int length in (int[])[3000, 8190, 16_400, 30_000, 32_700, 61_000, 61_300])
+        {
+            yield return Head("/" + new string('a', length));
+            yield return Head("/" + new string('\u00ff', length));
+            yield return Head(host: new string('a', length));
+            yield return Head(method: new string('A', length));
+            yield return Head(headers: $"{new string('a', length)}: a\r\n");
+        }
+    }
+
+    /// <summary>Both hops speak HTTP/2, the service has the usual limits of Kestrel, and one failure ejects it.</summary>
+    private async Task StartStrictAsync() => await StartAsync(
+        "grpc", await ServeAsync(static context => context.Request.Body.CopyToAsync(Stream.Null), isHttp2: true),
+        upstreamConfig: "'passive_health_check':{'max_failures':1,'max_ejection_percent':100}");
+
+    private async Task<int> StatusOfAsync(string request)
+    {
+        using Wire client = await ConnectAsync(Web.Db, request);
+        return int.Parse((await client.ReadAsync()).Split(' ')[1], System.Globalization.CultureInfo.InvariantCulture);
+    }
+}
