@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Fairness;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Mesh.Local;
@@ -67,6 +68,10 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>Maximum time to wait for a server's answer.</summary>
     public TimeSpan CallTimeout => Current.Limits.RpcClientTimeout;
+
+    /// <summary>How this agent plans, without the id of a proxy.</summary>
+    public PlanRequest Planning =>
+        new(Config.NodeName, "", Config.Datacenter, Config.DefaultIntention.IsAllowed, Config.Dns.Domain.Trim('.'));
 
     /// <summary>Ends the agent, because an essential part has failed permanently.</summary>
     public void Fail(Exception cause) => _died.TrySetResult(cause);

@@ -46,6 +46,7 @@ internal sealed class ClientAgent : IDatacenter
         };
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
+        Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
@@ -68,6 +69,8 @@ internal sealed class ClientAgent : IDatacenter
     public IRpcClient Calls { get; }
 
     public ICallerResolver? Callers => _callers;
+
+    public ITopicSource? Topics { get; }
 
     public Func<ConsensusStatus>? Consensus => null;
 

@@ -12,6 +12,7 @@ using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent.Sync;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Hosting;
 
@@ -32,6 +33,9 @@ internal interface IDatacenter
 
     /// <summary>Resolves tokens; null while access control is off.</summary>
     ICallerResolver? Callers { get; }
+
+    /// <summary>Follows topics; null on a client agent without views.</summary>
+    ITopicSource? Topics { get; }
 
     /// <summary>Returns the state of consensus; null on a client agent.</summary>
     Func<ConsensusStatus>? Consensus { get; }

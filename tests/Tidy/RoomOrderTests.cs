@@ -18,8 +18,8 @@ public class RoomOrderTests
         ("engine/Core", "Acl Consensus Gossip"),
         ("engine/Core", "State"),
         ("engine/Core", "Mesh"),
-        ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move Views"),
-        ("engine/Core", "Import"),
+        ("engine/Core", "Doctor Mesh/Plans Mesh/Xds Move"),
+        ("engine/Core", "Import Views"),
 
         ("engine/Storage", "."),
         ("engine/Storage", "Log"),

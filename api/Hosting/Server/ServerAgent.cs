@@ -58,6 +58,7 @@ internal sealed class ServerAgent : IDatacenter
         (_context, _server, _tokens, _directory, _callee, Pools) = (context, server, tokens, directory, callee, pools);
         Calls = calls;
         Catalog = new ServerCatalogAccess(server, tokens.Callers);
+        Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
@@ -89,6 +90,8 @@ internal sealed class ServerAgent : IDatacenter
     public IRpcClient Calls { get; }
 
     public ICallerResolver? Callers => _tokens.Callers;
+
+    public ITopicSource? Topics { get; }
 
     public Func<ConsensusStatus>? Consensus => () => _server.Status;
 
@@ -165,7 +168,7 @@ internal sealed class ServerAgent : IDatacenter
         var rights = new TokenRights(_tokens.InState, acl.DefaultPolicy == "allow", acl.EnableKeyListPolicy);
         var relays = new ViewRelays(
             _federation.Datacenters.ViewsOf, _tokens.IsLocal, _context.Config.ViewsMaxBytes, _context.Time, _context.Meter);
-        _callee.Views = new ViewPublisher(_server, rights, _context.Time, _context.Meter) { Relays = relays };
+        _callee.Views = new ViewPublisher(_server, rights, _context.Planning, _context.Time, _context.Meter) { Relays = relays };
         _context.RunInBackground("views of other datacenters", relays.RunAsync);
         _context.RunInBackground("views", _callee.Views.RunAsync);
         ulong seed = (ulong)Random.Shared.NextInt64();

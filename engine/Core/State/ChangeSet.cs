@@ -128,11 +128,7 @@ public sealed class ChangeSet
         }
     }
 
-    internal void NameChanged(WatchKind kind, string lowerName)
-    {
-        if (_names.Add((kind, lowerName)) && kind == WatchKind.Endpoints)
-            _names.Add((WatchKind.Upstream, lowerName));
-    }
+    internal void NameChanged(WatchKind kind, string lowerName) => _names.Add((kind, lowerName));
 
     internal void SessionCreated(SessionRecord session) => _sessionsCreated.Add(session);
 

@@ -113,6 +113,9 @@ public sealed record StateRoot
     /// <summary>In a view of all services: the tags of each name, as a server has collected them. Otherwise null.</summary>
     public SortedList<string, List<string>>? ComputedTags { get; init; }
 
+    /// <summary>For a topic that servers compute, such as a plan: its value. Otherwise null.</summary>
+    public object? Computed { get; init; }
+
     /// <summary>What a caller with limited rights sees; null for the whole state.</summary>
     public Visibility? Viewer { get; private init; }
 

@@ -43,8 +43,8 @@ public enum WatchKind : byte
     ConfigEntryKind,
 
     /// <summary>
-    /// A service name as its callers need it: mesh endpoints, virtual address, links of terminating gateways, and the entries of its chain.
-    /// One topic covers all that, because a proxy has hundreds of upstreams.
+    /// A service name as its callers need it: virtual address, links of terminating gateways, and the entries of its chain.
+    /// One topic covers all that, because a proxy has hundreds of upstreams. Changed instances do not wake it.
     /// </summary>
     Upstream,
 

@@ -49,6 +49,15 @@ public enum ViewKind : byte
 
     /// <summary>The names of all nodes.</summary>
     NodeNames = 15,
+
+    /// <summary>The plan of a proxy, with the names of its endpoint sets.</summary>
+    Plan = 16,
+
+    /// <summary>An endpoint set that a plan names.</summary>
+    EndpointSet = 17,
+
+    /// <summary>The discovery chain of a service.</summary>
+    Chain = 18,
 }
 
 /// <summary>The subject of a view.</summary>
@@ -61,6 +70,10 @@ public readonly record struct ViewTopic(ViewKind Kind, string Name)
 
     /// <summary>The topic of a name in the catalog, whose case does not matter.</summary>
     public static ViewTopic Named(ViewKind kind, string name) => new(kind, name.ToLowerInvariant());
+
+    /// <summary>The topic of a proxy's plan.</summary>
+    public static ViewTopic OfPlan(string node, string id, bool isForEnvoy) =>
+        new(ViewKind.Plan, $"{(isForEnvoy ? "envoy" : "")}\0{node}\0{id}");
 
     /// <summary>The topic of a key or a prefix.</summary>
     public static ViewTopic Keyed(ViewKind kind, ReadOnlySpan<byte> key) => new(kind, Encoding.Latin1.GetString(key));

@@ -60,6 +60,10 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
 
+    /// <summary>True for the same rights. While no server answers, each check of a token makes new objects for them.</summary>
+    public static bool AreSame(Caller one, Caller other) =>
+        ReferenceEquals(one.Authorizer, other.Authorizer) || (one.AccessorId == Unresolved && other.AccessorId == Unresolved);
+
     /// <inheritdoc/>
     public async ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Runtime.ExceptionServices;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Publishing;
@@ -39,11 +40,11 @@ public sealed class ViewPublisher
     private CancellationToken _stopping;
 
     /// <summary>Creates a publisher. Calls wait until <see cref="RunAsync"/> runs.</summary>
-    public ViewPublisher(ServerRuntime server, TokenRights rights, TimeProvider time, Meter meter)
+    public ViewPublisher(ServerRuntime server, TokenRights rights, PlanRequest settings, TimeProvider time, Meter meter)
     {
         (_server, _time) = (server, time);
         Counter<long> ended = meter.CreateCounter<long>("views.server.ended");
-        _create = () => new Publisher(server.Heap, rights.Of) { OnEnded = reason => ended.Add(1, ViewMeters.Label(reason)) };
+        _create = () => new Publisher(server.Heap, rights.Of, settings) { OnEnded = reason => ended.Add(1, ViewMeters.Label(reason)) };
         meter.CreateObservableGauge("views.server.agents", () => (long)_agents);
         meter.CreateObservableGauge("views.server.views", () => (long)_views);
         meter.CreateObservableGauge("views.server.feeds", () => (long)_feeds);

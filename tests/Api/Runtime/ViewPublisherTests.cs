@@ -14,7 +14,8 @@ public sealed class ViewPublisherTests
         using var meter = new Meter(nameof(ViewPublisherTests));
         using var stopping = new CancellationTokenSource();
         var time = new ObservedTime();
-        var publisher = new ViewPublisher(server.Runtime, new TokenRights(null, allowsByDefault: true, needsListRight: false), time, meter)
+        var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
+        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter)
         {
             Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
         };

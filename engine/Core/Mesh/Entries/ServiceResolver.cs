@@ -148,10 +148,10 @@ public sealed class ResolverSubset
         .Bool("OnlyPassing", static s => s.OnlyPassing, static (s, v) => s.OnlyPassing = v);
 
     /// <summary>Filter for its instances; empty for all.</summary>
-    public string Filter { get; private set; } = "";
+    public string Filter { get; internal set; } = "";
 
     /// <summary>True if instances with a warning do not count.</summary>
-    public bool OnlyPassing { get; private set; }
+    public bool OnlyPassing { get; internal set; }
 
     internal static ResolverSubset Of(string filter, bool onlyPassing) => new() { Filter = filter, OnlyPassing = onlyPassing };
 }

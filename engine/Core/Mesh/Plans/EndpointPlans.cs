@@ -14,15 +14,15 @@ internal static class EndpointPlans
     /// <param name="view">The instances. Optional.</param>
     /// <param name="subset">The subset; null for all.</param>
     public static EndpointSet Of(ServiceView? view, ResolverSubset? subset) => Shared(
-        view, $"endpoints {subset?.OnlyPassing} {subset?.Filter}", all => Select(all, subset).Select(instance => Of(instance, subset)));
+        view, $"endpoints {subset?.OnlyPassing} {subset?.Filter}", all => Select(all, subset), subset);
 
     /// <summary>Returns the endpoints of the terminating gateways among instances. They lead to all subsets of a service, and select the instances themselves.</summary>
     public static EndpointSet OfGateways(ServiceView? view) =>
-        Shared(view, "gateways", static all => all.Instances.Where(IsGateway).Select(static instance => Of(instance, null)));
+        Shared(view, "gateways", static all => all.Instances.Where(IsGateway));
 
     /// <summary>Returns the endpoints of a peer's service.</summary>
     public static EndpointSet OfImports(ServiceView? view) =>
-        Shared(view, "imports", static all => all.Instances.Where(PeerService.IsOnNetwork).Select(static instance => Of(instance, null)));
+        Shared(view, "imports", static all => all.Instances.Where(PeerService.IsOnNetwork));
 
     /// <summary>Returns the instances that lead to a subset.</summary>
     public static IEnumerable<ServiceInstance> Select(ServiceView view, ResolverSubset? subset, RegexUse? regexes = null)
@@ -32,8 +32,10 @@ internal static class EndpointPlans
         return view.Instances.Where(instance => IsGateway(instance) || filter?.Matches(instance) == true);
     }
 
-    private static EndpointSet Shared(ServiceView? view, string key, Func<ServiceView, IEnumerable<PlanEndpoint>> make) =>
-        view is null ? EndpointSet.Empty : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of(make(view)));
+    private static EndpointSet Shared(
+        ServiceView? view, string key, Func<ServiceView, IEnumerable<ServiceInstance>> select, ResolverSubset? subset = null) =>
+        view is null ? EndpointSet.Empty
+        : view.Derived.Find<EndpointSet>(key) ?? view.Derived.Keep(key, EndpointSet.Of([.. select(view)], each => Of(each, subset)));
 
     private static bool IsGateway(ServiceInstance instance) => instance.Service.Kind == ServiceKinds.TerminatingGateway;
 

@@ -141,7 +141,7 @@ internal sealed class InstancesRead : PlanRead
         Bit = Topic.Bit;
     }
 
-    private WatchTopic Topic => (_isInMesh ? Upstream(_service) : WatchTopic.Service(_service)).OfPeer(_peer);
+    private WatchTopic Topic => WatchTopic.Named(_isInMesh ? WatchKind.Endpoints : WatchKind.Service, _service).OfPeer(_peer);
 
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Topic);
 

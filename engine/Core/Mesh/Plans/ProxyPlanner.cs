@@ -25,11 +25,16 @@ public sealed record PlanRequest(string Node, string Id, string Datacenter, bool
 public static class ProxyPlanner
 {
     /// <summary>Makes a plan, and notes what it depends on.</summary>
-    public static PlannedProxy Make(StateRoot root, PlanRequest request)
+    public static PlannedProxy Make(StateRoot root, PlanRequest request) =>
+        new(root, request, Make(root, request, out PlanAnswer[] answers), answers);
+
+    /// <summary>The clusters of the result have sources in place of endpoints.</summary>
+    internal static ProxyPlan? Make(StateRoot root, PlanRequest request, out PlanAnswer[] answers)
     {
         var builder = new PlanBuilder(root, request);
         ProxyPlan? plan = builder.Registration is { } proxy ? Make(builder, proxy) : null;
-        return new PlannedProxy(root, request, plan, builder.Answers);
+        answers = builder.Answers;
+        return plan;
     }
 
     private static ProxyPlan? Make(PlanBuilder builder, ServiceRecord proxy)

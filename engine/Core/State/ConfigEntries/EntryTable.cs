@@ -132,6 +132,16 @@ internal sealed class EntryBatch(EntryTable table, ChangeSet changes)
         return isRemoved ? Changed(index, kind, name) : new CommandResult(index, CommandOutcome.Applied);
     }
 
+    /// <summary>Reports the changes of the writes that would lead to another table. Do not commit the batch afterwards.</summary>
+    public void ReportChangesTo(EntryTable after)
+    {
+        foreach ((_, EntryRecord? old, EntryRecord? record) in OrderedIndexDifference.Between(table.ByKey, after.ByKey))
+        {
+            FollowContent(old, record, changes);
+            Changed(after.Index, (record ?? old)!.Kind, (record ?? old)!.Name);
+        }
+    }
+
     public void Restore(EntryRecord record)
     {
         _byKey.Set(CatalogKey.Of(record.Kind, record.Name), record);

@@ -76,6 +76,9 @@ public readonly struct ViewContent
     /// <summary>False while no stream brings its changes.</summary>
     public bool IsCurrent => _held.LeftAt is null;
 
+    /// <summary>The same object for as long as head and rows are the same.</summary>
+    public object Version => _held.Rows;
+
     internal ViewRows Rows => _held.Rows;
 
     /// <summary>Finds a row by its key without building <see cref="Root"/>, or returns null.</summary>

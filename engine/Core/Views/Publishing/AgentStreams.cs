@@ -158,6 +158,8 @@ internal sealed class AgentStreams(IFeedSource source)
             return;
         if (due.Token.ExpirationTime <= Now.Now)
             Subscriptions.End(due, ViewEnd.Rights);
+        else if (due.End == ViewEnd.None && due.Feed.Refresh() is not ViewEnd.None and var refusal)
+            Subscriptions.End(due, refusal);
         else if (due.Version < due.Feed.OldestVersion || _output.WrittenCount > DeliveryBytes)
             Subscriptions.End(due, ViewEnd.Lagged);
         due.IsDue = false;
@@ -173,6 +175,7 @@ internal sealed class AgentStreams(IFeedSource source)
         due.Feed.WriteChanges(writer, due.Version);
         due.Version = due.Feed.Version;
         due.Feed.Behind--;
+        due.Feed.Trim();
     }
 
     private void WriteSnapshot(FieldWriter writer, Subscriber subscriber, FollowRequest follow, int maxBytes, ref long work)

@@ -33,6 +33,16 @@ internal abstract class Feed
 
     public ViewHead Head { get; protected set; } = new(0);
 
+    /// <summary>Takes a step that was announced and put off. Returns the reason if the feed must end.</summary>
+    public virtual ViewEnd Refresh() => ViewEnd.None;
+
+    /// <summary>Forgets the changed rows if all agents have them.</summary>
+    public void Trim()
+    {
+        if (Behind == 0)
+            (_changed, _changedByKey, _changedBytes, OldestVersion) = (null, null, 0, Version);
+    }
+
     /// <summary>Writes what an agent at a version lacks.</summary>
     public void WriteChanges(FieldWriter writer, long version)
     {
@@ -52,6 +62,8 @@ internal abstract class Feed
     /// <param name="work">Grows by the bytes that were read, also in vain.</param>
     public ViewEnd WriteSnapshot(FieldWriter writer, IReadOnlyList<ulong> theirs, int maxBytes, ref long work)
     {
+        if (Refresh() is not ViewEnd.None and var end)
+            return end;
         Snapshot snapshot = Snapshot.Empty;
         List<int> differing = [];
         if (_digest is null || !_digest.SequenceEqual(theirs))
@@ -79,8 +91,7 @@ internal abstract class Feed
     /// <summary>Returns the version for the changes of a step. Earlier changes that all agents have are forgotten.</summary>
     protected long BeginStep()
     {
-        if (Behind == 0)
-            (_changed, _changedByKey, _changedBytes, OldestVersion) = (null, null, 0, Version);
+        Trim();
         return Version + 1;
     }
 

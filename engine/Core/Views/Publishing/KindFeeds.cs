@@ -5,7 +5,7 @@ using Praetor.Core.Views.Topics;
 namespace Praetor.Core.Views.Publishing;
 
 /// <summary>The feeds of one kind, by name and rights. Not thread-safe.</summary>
-internal sealed class KindFeeds(TopicKind kind, StateFeeds source) : IChangedTopics
+internal sealed class KindFeeds(TableTopic kind, StateFeeds source) : IChangedTopics
 {
     private readonly Dictionary<string, Dictionary<Authorizer, StateFeed>> _byName = new(StringComparer.Ordinal);
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 
@@ -36,8 +37,9 @@ public sealed class Publisher
     /// <summary>Creates a publisher without streams.</summary>
     /// <param name="values">The values of keys.</param>
     /// <param name="rightsOf">Resolves a token from the server's newest state; null if it is refused.</param>
-    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf) =>
-        _streams = new AgentStreams(_feeds = new StateFeeds(values, rightsOf));
+    /// <param name="settings">How this server plans, without a proxy.</param>
+    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings) =>
+        _streams = new AgentStreams(_feeds = new StateFeeds(values, rightsOf, settings));
 
     /// <summary>Number of agents with a stream.</summary>
     public int Agents => _streams.Agents;

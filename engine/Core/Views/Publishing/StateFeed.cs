@@ -7,7 +7,7 @@ using Praetor.Core.Views.Topics;
 namespace Praetor.Core.Views.Publishing;
 
 /// <summary>A feed that selects and encodes rows of the server's own state. It holds no copy of them. Not thread-safe.</summary>
-internal sealed class StateFeed(TopicKind kind, ViewTopic topic, Authorizer rights, StateFeeds source) : Feed
+internal sealed class StateFeed(TableTopic kind, ViewTopic topic, Authorizer rights, StateFeeds source) : Feed
 {
     private int _hidden;
 

@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mvcc;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -9,7 +10,8 @@ namespace Praetor.Core.Views.Publishing;
 /// <summary>The feeds of a server's own state. It finds the views that a change of rows or rights concerns. Not thread-safe.</summary>
 /// <param name="values">The values of keys.</param>
 /// <param name="rightsOf">Resolves a token from a state at least as new as any that this class is given; null if it is refused.</param>
-internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> rightsOf) : IFeedSource
+/// <param name="settings">How this server plans, without a proxy.</param>
+internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings) : IFeedSource
 {
     private readonly SortedList<int, KindFeeds> _feeds = [];
     private readonly Dictionary<string, HashSet<SubscriberToken>> _tokensByAccessor = new(StringComparer.OrdinalIgnoreCase);
@@ -26,7 +28,11 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
 
     public SnapshotCache Snapshots { get; } = new();
 
-    public int Count => _feeds.Values.Sum(static feeds => feeds.Count);
+    public PlanRequest Settings => settings;
+
+    public ComputedFeeds Computed => field ??= new(this);
+
+    public int Count => Computed.Count + _feeds.Values.Sum(static feeds => feeds.Count);
 
     public ViewRights? RightsOf(FollowRequest follow, out ViewEnd refusal)
     {
@@ -47,8 +53,10 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
             _newAccessors.Add(token.AccessorId);
         }
 
+        if (kind is ComputedTopic computed)
+            return Computed.Open(computed, follow.Topic, selecting);
         if (!_feeds.TryGetValue((int)follow.Topic.Kind, out KindFeeds? feeds))
-            _feeds[(int)follow.Topic.Kind] = feeds = new KindFeeds(kind, this);
+            _feeds[(int)follow.Topic.Kind] = feeds = new KindFeeds((TableTopic)kind, this);
         if (follow.Topic.Kind == ViewKind.Prefix && feeds.Count == 0)
             _neighbours.BeginAt(Root.Kv);
         return feeds.Open(follow.Topic, selecting);
@@ -56,8 +64,11 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
 
     public void Release(Subscription ended)
     {
-        (var feed, SubscriberToken token) = ((StateFeed)ended.Feed, ended.Token);
-        _feeds[(int)feed.Topic.Kind].Release(feed);
+        if (ended.Feed is StateFeed feed)
+            _feeds[(int)feed.Topic.Kind].Release(feed);
+        else
+            Computed.Release((ComputedFeed)ended.Feed);
+        SubscriberToken token = ended.Token;
         if (token.Views > 0)
             return;
         HashSet<SubscriberToken> sharing = _tokensByAccessor[token.AccessorId];
@@ -76,6 +87,7 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
         var news = new List<(Feed Feed, ViewEnd End)>();
         foreach (KindFeeds feeds in _feeds.Values)
             feeds.Advance(before, after, news);
+        Computed.Advance(before, after, news);
         foreach ((Feed feed, ViewEnd end) in news)
             subscriptions.Announce(feed, end);
     }

@@ -8,7 +8,7 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.Views.Topics;
 
 /// <summary>A kind of view whose rows are nodes, instances and checks. The first letter of a key tells which.</summary>
-internal abstract class CatalogTopic : TopicKind
+internal abstract class CatalogTopic : TableTopic
 {
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
         rights.Caller.Authorizer is { NodeReadAll: true, ServiceReadAll: true } ? Authorizer.Everything : rights.Caller.Authorizer;

@@ -11,7 +11,7 @@ using Praetor.Core.State.ConfigEntries;
 namespace Praetor.Core.Views.Topics;
 
 /// <summary>A kind of view whose rows are config entries of one kind, by their names in lower case.</summary>
-internal abstract class ConfigTopic : TopicKind
+internal abstract class ConfigTopic : TableTopic
 {
     public override void FindChanges(StateRoot before, StateRoot after, IChangedTopics changed)
     {
@@ -54,10 +54,10 @@ internal sealed class EntryTopic : ConfigTopic
     public static readonly EntryTopic Instance = new();
 
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
-        name.Split('/', 2) is [var kind, var entry] && KindOf(kind) is not null
-        && EntryAccess.MissingRead(rights.Caller.Authorizer, kind, entry) is null
-            ? Authorizer.Everything
-            : null;
+        KindOf(name.Split('/')[0]) is not null && Allows(name, rights) ? Authorizer.Everything : null;
+
+    public override bool Allows(string name, ViewRights rights) =>
+        name.Split('/', 2) is [var kind, var entry] && EntryAccess.MissingRead(rights.Caller.Authorizer, kind, entry) is null;
 
     public override ViewHead HeadOf(StateRoot root, string name) => new(Find(root, name)?.ModifyIndex ?? 0);
 

@@ -10,7 +10,7 @@ using Praetor.Core.State.Leases;
 namespace Praetor.Core.Views.Topics;
 
 /// <summary>A kind of view whose rows are keys with their values. A part is a key.</summary>
-internal abstract class KvTopic : TopicKind
+internal abstract class KvTopic : TableTopic
 {
     /// <summary>The name in the head of an unused prefix whose index is that of a recursive delete of a shorter one.</summary>
     protected const string DeletedAbove = "above";

@@ -7,7 +7,7 @@ using Praetor.Core.State.Mesh;
 namespace Praetor.Core.Views.Topics;
 
 /// <summary>The root certificates of the mesh, which anybody may read. Its name is empty. Its one row has no key and no settings.</summary>
-internal sealed class RootsTopic : TopicKind
+internal sealed class RootsTopic : TableTopic
 {
     public static readonly RootsTopic Instance = new();
 

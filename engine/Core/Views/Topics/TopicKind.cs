@@ -7,7 +7,7 @@ namespace Praetor.Core.Views.Topics;
 
 /// <summary>
 /// One kind of view: which rows of a server's state belong to a name, and how an agent makes a state of them on which the same queries
-/// give the same answers. A part is a set of rows that can be read alone, such as those on one node. Stateless.
+/// give the same answers. Stateless.
 /// </summary>
 internal abstract class TopicKind
 {
@@ -29,6 +29,9 @@ internal abstract class TopicKind
         ViewKind.Node => NodeTopic.Instance,
         ViewKind.Nodes => NodeListTopic.Instance,
         ViewKind.NodeNames => NodeNamesTopic.Instance,
+        ViewKind.Plan => PlanTopic.Instance,
+        ViewKind.EndpointSet => EndpointSetTopic.Instance,
+        ViewKind.Chain => ChainTopic.Instance,
         _ => null,
     };
 
@@ -38,17 +41,8 @@ internal abstract class TopicKind
     /// </summary>
     public abstract Authorizer? RightsFor(string name, ViewRights rights);
 
-    /// <summary>Reports every name whose head or rows may differ between two states, at the cost of the writes between them.</summary>
-    public abstract void FindChanges(StateRoot before, StateRoot after, IChangedTopics changed);
-
-    /// <summary>Returns the head, without what depends on rights.</summary>
-    public abstract ViewHead HeadOf(StateRoot root, string name);
-
-    /// <summary>Adds the rows of one part, or all if that is null.</summary>
-    public abstract void AddRows(StateRoot root, string name, string? part, RowList rows);
-
-    /// <summary>True if an agent that has one row need not be sent the other.</summary>
-    public virtual bool IsSame(object before, object after) => before.Equals(after);
+    /// <summary>True if the rights allow the read on a server, which also has what no agent may keep.</summary>
+    public virtual bool Allows(string name, ViewRights rights) => RightsFor(name, rights) is not null;
 
     /// <summary>Encodes a row, with at least one byte. Returns the reason if views cannot have it.</summary>
     public abstract ViewEnd Write(FieldWriter writer, object row, IRecordHeap values);
@@ -64,6 +58,22 @@ internal abstract class TopicKind
 
     /// <summary>The topics of all blocking queries that a view answers.</summary>
     public abstract WatchTopic[] WatchTopicsOf(string name);
+}
+
+/// <summary>A kind whose rows are in tables. A part is a set of rows that can be read alone, such as those on one node.</summary>
+internal abstract class TableTopic : TopicKind
+{
+    /// <summary>Reports every name whose head or rows may differ between two states, at the cost of the writes between them.</summary>
+    public abstract void FindChanges(StateRoot before, StateRoot after, IChangedTopics changed);
+
+    /// <summary>Returns the head, without what depends on rights.</summary>
+    public abstract ViewHead HeadOf(StateRoot root, string name);
+
+    /// <summary>Adds the rows of one part, or all if that is null.</summary>
+    public abstract void AddRows(StateRoot root, string name, string? part, RowList rows);
+
+    /// <summary>True if an agent that has one row need not be sent the other.</summary>
+    public virtual bool IsSame(object before, object after) => before.Equals(after);
 }
 
 /// <summary>Receives the changes of one kind. Names that nobody follows are ignored.</summary>

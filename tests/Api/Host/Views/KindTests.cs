@@ -164,7 +164,7 @@ public sealed class KindTests(KindTests.Shared shared) : IClassFixture<KindTests
         foreach (string entry in new[] { Exit("exit1", "web"), Door("door0", "web"), Door("door1", "web") })
             Assert.Equal("true", (await server.PutAsync(Config, entry)).Body.Trim());
         var rights = new ViewRights(new RuledCallers(new Dictionary<string, string> { ["t"] = FewRules }).CallerOf("t")!, default);
-        TopicKind topic = TopicKind.Of(kind)!;
+        var topic = (TableTopic)TopicKind.Of(kind)!;
         StateRoot root = server.Runtime.Root;
         var rows = new RowList(topic.RightsFor(name, rights)!);
 

@@ -3,6 +3,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.Views.Topics;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Plans;
@@ -86,20 +87,23 @@ public sealed class PlanWakeTests
     }
 
     [Fact]
-    public void A_plan_has_one_topic_for_each_upstream()
+    public void A_plan_has_one_topic_for_the_entries_of_each_upstream()
     {
-        int topics = _mesh.Make("web-21000").Topics.Count;
+        int topics = _mesh.Make("web-21000").Topics.Count(static topic => topic.Kind != WatchKind.Endpoints);
         for (int i = 0; i < 100; i++)
             _mesh.Write(Intention("web", $"d{i}", "allow"));
 
-        Assert.Equal(topics + 100, _mesh.Make("web-21000").Topics.Count);
+        Assert.Equal(topics + 100, _mesh.Make("web-21000").Topics.Count(static topic => topic.Kind != WatchKind.Endpoints));
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void A_plan_that_follows_only_its_topics_equals_a_new_one_after_random_writes(int seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    [InlineData(5, true)]
+    [InlineData(6, true)]
+    public void A_plan_that_follows_only_its_topics_equals_a_new_one_after_random_writes(int seed, bool comparesStates)
     {
         var random = new Random(seed);
         string[] names = ["web", "pay", "db", "job", "*"];
@@ -132,8 +136,10 @@ public sealed class PlanWakeTests
                 () => _mesh.Write(
                     $$"""{"Kind":"service-router","Name":"{{service}}","Routes":[{"Destination":{"Service":"{{target}}"} }]}"""),
             ];
-            writes[random.Next(writes.Length)]();
-            if (IsWoken(topics))
+            StateRoot before = _mesh.Root;
+            for (int left = comparesStates ? random.Next(1, 4) : 1; left > 0; left--)
+                writes[random.Next(writes.Length)]();
+            if (comparesStates ? topics.Overlaps(MeshChanges.Between(before, _mesh.Root)) : IsWoken(topics))
             {
                 PlannedProxy next = followed.At(_mesh.Root);
                 (followed, topics) = (next, next.TopicsVersion == followed.TopicsVersion ? topics : next.Topics);

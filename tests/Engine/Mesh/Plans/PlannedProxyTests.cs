@@ -48,7 +48,7 @@ public sealed class PlannedProxyTests
     {
         PlannedProxy before = _mesh.Make("web-21000");
         _mesh.RegisterSidecar("pay", 21001, CheckStatus.Critical);
-        ulong bit = WatchTopic.Named(WatchKind.Upstream, "Pay").Bit;
+        ulong bit = WatchTopic.Named(WatchKind.Endpoints, "Pay").Bit;
 
         Assert.Same(before, before.At(_mesh.Root, ~bit));
         Assert.Single(before.At(_mesh.Root, bit).SetsChangedSince(before)!);

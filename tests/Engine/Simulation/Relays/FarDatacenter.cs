@@ -34,7 +34,7 @@ internal sealed class FarDatacenter
     {
         (_world, Log, _anonymous) = (world, log, log.AnySecret());
         _rights = PublishedStates.RightsIn(() => log.Root);
-        Publisher = new Publisher(log.Heap, RightsOf);
+        Publisher = new Publisher(log.Heap, RightsOf, RandomLog.Planning);
     }
 
     public RandomLog Log { get; }
@@ -79,7 +79,7 @@ internal sealed class FarDatacenter
     public void Restart()
     {
         Publisher.CloseAll();
-        Publisher = new Publisher(Log.Heap, RightsOf);
+        Publisher = new Publisher(Log.Heap, RightsOf, RandomLog.Planning);
     }
 
     public void Take(string relay, ViewCall call, Action<byte[]> answer)
@@ -109,9 +109,11 @@ internal sealed class FarDatacenter
         if (RightsOf(question.Token) is not { } rights || kind.RightsFor(name, rights) is not { } selecting)
             return null;
         (var rows, ulong sum) = (new RowList(selecting), 0);
-        kind.AddRows(Log.Root, name, part: null, rows);
-        foreach ((string key, object row) in rows.Rows)
+        (kind as TableTopic)?.AddRows(Log.Root, name, part: null, rows);
+        foreach ((string key, object row) in kind is ComputedTopic computed
+            ? computed.RowsOf(computed.Compute(Log.Root.VisibleTo(selecting), name, RandomLog.Planning, out _))
+            : rows.Rows)
             sum += Digest.HashOf(Digest.HashOf(key), FieldWriter.ToBytes(writer => kind.Write(writer, row, Log.Heap)));
-        return new Truth(rights.Hash, sum, rows.Hidden > 0, kind.HeadOf(Log.Root, name).Index);
+        return new Truth(rights.Hash, sum, rows.Hidden > 0, (kind as TableTopic)?.HeadOf(Log.Root, name).Index ?? 1);
     }
 }

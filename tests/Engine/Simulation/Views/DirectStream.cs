@@ -20,7 +20,7 @@ internal sealed class DirectStream
             ? PublishedStates.RightsIn(() => State.Root)
             : new TokenRights(null, allowsByDefault: true, needsListRight: false);
         Follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => ++_streams);
-        Publisher = new Publisher(State.Heap, _rights.Of);
+        Publisher = new Publisher(State.Heap, _rights.Of, RandomLog.Planning);
     }
 
     public StateHarness State { get; } = new();
@@ -75,7 +75,7 @@ internal sealed class DirectStream
     {
         NowMs += 1000;
         Publisher.CloseAll();
-        Publisher = new Publisher(State.Heap, _rights.Of);
+        Publisher = new Publisher(State.Heap, _rights.Of, RandomLog.Planning);
     }
 
     private void Send(ViewCall call, byte[] answer)

@@ -14,7 +14,7 @@ public sealed class ManyAgentsTests
     private readonly List<(string Agent, long Index)> _answered = [];
 
     public ManyAgentsTests() =>
-        _publisher = new Publisher(_state.Heap, new TokenRights(null, allowsByDefault: true, needsListRight: false).Of);
+        _publisher = new Publisher(_state.Heap, new TokenRights(null, allowsByDefault: true, needsListRight: false).Of, RandomLog.Planning);
 
     [Fact]
     public void An_agent_that_waited_for_its_turn_gets_all_changes_at_once()

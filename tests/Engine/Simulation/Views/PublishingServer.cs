@@ -117,7 +117,7 @@ internal sealed class PublishingServer
     {
         _machine = new StateMachine(_heap = new MemoryRecordHeap());
         _machine.Restore(_world.Log.SnapshotAt(index), new ChangeSet());
-        Publisher = new Publisher(_heap, RightsOf);
+        Publisher = new Publisher(_heap, RightsOf, RandomLog.Planning);
     }
 
     private bool Apply(int through)

@@ -1,3 +1,5 @@
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
@@ -64,6 +66,8 @@ internal sealed class RandomLog
     /// <summary>All names that nodes and services may have, in lower case.</summary>
     public static string[] Names { get; } =
         [.. s_nodes.Concat(s_services).Concat(s_exits).Concat(s_doors).Append("proxy").Select(CatalogKey.Lower).Distinct()];
+
+    public static PlanRequest Planning { get; } = new("", "", "dc1", AllowsByDefault: true);
 
     public int Count => _entries.Count;
 
@@ -132,7 +136,10 @@ internal sealed class RandomLog
     {
         ViewKind.Key => Pick(s_keys),
         ViewKind.Prefix => Pick(s_prefixes),
-        ViewKind.Service or ViewKind.Endpoints or ViewKind.Ingress => Pick(s_services),
+        ViewKind.Service or ViewKind.Endpoints or ViewKind.Ingress or ViewKind.Chain => Pick(s_services),
+        ViewKind.Plan => ViewTopic.OfPlan(Pick(s_nodes), Pick(s_meshInstances), isForEnvoy: _random.Next(2) == 0).Name,
+        ViewKind.EndpointSet when Pick(s_services) is var service => Pick<EndpointSource>(
+            [new ServiceEndpoints(service, null), new PlainEndpoints(service, new() { OnlyPassing = true })]).Name,
         ViewKind.Node or ViewKind.NodeServices or ViewKind.NodeChecks => Pick(s_nodes),
         ViewKind.ConfigEntries => Pick(s_entryKinds),
         ViewKind.ConfigEntry when Pick(s_entryKinds) is var entryKind => $"{entryKind}/{AnyEntryName(entryKind)}",
@@ -204,7 +211,12 @@ internal sealed class RandomLog
         _ => AnyService("proxy", Pick(s_meshInstances)) with
         {
             Kind = "connect-proxy",
-            Proxy = new ServiceProxy { DestinationServiceName = Pick(s_services) },
+            Proxy = new ServiceProxy
+            {
+                DestinationServiceName = Pick(s_services),
+                Mode = Pick(["", "transparent"]),
+                Upstreams = [new ServiceUpstream { DestinationName = Pick(s_services), LocalBindPort = 9000 }],
+            },
         },
     };
 
@@ -228,7 +240,8 @@ internal sealed class RandomLog
         string[] nodes = _random.Next(4) == 0 ? s_someNodes : ["node_prefix \"\""];
         string[] services = _random.Next(4) == 0 ? s_someServices : ["service_prefix \"\""];
         string[] grants = [.. nodes, .. services, "key_prefix \"\""];
-        string rules = string.Concat(denials.Concat(grants.Select(static what => $"{what} {{ policy = \"read\" }}\n")));
+        string level = Pick(["read", "write", "write"]);
+        string rules = string.Concat(denials.Concat(grants.Select(what => $"{what} {{ policy = \"{level}\" }}\n")));
         Assert.True(Commit(new SetPolicy(new AclPolicyRecord { Id = id, Name = id, Rules = rules }, AclWrite.Put).Encode()));
     }
 

@@ -1,6 +1,8 @@
 using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Chains;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -9,6 +11,8 @@ using Praetor.Core.State.Gateways;
 using Praetor.Core.State.Kv;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
+using Praetor.Core.Views.Topics;
+using Praetor.Tests.Mesh.Plans;
 using Praetor.Tests.State;
 
 namespace Praetor.Tests.Simulation.Views;
@@ -54,6 +58,8 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
                 root.ConfigEntries.All(name).Where(visible.Viewer!.Sees).Select(TextOf), root.ConfigEntries.IndexOf(name)),
             ViewKind.Roots when root.CertificateAuthority is var authority => OfRows(
                 authority.Roots.Select(each => $"{authority.ClusterId} {each.Id} {each.ModifyIndex}"), authority.RootsIndex),
+            _ when TopicKind.Of(topic.Kind) is ComputedTopic kind =>
+                new(TextOfValue(root.Computed ?? kind.Compute(visible, name, RandomLog.Planning, out _)), false, 0),
             _ => throw new NotSupportedException($"the simulation has no answers of the kind {topic.Kind}"),
         };
 
@@ -63,6 +69,15 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
     }
 
     public bool HasRowsOf(ViewAnswer other) => Rows == other.Rows && HasHidden == other.HasHidden;
+
+    private static string TextOfValue(object computed) => computed switch
+    {
+        PlanLayout { Plan: { } plan } layout => MeshState.Json(plan) + string.Join(' ', layout.Sets),
+        PlanLayout refused => $"no plan for {refused.Service}",
+        EndpointSet set => string.Join("; ", set),
+        DiscoveryChain chain => $"{chain.Protocol} {string.Join(' ', chain.Targets.Values.Select(static target => target.Sni))}",
+        _ => (string)computed,
+    };
 
     private static ViewAnswer OfNames(Func<string, bool> exists) => new(string.Join("; ", RandomLog.Names.Where(exists)), false, 0);
 

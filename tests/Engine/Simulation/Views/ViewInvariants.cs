@@ -1,7 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.ConfigEntries;
@@ -93,6 +96,10 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
             && EntryAccess.MissingRead(rights, kind, name) is null,
         ViewKind.ConfigEntries => row is EntryRecord entry && EntryAccess.MissingRead(rights, entry.Kind, entry.Name) is null,
         ViewKind.Roots => true,
+        ViewKind.Plan => row is not PlanLayout { Plan: { } plan } || rights.Allows(ProxyRights.Needed(plan.Service)),
+        ViewKind.EndpointSet => root.Catalog.Services().Any(each => MayRead(rights, each)
+            && key.EndsWith(Encoding.Latin1.GetString(CatalogKey.Of(each.Node, each.Id)), StringComparison.Ordinal)),
+        ViewKind.Chain => rights.ServiceRead(topic.Name),
         _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
     };
 

@@ -121,7 +121,10 @@ public sealed class ViewStreamTests
     public void A_server_refuses_an_agent_the_views_beyond_its_limit()
     {
         List<ViewEnd> ended = [];
-        var publisher = new Publisher(new StateHarness().Heap, static _ => new(Caller.Unrestricted, new byte[1])) { OnEnded = ended.Add };
+        var publisher = new Publisher(new StateHarness().Heap, static _ => new(Caller.Unrestricted, new byte[1]), RandomLog.Planning)
+        {
+            OnEnded = ended.Add,
+        };
 
         foreach (int[] ids in Enumerable.Range(0, Publisher.MaxViewsOfAgent + 200).Chunk(ViewCall.MaxFollows))
         {

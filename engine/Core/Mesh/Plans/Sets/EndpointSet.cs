@@ -1,5 +1,7 @@
 using System.Collections;
+using System.Text;
 using Praetor.Core.Json;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans.Sets;
 
@@ -24,6 +26,9 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
     /// <summary>A cache for a data plane: what it has last made of this set.</summary>
     public object? Translated { get; set; }
 
+    /// <summary>For a set from the catalog: a lasting name of each endpoint. They sort as the endpoints do.</summary>
+    internal IEnumerable<string> Keys { get; private init; } = [];
+
     /// <summary>The part that last found this set, for other plans to share. Optional.</summary>
     internal PlanPart? Part { get; set; }
 
@@ -44,11 +49,21 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
         return false;
     }
 
+    /// <summary>Returns the set of some instances, which are in the order of the catalog.</summary>
+    internal static EndpointSet Of(ServiceInstance[] instances, Converter<ServiceInstance, PlanEndpoint> make) => instances is [] ? Empty
+        : new(Array.ConvertAll(instances, make))
+        {
+            Keys = instances.Select(static each => Encoding.Latin1.GetString(CatalogKey.Of(each.Service.Node, each.Service.Id))),
+        };
+
     /// <summary>Returns the endpoints of several sets. If only one has any, it stays shared.</summary>
     internal static EndpointSet Join(IEnumerable<EndpointSet> sets)
     {
         EndpointSet[] filled = [.. sets.Where(static set => set.Count > 0)];
-        return filled is [var only] ? only : Of(filled.SelectMany(static set => set));
+        return filled.Length < 2 ? filled.FirstOrDefault(Empty) : new([.. filled.SelectMany(static set => set)])
+        {
+            Keys = filled.SelectMany(static (set, i) => set.Keys.Select(key => $"{i:x4}{key}")),
+        };
     }
 
     /// <summary>Returns the edits that turn another set into this one, as JSON. Most proxies had the same set before.</summary>

@@ -1,3 +1,4 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.Gateways;
@@ -7,7 +8,40 @@ namespace Praetor.Core.Mesh.Plans.Sets;
 /// <summary>Says how the endpoints of a cluster are found, so that they can be found again without a new plan. Immutable.</summary>
 internal abstract record EndpointSource
 {
+    /// <summary>Its name as a topic. Agents only pass it back, but maybe to a server of another release, so forms never change.</summary>
+    public string Name => this switch
+    {
+        ServiceEndpoints each => NameOf("mesh", each.Service, each.Subset?.OnlyPassing, each.Subset?.Filter),
+        SidecarEndpoints each => NameOf("sidecars", each.Service, each.Subset.OnlyPassing, each.Subset.Filter),
+        PlainEndpoints each => NameOf("plain", each.Service, each.Subset?.OnlyPassing, each.Subset?.Filter),
+        GatewayEndpoints each => NameOf("terminating", each.Service),
+        ImportedEndpoints each => NameOf("imported", each.Service, each.UsesLocalGateways, each.Peer),
+        _ => NameOf("gateways", ""),
+    };
+
+    /// <summary>Reads a <see cref="Name"/>. Null if it is none, or names a local service that the caller may not read.</summary>
+    public static EndpointSource? Named(string name, Authorizer rights)
+    {
+        if (name.Split('\0', 4) is not [string kind, string service, string flag, string rest])
+            return null;
+        ResolverSubset? subset = flag.Length + rest.Length == 0 ? null : new() { OnlyPassing = flag.Length > 0, Filter = rest };
+        return kind switch
+        {
+            "gateways" => new MeshGatewayEndpoints(),
+            "imported" when rest.Length > 0 => new ImportedEndpoints(service, rest, flag.Length > 0),
+            _ when !rights.ServiceRead(service) => null,
+            "mesh" => new ServiceEndpoints(service, subset),
+            "sidecars" => new SidecarEndpoints(service, subset ?? new()),
+            "plain" => new PlainEndpoints(service, subset),
+            "terminating" => new GatewayEndpoints(service),
+            _ => null,
+        };
+    }
+
     public abstract EndpointSet Find(PlanReads state);
+
+    private static string NameOf(string kind, string service, bool? flag = null, string? rest = null) =>
+        $"{kind}\0{service}\0{(flag == true ? "1" : "")}\0{rest}";
 }
 
 /// <summary>The mesh endpoints of a service or subset, with the terminating gateways that lead to it.</summary>

@@ -1,0 +1,98 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Following;
+using Praetor.Runtime.Watches;
+
+namespace Praetor.Runtime.Views;
+
+/// <summary>The topics of a client agent, from its views. Thread-safe.</summary>
+public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, ILogger log) : ITopicSource
+{
+    private const int LogIntervalMs = 600_000;
+
+    private readonly long[] _quietUntilMs = new long[(int)ViewEnd.Unreachable + 1];
+
+    /// <inheritdoc/>
+    public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
+    {
+        if (views.Find(token, topic, willRepeat: true, waits: true, datacenter) is not { } view)
+            return null;
+        Watch? watch = null;
+        try
+        {
+            // A server without a leader could take a proxy back to an older plan.
+            Task<ViewContent?> confirming = views.ReadAfterAsync(view, BarrierKind.Default).AsTask();
+            return watch = await confirming.WaitAsync(cancellation).ConfigureAwait(false) is { } content && !HasExpired(content.Rights)
+                ? new Watch(this, views, view, content)
+                : null;
+        }
+        finally
+        {
+            if (watch is null)
+                Leave(view);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The mesh uses blocking queries in place of a view: kind={Kind} reason={Reason}")]
+    private static partial void NoView(ILogger log, ViewKind kind, string reason);
+
+    private bool HasExpired(ViewRights rights) => rights.ExpirationTime <= time.GetUtcNow();
+
+    private void Leave(View view)
+    {
+        view.RemoveWaiter();
+        string? reason = view.End switch
+        {
+            ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes, or a plan has too many clusters",
+            ViewEnd.TooMany => "the agent or its server has too many views or tokens",
+            ViewEnd.Unsupported => "the server has no such views; it may be of an older release",
+            _ => null,
+        };
+        if (reason is null || ViewMeters.NowMs(time) < _quietUntilMs[(int)view.End])
+            return;
+        _quietUntilMs[(int)view.End] = ViewMeters.NowMs(time) + LogIntervalMs;
+        NoView(log, view.Topic.Kind, reason);
+    }
+
+    private sealed class Watch(ViewTopics owner, ViewFollower views, View view, ViewContent first) : ITopicWatch
+    {
+        private readonly WatchTicket _ticket = views.Watches.Register(view.WatchTopics[0]);
+        private readonly ViewRights _rights = first.Rights;
+        private object _version = first.Version;
+
+        public Caller Caller => _rights.Caller;
+
+        public bool IsOpen => view.End == ViewEnd.None && !owner.HasExpired(_rights);
+
+        public bool IsCurrent { get; private set; } = true;
+
+        public StateRoot? Read() => IsOpen ? view.Content?.Root : null;
+
+        public async ValueTask<bool> ChangeAsync(CancellationToken cancellation)
+        {
+            while (IsOpen && view.Content is { } content)
+            {
+                // A move to another server does not count.
+                bool isCurrent = !content.Progress.Leader.IsLost && (content.IsCurrent || !view.Follower.LastAttemptFailed);
+                if (content.Version != _version || isCurrent != IsCurrent)
+                {
+                    (_version, IsCurrent) = (content.Version, isCurrent);
+                    return true;
+                }
+
+                // Nothing wakes it for a failed attempt, a leader that is back, or a token that expires.
+                await _ticket.WaitAsync(TimeSpan.FromSeconds(isCurrent && content.IsCurrent ? 60 : 1), cancellation).ConfigureAwait(false);
+            }
+
+            return false;
+        }
+
+        public void Dispose()
+        {
+            _ticket.Dispose();
+            owner.Leave(view);
+        }
+    }
+}
