@@ -55,5 +55,4 @@ public sealed record ClientSettings
 /// <summary>A gRPC port of an agent. It speaks only HTTP/2, and has only the routes that proxies ask.</summary>
 /// <param name="UsesTls">Also over a Unix socket, which may lead to a port with TLS.</param>
 /// <param name="CaPem">CAs that vouch for the agent under any name, as in Envoy's bootstrap. Empty for those of the system.</param>
-/// <param name="Headers">Name the proxy in every request, because the port gives a proxy only what its plan needs.</param>
-public sealed record GrpcPort(bool UsesTls, string CaPem, IReadOnlyDictionary<string, string> Headers);
+public sealed record GrpcPort(bool UsesTls, string CaPem);

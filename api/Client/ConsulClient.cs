@@ -43,6 +43,9 @@ public sealed class ConsulClient : IDisposable
         return null;
     }
 
+    /// <summary>Sent with each request. Change them only while none is under way.</summary>
+    public Dictionary<string, string> Headers { get; } = [];
+
     /// <summary>GET.</summary>
     public Task<ApiAnswer> GetAsync(ApiQuery query, CancellationToken cancellation) => SendAsync(HttpMethod.Get, query, null, cancellation);
 
@@ -129,13 +132,10 @@ public sealed class ConsulClient : IDisposable
     {
         // The path goes out as it was built: a key such as "a/../b" must not be tidied up on the way.
         var request = new HttpRequestMessage(method, new Uri(_endpoint.BaseUri.GetLeftPart(UriPartial.Authority) + target, s_verbatim));
-        if (_settings.GrpcPort is { } port)
-        {
+        if (_settings.GrpcPort is not null)
             (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
-            foreach ((string name, string value) in port.Headers)
-                request.Headers.TryAddWithoutValidation(name, value);
-        }
-
+        foreach ((string name, string value) in Headers)
+            request.Headers.TryAddWithoutValidation(name, value);
         // The library takes the name that it verifies from here; the agent does not look at it.
         if (_settings.TlsServerName is { } serverName && _endpoint.BaseUri.Scheme == Uri.UriSchemeHttps)
             request.Headers.Host = serverName;

@@ -113,7 +113,7 @@ public sealed class AgentHost : IAsyncDisposable
             AgentDependencies agent = AgentEndpoints.Of(context, datacenter, services.Agent, dns, telemetry.Store, leave, reload);
             http = HttpApi.Start(context, certificates, datacenter, agent, events,
                 AgentDoctor.Start(context, certificates, datacenter, reload), proxies);
-            proxies?.Start(services.Agent, datacenter.AskAsync);
+            proxies?.Start(services.Agent, datacenter.Followers);
             grpc.Start(new GrpcParts(context, datacenter, agent, http.Services, http.Routes, proxies));
             context.Keep(IdleCompaction.StartForProcess(context.Time));
 

@@ -10,6 +10,7 @@ using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Http.Views;
 using Praetor.Api.Http.Watch;
 using Praetor.Api.Move;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -32,7 +33,6 @@ internal sealed class ClientAgent : IDatacenter
     private readonly AgentCallers? _callers;
     private readonly OwnRequests _own;
     private readonly ViewFollower? _views;
-    private volatile OwnReads? _ownReads;
 
     public ClientAgent(AgentContext context, AgentCertificates certificates)
     {
@@ -47,6 +47,7 @@ internal sealed class ClientAgent : IDatacenter
         if (context.Config.ViewsMaxBytes > 0)
             _views = context.Keep(new ViewFollower(_servers, context.Config.ViewsMaxBytes, context.Time, context.Meter));
         Topics = _views is null ? null : new ViewTopics(_views, context.Time, context.LogOf("agent.client"));
+        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
         Catalog = new RemoteCatalogAccess(_servers, () => context.CallTimeout, context.Config.Acl.Enabled)
         {
             OnWritten = () => _views?.NoteWrite(isLocal: true),
@@ -71,6 +72,8 @@ internal sealed class ClientAgent : IDatacenter
     public ICallerResolver? Callers => _callers;
 
     public ITopicSource? Topics { get; }
+
+    public SharedFollowers Followers { get; }
 
     public Func<ConsensusStatus>? Consensus => null;
 
@@ -109,11 +112,13 @@ internal sealed class ClientAgent : IDatacenter
         routes.AddAll(state, route =>
         {
             ApiHandler forward = route.IsStream ? streams.ForwardAsync : requests.ForwardAsync;
-            ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route) : views?.HandlerOf(route, forward);
+            ApiHandler? viewed = route.Path == WatchEndpoints.Path ? watches?.HandlerOf(route)
+                : route.Path == ProxySource.PlanPath && _views is not null ? new ViewPlans(_views, Followers).HandlerOf(route, forward)
+                : views?.HandlerOf(route, forward);
             return route with { Handler = viewed ?? forward, Rules = route.Rules.Forwarded() };
         });
         var meters = new HttpMeters(_context.Meter, _context.Config.NodeName);
-        var services = new ApiServices(null, options, _context.Time, _context.Loggers, meters)
+        return new ApiServices(null, options, _context.Time, _context.Loggers, meters)
         {
             Callers = _callers,
             Views = _views,
@@ -122,8 +127,6 @@ internal sealed class ClientAgent : IDatacenter
             Datacenters = new DatacenterForwarder(static _ => true, _ => AskAsync, _ => StreamAsync, static _ => false, isForeign: false),
             DefaultToken = () => _context.Tokens[AgentTokens.Default],
         };
-        _ownReads = views is null ? null : new OwnReads(views, state, AskAsync, services);
-        return services;
     }
 
     public ServerReporter? ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own) => null;
@@ -132,7 +135,7 @@ internal sealed class ClientAgent : IDatacenter
         DnsForwarder.Start(options, _servers, _views, LastKnownCaller, _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
-        (_ownReads?.Find(request) ?? _own).SendAsync(request, cancellation);
+        _own.SendAsync(request, cancellation);
 
     public Task BeforeLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
 

@@ -4,6 +4,7 @@ using Praetor.Api.Http;
 using Praetor.Api.Http.Doctor;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -36,6 +37,9 @@ internal interface IDatacenter
 
     /// <summary>Follows topics; null on a client agent without views.</summary>
     ITopicSource? Topics { get; }
+
+    /// <summary>Follows the inputs of all proxies and gRPC programs at this agent.</summary>
+    SharedFollowers Followers { get; }
 
     /// <summary>Returns the state of consensus; null on a client agent.</summary>
     Func<ConsensusStatus>? Consensus { get; }

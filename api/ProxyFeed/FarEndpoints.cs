@@ -45,7 +45,8 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     {
         // Terminating gateways lead to all subsets.
         string filter = remote.Subset is { Filter.Length: > 0 } subset ? $"Service.Kind == \"{ServiceKinds.TerminatingGateway}\" or ({subset.Filter})" : "";
-        IReadOnlyList<PlanEndpoint>? instances = Health("connect", remote.Service, remote.Datacenter, filter, remote.Subset?.OnlyPassing == true);
+        IReadOnlyList<PlanEndpoint>? instances =
+            Health(new(remote.Service, remote.Datacenter, filter, remote.Subset?.OnlyPassing == true, InMesh: true));
         IReadOnlyList<PlanEndpoint>? endpoints = remote.GatewayMode switch
         {
             "local" => cluster.Endpoints,
@@ -62,15 +63,15 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
         string target = new ApiQuery("/v1/catalog/services").With("dc", datacenter).With("filter", $"ServiceKind == \"{ServiceKinds.MeshGateway}\"").ToString();
         if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(target, ReadNames)).Value is not string[] names)
             return null;
-        IReadOnlyList<PlanEndpoint>?[] found = [.. names.Select(name => Health("service", name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", onlyPassing: false))];
+        IReadOnlyList<PlanEndpoint>?[] found =
+            [.. names.Select(name => Health(new(name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", OnlyPassing: false)))];
         return found.Any(static each => each is null) ? null : [.. found.SelectMany(static each => each!)];
     }
 
-    private IReadOnlyList<PlanEndpoint>? Health(string view, string service, string datacenter, string filter, bool onlyPassing)
-    {
-        string target = new ApiQuery($"/v1/health/{view}/{Uri.EscapeDataString(service)}").With("dc", datacenter).WithOptional("filter", filter).ToString();
-        return InstancesOf(inputs.Get($"instances of {service} in {datacenter}", $"{target} {onlyPassing}", follow.Blocking(target, answer => FoundInstances.OfHealth(answer, onlyPassing))))?.Endpoints;
-    }
+    private IReadOnlyList<PlanEndpoint>? Health(WantedInstances wanted) => InstancesOf(inputs.Get(
+        $"instances of {wanted.Service} in {wanted.Datacenter}",
+        wanted.ToString(),
+        wanted.Follow(follow, static all => new FoundInstances(all, []))))?.Endpoints;
 
     private static string[] ReadNames(ReadOnlyMemory<byte> answer)
     {

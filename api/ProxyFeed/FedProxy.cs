@@ -87,7 +87,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         _following = BackgroundLoop.Run("proxy setup", () => RunAsync(source, stopping), time, _log, meter, stopping);
         // The leader takes reports only from registered proxies.
         if (source.PlanQuery.Length == 0)
-            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports", () => new LiveReports(this, source, new Followers(source.Ask, time), time).RunAsync(stopping), time, _log, meter, stopping));
+            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports", () => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(stopping), time, _log, meter, stopping));
     }
 
     /// <summary>Completes when no further setup will be used or kept.</summary>
@@ -126,7 +126,7 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         var inputs = new FollowedInputs(time);
         await using (inputs.ConfigureAwait(false))
         {
-            var composer = new SetupComposer(source, inputs, new Followers(source.Ask, time), fence);
+            var composer = new SetupComposer(source, inputs, source.FollowersOf(time), fence);
             while (true)
             {
                 inputs.BeginRound();

@@ -1,4 +1,5 @@
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
@@ -19,4 +20,31 @@ internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
         Failure is null ? null : new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken };
 
     public bool IsSameAs(Followed other) => ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text;
+}
+
+/// <summary>Keeps one input current until it is cancelled. It reports failures as values.</summary>
+internal delegate Task Follower(Action<Followed> publish, CancellationToken stopping);
+
+/// <summary>Runs a follower until it is disposed. Thread-safe.</summary>
+internal class RunningFollower : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _running;
+    private volatile Followed _latest = Followed.Pending;
+
+    public RunningFollower(Follower follow, Action changed, TimeProvider time) =>
+        _running = BackgroundLoop.Run("proxy input", () => follow(state =>
+        {
+            _latest = state;
+            changed();
+        }, _stopping.Token), time, null, null, _stopping.Token);
+
+    public Followed Latest => _latest;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+    }
 }

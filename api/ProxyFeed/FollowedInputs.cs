@@ -1,11 +1,7 @@
 using System.Threading.Channels;
 using Praetor.Core.Mesh.Proxies;
-using Praetor.Runtime;
 
 namespace Praetor.Api.ProxyFeed;
-
-/// <summary>Keeps one input current until it is cancelled. It reports failures as values.</summary>
-internal delegate Task Follower(Action<Followed> publish, CancellationToken stopping);
 
 /// <summary>The inputs of one proxy. An input is followed from the first round that asks for it to the first round that does not. For one caller at a time.</summary>
 /// <param name="time">Clock.</param>
@@ -92,29 +88,11 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         changed?.Invoke();
     }
 
-    private sealed class Input : IAsyncDisposable
+    private sealed class Input(string subject, Follower follow, Action changed, TimeProvider time) : RunningFollower(follow, changed, time)
     {
-        private readonly CancellationTokenSource _stopping = new();
-        private readonly Task _running;
-        private volatile Followed _latest = Followed.Pending;
-
-        public Input(string subject, Follower follow, Action changed, TimeProvider time)
-        {
-            Subject = subject;
-            _running = BackgroundLoop.Run("proxy input", () => follow(state =>
-            {
-                _latest = state;
-                changed();
-            }, _stopping.Token), time, null, null, _stopping.Token);
-        }
-
-        public string Subject { get; }
-
         public ProblemKind Kind { get; init; }
 
-        public ProxyProblem? Problem => State.ProblemOf(Subject, Kind);
-
-        public Followed Latest => _latest;
+        public ProxyProblem? Problem => State.ProblemOf(subject, Kind);
 
         /// <summary>True until the end of the wait in which it was started.</summary>
         public bool IsNew { get; set; } = true;
@@ -123,12 +101,5 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         public Followed State { get; set; } = Followed.Pending;
 
         public bool IsUsed { get; set; }
-
-        public async ValueTask DisposeAsync()
-        {
-            await _stopping.CancelAsync().ConfigureAwait(false);
-            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _stopping.Dispose();
-        }
     }
 }

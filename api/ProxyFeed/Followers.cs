@@ -4,13 +4,21 @@ using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.ProxyFeed;
 
-/// <summary>The ways to keep an input current: blocking queries, polling, renewal. Thread-safe.</summary>
-internal sealed class Followers(DatacenterCall ask, TimeProvider time)
+/// <summary>The ways to keep an input current: topics, blocking queries, polling, renewal. Thread-safe.</summary>
+/// <param name="ask">Asks the HTTP API.</param>
+/// <param name="time">Clock.</param>
+/// <param name="open">Opens a topic of a datacenter with the same token. Null outside an agent, and in one without views.</param>
+internal sealed class Followers(
+    DatacenterCall ask, TimeProvider time, Func<ViewTopic, string, CancellationToken, ValueTask<ITopicWatch?>>? open = null)
 {
     /// <summary>Changed rights of a token wake no query, and a silent loss of the connection ends none. Both are noticed after about this time.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(1);
@@ -21,25 +29,78 @@ internal sealed class Followers(DatacenterCall ask, TimeProvider time)
     /// <summary>Short, because a proxy with an old plan sends calls to the wrong places.</summary>
     private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3.2)) { Jitter = (0.5, 1.5) };
 
+    private static readonly DatacenterAnswer s_leaderless = DatacenterAnswer.Failed(new NoLeaderException().Message);
+
     /// <summary>Follows an answer with blocking queries.</summary>
     public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) =>
         Repeated((index, stopping) => AskAsync(After(target, index), stopping), read, s_shortestPause);
 
-    /// <summary>Follows the plan of a proxy.</summary>
-    public Follower Plan(ProxySource source)
-    {
-        string target = ProxySource.PlanPath + Uri.EscapeDataString(source.Id) + source.PlanQuery;
-        return Plan(source.IsForEnvoy ? With(target, "envoy") : target, source.Sets);
-    }
+    /// <summary>Follows a value of a topic.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="read">Makes the value, or a <see cref="DatacenterAnswer"/> that says why there is none.</param>
+    /// <param name="otherwise">Follows the same through the HTTP API, while the topic cannot be had.</param>
+    /// <param name="datacenter">Another datacenter. Optional.</param>
+    public Follower Topic(ViewTopic topic, Func<StateRoot, object> read, Follower otherwise, string datacenter = "") =>
+        Watched(topic, watch => watch.Read() is { } root ? read(root) : null, otherwise, datacenter, s_shortestPause);
 
-    /// <summary>Follows a plan by its changes (mesh 14).</summary>
-    private Follower Plan(string target, SharedSets? shared) => (publish, stopping) =>
+    /// <summary>The same with the watch itself, and a pause after each change. A null value is not published.</summary>
+    public Follower Watched(ViewTopic topic, Func<ITopicWatch, object?> read, Follower otherwise, string datacenter = "",
+        TimeSpan pause = default) => open is null ? otherwise : (publish, stopping) =>
     {
-        var copy = new PlanCopy(shared);
+        object? value = null;
+        void Publish(Followed state) => publish(state with { Value = value = state.Value ?? value });
+        Task TakeAsync(ITopicWatch watch)
+        {
+            if (read(watch) is { } next)
+                Publish(next is DatacenterAnswer failure ? new(null, failure) : new(next, watch.IsCurrent ? null : s_leaderless));
+            return Task.Delay(pause, time, stopping);
+        }
+
+        return TopicSources.FollowAsync(
+            () => open(topic, datacenter, stopping), TakeAsync, ended => otherwise(Publish, ended), time, stopping);
+    };
+
+    /// <summary>Follows the whole plan of a proxy.</summary>
+    public Follower Plan(ProxySource source) => open is null ? AskedPlan(source) : async (publish, stopping) =>
+    {
+        var changed = new ChangeSignal();
+        var plan = new FollowedPlan(source, time, changed.Raise);
+        await using (plan.ConfigureAwait(false))
+        {
+            for (Followed last = Followed.Pending; ;)
+            {
+                (Task change, Followed next) = (changed.Next, plan.Whole());
+                if (next != Followed.Pending)
+                {
+                    publish(last = next with { Value = next.Value ?? last.Value });
+                    await Task.Delay(s_shortestPause, time, stopping).ConfigureAwait(false);
+                }
+
+                await change.WaitAsync(stopping).ConfigureAwait(false);
+            }
+        }
+    };
+
+    /// <summary>Follows it by asking the HTTP API for its changes (mesh 14).</summary>
+    public Follower AskedPlan(ProxySource source) => (publish, stopping) =>
+    {
+        var copy = new PlanCopy();
+        string target = ProxySource.PlanPath + Uri.EscapeDataString(source.Id) + source.PlanQuery;
+        target = source.IsForEnvoy ? With(target, $"envoy&node={Uri.EscapeDataString(source.Agent!.Node)}") : target;
         return Repeated(
             (index, cancel) => AskAsync(After(With(target, $"since={Uri.EscapeDataString(copy.Version)}"), index), cancel),
             answer => copy.Apply(answer.Span),
             s_shortestPause)(publish, stopping);
+    };
+
+    /// <summary>Follows a value of this process that has no event.</summary>
+    public Follower Polled(Func<object> read, TimeSpan interval) => async (publish, stopping) =>
+    {
+        for (object? last = null; ; await Task.Delay(interval, time, stopping).ConfigureAwait(false))
+        {
+            if (read() is var next && !next.Equals(last))
+                publish(new Followed(last = next, null));
+        }
     };
 
     /// <summary>Follows an answer that no query can wait for.</summary>

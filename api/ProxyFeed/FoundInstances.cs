@@ -1,9 +1,13 @@
+using System.Text;
 using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core;
+using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Views;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -13,13 +17,6 @@ namespace Praetor.Api.ProxyFeed;
 internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IReadOnlyList<string> Identities)
 {
     public static readonly FoundInstances None = new([], []);
-
-    /// <summary>Reads instances. Those of another datacenter are far: their WAN addresses count.</summary>
-    public static FoundInstances OfHealth(ReadOnlyMemory<byte> answer, bool onlyPassing, bool isFar = true)
-    {
-        using var json = JsonDocument.Parse(answer);
-        return new([.. json.RootElement.Elements().Select(row => EndpointOf(row, isFar, onlyPassing))], []);
-    }
 
     /// <summary>Reads the result of a prepared query for a proxy in a datacenter.</summary>
     public static FoundInstances OfQuery(ReadOnlyMemory<byte> answer, string trustDomain, string ownDatacenter)
@@ -32,7 +29,8 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         return new([.. endpoints], [SpiffeId.OfService(trustDomain, datacenter, service).ToString()]);
     }
 
-    private static PlanEndpoint EndpointOf(JsonElement row, bool isFar, bool onlyPassing)
+    /// <summary>Reads an instance. One of another datacenter is far: its WAN address counts.</summary>
+    public static PlanEndpoint EndpointOf(JsonElement row, bool isFar, bool onlyPassing)
     {
         (JsonElement node, JsonElement service) = (row.Field("Node"), row.Field("Service"));
         JsonElement WanOf(JsonElement owner) => isFar ? owner.Field("TaggedAddresses").Field("wan") : default;
@@ -41,8 +39,52 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         string[] statuses = [.. row.Field("Checks").Elements().Select(static check => check.Text("Status"))];
         bool isPassing = statuses.All(static status => status == CheckStatus.Passing);
         long weight = service.Field("Weights").Number(isPassing ? "Passing" : "Warning");
-        // Without a port, the address would be taken for a socket on this machine.
-        bool isHealthy = port > 0 && weight > 0 && (onlyPassing ? isPassing : !statuses.Contains(CheckStatus.Critical));
-        return new PlanEndpoint(address, port, isHealthy, (int)Math.Clamp(weight, 1, 128));
+        return EndpointOf(address, port, weight, onlyPassing ? isPassing : !statuses.Contains(CheckStatus.Critical));
+    }
+
+    /// <summary>The same for an instance of a topic.</summary>
+    public static PlanEndpoint EndpointOf(ServiceInstance row, bool isFar, bool onlyPassing)
+    {
+        ServiceAddress? wan = isFar ? row.Service.TaggedAddresses?.GetValueOrDefault("wan") : null;
+        string? wanOfNode = isFar ? row.Node.TaggedAddresses?.GetValueOrDefault("wan") : null;
+        string address = Texts.FirstOf(wan?.Address ?? "", row.Service.Address, wanOfNode ?? "", row.Node.Address);
+        int weight = row.AllPassing ? row.Service.Weights.Passing : row.Service.Weights.Warning;
+        return EndpointOf(address, wan?.Port > 0 ? wan.Port : row.Service.Port, weight, onlyPassing ? row.AllPassing : row.NotCritical);
+    }
+
+    /// <summary>Without a port, the address would be taken for a socket on this machine.</summary>
+    private static PlanEndpoint EndpointOf(string address, int port, long weight, bool isUp) =>
+        new(address, port, port > 0 && weight > 0 && isUp, (int)Math.Clamp(weight, 1, 128));
+}
+
+/// <summary>Instances that no plan has: those of another datacenter, and those that gRPC programs call.</summary>
+/// <param name="Service">Their service.</param>
+/// <param name="Datacenter">Empty for the agent's own.</param>
+/// <param name="Expression">A filter of the HTTP API; empty for all.</param>
+/// <param name="OnlyPassing">True if those with a warning are unhealthy.</param>
+/// <param name="InMesh">True for the endpoints of the service in the mesh.</param>
+internal sealed record WantedInstances(string Service, string Datacenter, string Expression, bool OnlyPassing, bool InMesh = false)
+{
+    /// <summary>Follows a value that is made from their endpoints.</summary>
+    public Follower Follow(Followers follow, Func<PlanEndpoint[], object> make)
+    {
+        bool isFar = Datacenter.Length > 0;
+        ApiQuery target = new ApiQuery($"/v1/health/{(InMesh ? "connect" : "service")}/{Uri.EscapeDataString(Service)}")
+            .WithOptional("dc", Datacenter).WithOptional("filter", Expression);
+        Follower asked = follow.Blocking(target.ToString(), answer =>
+        {
+            using var json = JsonDocument.Parse(answer);
+            return make([.. json.RootElement.Elements().Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
+        });
+        // Outside ASCII, gateways and the catalog do not agree on which names are equal.
+        return InMesh && !Ascii.IsValid(Service) ? asked
+            : follow.Topic(ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service), Read, asked, Datacenter);
+
+        object Read(StateRoot root)
+        {
+            Filter.TryCompile(Expression, CatalogSelectors.CheckServiceNode, out Filter<ServiceInstance>? filter, out _);
+            return make([.. (root.ComputedMesh?.Found.View ?? root.Catalog.Service(Service)).Instances
+                .Where(row => filter?.Matches(row) == true).Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
+        }
     }
 }

@@ -5,10 +5,13 @@ using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 
@@ -73,11 +76,21 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
     }
 
     /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
-    private Followed Entry(string name) => Get(name, name, follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
+    private Followed Entry(string name) => Get(name, name, follow.Topic(
+        ViewTopic.Named(ViewKind.ConfigEntry, name),
+        root => CertificateIn(root, name.Split('/', 2)),
+        follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
+        {
+            using var json = JsonDocument.Parse(answer);
+            return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
+        })));
+
+    private static object CertificateIn(StateRoot root, string[] name) => root.ConfigEntries.Find(name[0], name[1])?.Entry switch
     {
-        using var json = JsonDocument.Parse(answer);
-        return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
-    }));
+        InlineCertificate entry => new ProxyCertificate(entry.Certificate, entry.PrivateKey),
+        FileSystemCertificate entry => new ProxyCertificate(entry.Certificate, entry.PrivateKey),
+        _ => new DatacenterAnswer(404, 0, Encoding.UTF8.GetBytes($"Config entry not found for \"{name[0]}\" / \"{name[1]}\"")),
+    };
 
     private Followed Files(string name, Followed entry) => entry.Value is not ProxyCertificate(string chain, string key) ? entry
         : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));

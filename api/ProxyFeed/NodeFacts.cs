@@ -5,7 +5,6 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent;
-using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -18,37 +17,45 @@ internal sealed record NodeFacts(string Address, IReadOnlyList<string> Domains, 
     /// <summary>The id of the proxy follows.</summary>
     public const string Path = "/v1/internal/mesh/node/";
 
-    /// <summary>Returns how a proxy that an agent feeds asks the API: with its token, and for the facts without a server.</summary>
-    /// <param name="ask">Asks the datacenter.</param>
-    /// <param name="token">Of the proxy.</param>
-    /// <param name="agent">The agent.</param>
-    /// <param name="domains">Its DNS domains.</param>
-    /// <param name="id">Of the proxy; empty if it is on another node.</param>
-    public static DatacenterCall InAgent(DatacenterCall ask, string token, LocalAgent agent, IReadOnlyList<string> domains, string id) =>
-        (request, cancellation) => request.Target.StartsWith(Path, StringComparison.Ordinal)
-            ? new(new DatacenterAnswer(200, 0, CompactJson.BytesOf(json => Write(json, agent, domains, id))))
-            : ask(request with { Token = token }, cancellation);
-
-    /// <summary>Writes the facts for one proxy.</summary>
-    public static void Write(GoJsonWriter json, LocalAgent agent, IReadOnlyList<string> domains, string id)
+    /// <summary>Returns the facts for one proxy. Its id is empty if it is on another node.</summary>
+    public static NodeFacts Of(LocalAgent agent, IReadOnlyList<string> domains, string id)
     {
-        LocalSnapshot local = agent.Snapshot;
-        json.BeginObject();
-        json.Member("Address"u8, agent.Options.Address);
-        json.Name("Domains"u8);
-        json.StringListOrEmpty(domains);
-        json.Name("Checks"u8);
-        json.BeginArray();
-        foreach (LocalCheck check in local.Services.GetValueOrDefault(id)?.Record.Proxy is { } proxy ? local.ChecksOfService(proxy.DestinationServiceId) : [])
+        (LocalSnapshot local, List<ExposePath> checks) = (agent.Snapshot, []);
+        ServiceProxy? proxy = local.Services.GetValueOrDefault(id)?.Record.Proxy;
+        foreach (LocalCheck check in proxy is null ? [] : local.ChecksOfService(proxy.DestinationServiceId))
         {
             bool isHttp = check.Spec?.ProxyHttp.Length > 0;
-            if (check is not { Record.ExposedPort: > 0, Spec: { } spec } || !Uri.TryCreate(isHttp ? spec.Http : $"http://{spec.Grpc}", UriKind.Absolute, out Uri? url))
+            if (check is not { Record.ExposedPort: > 0, Spec: { } spec }
+                || !Uri.TryCreate(isHttp ? spec.Http : $"http://{spec.Grpc}", UriKind.Absolute, out Uri? url))
                 continue;
+            (string path, string protocol) = isHttp ? (url.AbsolutePath, "http") : ("/grpc.health.v1.Health/Check", "http2");
+            checks.Add(new ExposePath(check.Record.ExposedPort, path, url.Port, protocol, ParsedFromCheck: true));
+        }
+
+        return new NodeFacts(agent.Options.Address, domains, checks);
+    }
+
+    public bool Equals(NodeFacts? other) =>
+        Address == other?.Address && Domains.SequenceEqual(other.Domains) && Checks.SequenceEqual(other.Checks);
+
+    public override int GetHashCode() => Checks.Count;
+
+    /// <summary>Writes them for a proxy in another process.</summary>
+    public void Write(GoJsonWriter json)
+    {
+        json.BeginObject();
+        json.Member("Address"u8, Address);
+        json.Name("Domains"u8);
+        json.StringListOrEmpty(Domains);
+        json.Name("Checks"u8);
+        json.BeginArray();
+        foreach (ExposePath check in Checks)
+        {
             json.BeginObject();
-            json.Member("ListenerPort"u8, check.Record.ExposedPort);
-            json.Member("Path"u8, isHttp ? url.AbsolutePath : "/grpc.health.v1.Health/Check");
-            json.Member("LocalPathPort"u8, url.Port);
-            json.Member("Protocol"u8, isHttp ? "http" : "http2");
+            json.Member("ListenerPort"u8, check.ListenerPort);
+            json.Member("Path"u8, check.Path);
+            json.Member("LocalPathPort"u8, check.LocalPathPort);
+            json.Member("Protocol"u8, check.Protocol);
             json.EndObject();
         }
 

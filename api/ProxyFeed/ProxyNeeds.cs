@@ -8,7 +8,7 @@ namespace Praetor.Api.ProxyFeed;
 /// <summary>What <see cref="NamedCertificates"/> and <see cref="FarEndpoints"/> ask for on behalf of one plan. Immutable.</summary>
 internal sealed class ProxyNeeds
 {
-    /// <summary>At a gRPC port, this header has the percent-encoded id of the proxy that asks.</summary>
+    /// <summary>This header has the percent-encoded id of the proxy that asks.</summary>
     public const string ProxyHeader = "X-Praetor-Proxy";
 
     /// <summary>Its node, if that is not the agent's.</summary>

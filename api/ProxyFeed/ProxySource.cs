@@ -1,4 +1,3 @@
-using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -37,8 +36,8 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
     /// <summary>Describes a proxy that is not registered (mesh 14). Empty, or with a leading question mark.</summary>
     public string PlanQuery { get; init; } = "";
 
-    /// <summary>The endpoint sets of all proxies in this process. Optional.</summary>
-    public SharedSets? Sets { get; init; }
+    /// <summary>Null if the proxy is fed by another process.</summary>
+    public FeedingAgent? Agent { get; private init; }
 
     /// <summary>True if the setups are for an Envoy, which reads certificates from files and from SDS by itself.</summary>
     public bool IsForEnvoy { get; init; }
@@ -54,4 +53,20 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 
     /// <summary>After a change of the root, certificates are renewed at a random moment within this time.</summary>
     public TimeSpan RootChangeSpread { get; init; } = RenewalTimes.Window;
+
+    /// <summary>Returns the source of a proxy that is fed inside an agent.</summary>
+    public static ProxySource In(FeedingAgent agent, string id) => new(id, agent.Shared.Of(agent.Token).AskAsync) { Agent = agent };
+
+    /// <summary>Returns the ways to follow its inputs.</summary>
+    public Followers FollowersOf(TimeProvider time) => Agent?.Shared.Of(Agent.Token) ?? new Followers(Ask, time);
+}
+
+/// <summary>What an agent gives to the feed of one proxy.</summary>
+/// <param name="Shared">The agent's followers.</param>
+/// <param name="Token">Of the proxy. Secret.</param>
+/// <param name="Node">Of the proxy.</param>
+/// <param name="Facts">Returns what only the agent knows. Optional.</param>
+internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<NodeFacts>? Facts = null)
+{
+    public override string ToString() => Node;
 }

@@ -3,6 +3,8 @@ using Praetor.Api.Client;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.Views;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.ProxyFeed;
@@ -14,7 +16,6 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
 
     private readonly FarEndpoints _endpoints = new(inputs, follow);
     private readonly NamedCertificates _certificates = new(source, inputs, follow, fence);
-    private readonly string _id = Uri.EscapeDataString(source.Id);
     private (IReadOnlyList<PlanListener>? Planned, NodeFacts? Facts, IReadOnlyList<PlanListener> All) _exposed = (null, null, []);
     private (IReadOnlyList<PlanListener>? Planned, IReadOnlyList<PlanListener> All) _closed = (null, []);
 
@@ -37,7 +38,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         bool namesHosts = NodeFacts.NamesHosts(plan);
         if (plan.ExposesChecks || namesHosts)
         {
-            if (inputs.Get("agent", "agent", follow.Polled(NodeFacts.Path + _id, NodeFacts.Read, s_factsInterval)).Value is not NodeFacts facts)
+            if (inputs.Get("agent", "agent", FollowFacts()).Value is not NodeFacts facts)
                 return null;
             (plan, hosts) = namesHosts ? (plan, facts.HostsOf(plan)) : (Expose(plan, facts), hosts);
         }
@@ -74,7 +75,15 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
         return plan with { Listeners = _closed.All };
     }
 
-    private static Follower FollowRoots(Followers follow) => follow.Blocking(TrustedRoots.Path, ReadRoots);
+    private Follower FollowFacts() => source.Agent?.Facts is { } facts ? follow.Polled(facts, s_factsInterval)
+        : follow.Polled(NodeFacts.Path + Uri.EscapeDataString(source.Id), NodeFacts.Read, s_factsInterval);
+
+    private static Follower FollowRoots(Followers follow) => follow.Topic(
+        new ViewTopic(ViewKind.Roots, ""),
+        static root => root.CertificateAuthority is { ActiveRoot: { } active } all
+            ? new Roots(new(all.TrustDomain, active.SigningKeyId), [.. all.Roots.Select(static each => each.Certificate)])
+            : DatacenterAnswer.Failed("CA has not finished initializing"),
+        follow.Blocking(TrustedRoots.Path, ReadRoots));
 
     private static Roots ReadRoots(ReadOnlyMemory<byte> answer)
     {

@@ -7,16 +7,19 @@ namespace Praetor.Api.ProxyFeed;
 internal static class SetupDifference
 {
     /// <summary>Returns the clusters with other endpoints, if nothing else differs. Otherwise null.</summary>
-    public static List<PlanCluster>? EndpointsOnly(ProxySetup before, ProxySetup after)
+    public static List<PlanCluster>? EndpointsOnly(ProxySetup before, ProxySetup after) =>
+        Same(before.Roots, after.Roots) && before.Certificates.Count == after.Certificates.Count
+        && before.Certificates.Keys.All(name => before.Certificates[name] == after.Certificates.GetValueOrDefault(name))
+            ? EndpointsOnly(before.Plan, after.Plan)
+            : null;
+
+    /// <summary>The same for plans.</summary>
+    public static List<PlanCluster>? EndpointsOnly(ProxyPlan old, ProxyPlan plan)
     {
-        (ProxyPlan old, ProxyPlan plan) = (before.Plan, after.Plan);
         ProxyPlan rest = plan with { Listeners = old.Listeners, Clusters = old.Clusters, TokenProviders = old.TokenProviders };
         bool isSame = rest with { Problems = old.Problems } == old
             && old.Clusters.Count == plan.Clusters.Count
-            && Same(old.Listeners, plan.Listeners) && Same(old.TokenProviders, plan.TokenProviders) && Same(old.Problems, plan.Problems)
-            && Same(before.Roots, after.Roots)
-            && before.Certificates.Count == after.Certificates.Count
-            && before.Certificates.Keys.All(name => before.Certificates[name] == after.Certificates.GetValueOrDefault(name));
+            && Same(old.Listeners, plan.Listeners) && Same(old.TokenProviders, plan.TokenProviders) && Same(old.Problems, plan.Problems);
         List<PlanCluster> changed = [];
         for (int i = 0; isSame && i < plan.Clusters.Count; i++)
         {

@@ -48,6 +48,8 @@ internal static partial class EnvoyStart
 
         using (client)
         {
+            if (file.NodeName.Length > 0)
+                client.Headers[ProxyNeeds.NodeHeader] = Uri.EscapeDataString(file.NodeName);
             // As with Envoy, standard output is left to access logs.
             using var log = new AgentLog([io.StandardError], arguments.Level, json: false, io.Time);
             log.Start();
@@ -67,17 +69,9 @@ internal static partial class EnvoyStart
         Address = file.AgentAddress.StartsWith(UnixScheme, StringComparison.Ordinal)
             ? UnixScheme + PlaceOf(file.AgentAddress[UnixScheme.Length..], io)
             : file.AgentAddress,
-        GrpcPort = new GrpcPort(file.UsesTls, file.CaPem, HeadersOf(file)),
+        GrpcPort = new GrpcPort(file.UsesTls, file.CaPem),
         Token = file.Token,
     };
-
-    private static Dictionary<string, string> HeadersOf(BootstrapFile file)
-    {
-        var headers = new Dictionary<string, string> { [ProxyNeeds.ProxyHeader] = Uri.EscapeDataString(file.ProxyId) };
-        if (file.NodeName.Length > 0)
-            headers[ProxyNeeds.NodeHeader] = Uri.EscapeDataString(file.NodeName);
-        return headers;
-    }
 
     /// <summary>
     /// Nomad names its socket <c>alloc/tmp/...</c>, as seen from the root of a container. Under raw_exec, or in an image with another

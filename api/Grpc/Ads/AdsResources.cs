@@ -25,7 +25,7 @@ internal sealed class AdsResources
     /// <summary>Returns the endpoints of a cluster as Envoy gets them. They are encoded once for all streams.</summary>
     public XdsResource Endpoints(string cluster, IReadOnlyList<PlanEndpoint> endpoints)
     {
-        EndpointSet set = endpoints as EndpointSet ?? EndpointSet.Of(endpoints);
+        EndpointSet set = EndpointSet.Of(endpoints);
         return set.Translated is XdsResource last && last.Name == cluster ? last : Translate(cluster, set);
     }
 

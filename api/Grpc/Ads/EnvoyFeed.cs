@@ -9,6 +9,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -23,6 +24,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     private readonly EnvoyAdmission _admission = new(client, parts);
     private readonly Action _wake = client.Wake;
+    private readonly BuildSchedule _schedule = new(parts.Pacing);
     private EnvoyInputs? _inputs;
 
     /// <summary>Of the last configuration, only the certificates and the far clusters: what must outlast a failure.</summary>
@@ -37,11 +39,8 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     private Authorizer? _keptFor;
     private long _keptAtUs;
     private bool _isPatched;
-    private bool _isStale;
     private bool _hasTakenOver;
     private bool _hasWaited;
-    private long? _turnUs;
-    private int _turnEpoch;
     private long _endpointsSentUs = long.MinValue;
     private volatile bool _hasPlanChanged;
     private volatile bool _haveOthersChanged;
@@ -72,20 +71,17 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         if (_inputs is null)
         {
             _inputs = new EnvoyInputs(parts, _admission.Request, token, reader, OnPlanChanged, OnOthersChanged);
-            (_isStale, _keptAtUs) = (true, client.NowUs + KeptEnvoys.PatienceUs);
+            _keptAtUs = client.NowUs + KeptEnvoys.PatienceUs;
+            _schedule.Invalidate();
         }
 
         // The inputs of a local proxy stay when the rights of its stream change, but the keys that it may have do not.
-        _isStale |= _inUse is not null && !EnvoyInputs.AreSame(_builtFor, client.Caller);
-        if (_haveOthersChanged)
-        {
-            _haveOthersChanged = false;
-            _isStale |= _inputs.HasNews;
-        }
-
+        if ((Interlocked.Exchange(ref _haveOthersChanged, false) && _inputs.HasNews)
+            || (_inUse is not null && !RemoteCallers.AreSame(_builtFor, client.Caller)))
+            _schedule.Invalidate();
         if (_hasPlanChanged)
             FollowPlan(_inputs.Plan);
-        if (_isStale || _turnUs is not null)
+        if (_schedule.State != BuildState.Resting)
             await BuildInTurnAsync(_inputs, ending).ConfigureAwait(false);
     }
 
@@ -137,7 +133,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         client.Wake();
     }
 
-    private void FollowPlan(IPlanSupply plan)
+    private void FollowPlan(FollowedPlan plan)
     {
         long nowUs = client.NowUs;
         if (XdsPacing.EndpointsAt(nowUs, _endpointsSentUs) is var atUs && atUs > nowUs)
@@ -147,8 +143,9 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         }
 
         _hasPlanChanged = false;
-        IReadOnlyList<(string Cluster, EndpointSet Set)>? sets = plan.Changes();
-        _isStale |= sets is null;
+        List<(string Cluster, EndpointSet Set)>? sets = plan.Changes();
+        if (sets is null)
+            _schedule.Invalidate();
         // The first configuration will have the newest endpoints anyway.
         if (sets is not { Count: > 0 } || _inUse is null)
             return;
@@ -159,7 +156,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             if (!_isPatched && client.Has(XdsType.Endpoints, cluster) && EndpointResources.AreDiscovered(cluster, set) && !IsFar(cluster))
                 changed.Add(parts.Resources.Endpoints(cluster, set));
             else
-                _isStale = true;
+                _schedule.Invalidate();
         }
 
         Volatile.Write(ref _endpointsSentUs, nowUs);
@@ -172,21 +169,14 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
     {
         ProxySetup? setup = null;
         // Inputs are asked for one after the other. The first configuration takes no turn before it has them all, and collects nothing.
-        if (_turnUs is null && _inUse is null && (setup = await ComposeAsync(inputs).ConfigureAwait(false)) is null)
+        if (_schedule.State == BuildState.Stale && _inUse is null && (setup = await ComposeAsync(inputs).ConfigureAwait(false)) is null)
             return;
-        if (_turnUs is null || _turnEpoch != parts.Pacing.Epoch)
+        if (!_schedule.TakeTurn(client.NowUs, isFirst: _inUse is null))
         {
-            _turnEpoch = parts.Pacing.Epoch;
-            _turnUs = parts.Pacing.TakeTurn(client.NowUs - (_inUse is null ? XdsPacing.CollectUs : 0));
-        }
-
-        if (_turnUs > client.NowUs)
-        {
-            client.WakeAt(_turnUs.Value);
+            client.WakeAt(_schedule.TurnUs);
             return;
         }
 
-        _turnUs = null;
         if ((setup ?? await ComposeAsync(inputs).ConfigureAwait(false)) is not { } complete)
             return;
         _admission.ActFor(complete.Plan.Service);
@@ -212,8 +202,18 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
 
     private async ValueTask<ProxySetup?> ComposeAsync(EnvoyInputs inputs)
     {
-        (_isStale, _builtFor, _keptFor) = (false, client.Caller, null);
-        ProxySetup? setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
+        _schedule.Rest();
+        (_builtFor, _keptFor) = (client.Caller, null);
+        ProxySetup? setup;
+        try
+        {
+            setup = await inputs.ComposeAsync(_inUse).ConfigureAwait(false);
+        }
+        catch (PermissionDeniedException ofRegistration) when (_admission.IsLocal)
+        {
+            throw EnvoyStatus.Aborted(ofRegistration);
+        }
+
         if (setup is null)
             UpdateProblems(inputs);
         if (setup is null && _inUse is null && _admission is { Envoy: not null, MayGoWithoutServers: true })
@@ -221,7 +221,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
         // A proxy that was registered a moment ago is admitted by the next update.
         if (setup is null || _admission.Envoy is not null)
             return setup;
-        _isStale = true;
+        _schedule.Invalidate();
         client.Wake();
         return null;
     }
@@ -242,7 +242,7 @@ internal sealed class EnvoyFeed(AdsClient client, EnvoyParts parts) : IAdsFeed
             _keptAtUs = client.NowUs + KeptEnvoys.PatienceUs;
         }
 
-        _isStale = true;
+        _schedule.Invalidate();
         client.WakeAt(_keptAtUs);
         return null;
     }

@@ -1,5 +1,7 @@
+using Grpc.Core;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
@@ -14,7 +16,8 @@ internal sealed class EnvoyInputs : IAsyncDisposable
     private readonly Caller _reader;
     private readonly FollowedInputs _inputs;
     private readonly SetupComposer _composer;
-    private volatile Action? _planChanged;
+    private ProxyProblem? _planFailure;
+    private volatile Action _planChanged;
     private volatile Action? _othersChanged;
 
     /// <param name="parts">Of the agent.</param>
@@ -28,48 +31,61 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         (_token, _reader, _planChanged, _othersChanged) = (token, reader, planChanged, othersChanged);
         _inputs = new FollowedInputs(parts.Time, () => _othersChanged?.Invoke());
         string localId = request.Node == parts.Request.Node ? request.Id : "";
-        var source = new ProxySource(request.Id, NodeFacts.InAgent(parts.Ask, token, parts.Agent, parts.Domains, localId))
+        var agent = new FeedingAgent(parts.Followers, token, request.Node, () => NodeFacts.Of(parts.Agent, parts.Domains, localId));
+        ProxySource source = ProxySource.In(agent, request.Id) with
         {
             IsForEnvoy = true,
             DeniesByDefault = parts.DeniesByDefault,
-            Sets = parts.Sets,
             Share = new FollowerShare(parts.Followers, token, reader.Authorizer),
             RootChangeSpread = parts.RootChangeSpread,
             Leaves = parts.Leaves,
         };
-        var follow = new Followers(source.Ask, parts.Time);
-        _composer = new SetupComposer(source, _inputs, follow, ProxyFence.None);
-        Plan = parts.Server is { } server
-            ? new StatePlan(server, request, reader.Authorizer, () => _planChanged?.Invoke())
-            : new AskedPlan(follow.Plan(source), parts.Time, () => _planChanged?.Invoke());
+        _composer = new SetupComposer(source, _inputs, source.FollowersOf(parts.Time), ProxyFence.None);
+        Plan = new FollowedPlan(source, parts.Time, () => _planChanged());
     }
 
-    public IPlanSupply Plan { get; }
+    public FollowedPlan Plan { get; }
 
     /// <summary>True if an input beside the plan has changed since the last setup.</summary>
     public bool HasNews => _inputs.HasNews;
 
     /// <summary>Why inputs are not current.</summary>
-    public IEnumerable<ProxyProblem> Failures => Plan.Failure is { } failure ? _inputs.Failures.Prepend(failure) : _inputs.Failures;
+    public IEnumerable<ProxyProblem> Failures => _planFailure is { } failure ? _inputs.Failures.Prepend(failure) : _inputs.Failures;
 
-    /// <summary>While no server answers, each check of a token makes new objects for the same rights.</summary>
-    public static bool AreSame(Caller one, Caller other) => ReferenceEquals(one.Authorizer, other.Authorizer)
-        || (one.AccessorId == RemoteCallers.Unresolved && other.AccessorId == RemoteCallers.Unresolved);
-
-    public bool AreFor(string token, Caller reader) => token == _token && AreSame(reader, _reader);
+    public bool AreFor(string token, Caller reader) => token == _token && RemoteCallers.AreSame(reader, _reader);
 
     /// <summary>True if these are read with the same token as others, and its rights are not known to have changed.</summary>
-    public bool MayStandInFor(EnvoyInputs other) =>
-        other._token == _token && (AreSame(other._reader, _reader) || other._reader.AccessorId == RemoteCallers.Unresolved);
+    public bool MayStandInFor(EnvoyInputs other) => other._token == _token
+        && (RemoteCallers.AreSame(other._reader, _reader) || other._reader.AccessorId == RemoteCallers.Unresolved);
 
     /// <summary>Goes on following without calling back, so that nothing refers to the stream any more.</summary>
-    public void LeaveStream() => _planChanged = _othersChanged = null;
+    public void LeaveStream()
+    {
+        // The sets of a new layout could not be had any more in an outage.
+        (_planChanged, _othersChanged) = (() => Task.Run(Plan.Changes).Detach("plan of an Envoy"), null);
+        _planChanged();
+    }
+
+    /// <summary>Returns the plan that an Envoy may use; null while there is none.</summary>
+    /// <exception cref="PermissionDeniedException">The token is refused.</exception>
+    /// <exception cref="RpcException">The server cannot plan for Envoy.</exception>
+    public static ProxyPlan? PlanOf(Followed state) => state switch
+    {
+        { Failure: { Status: 403 } refusal } => throw new PermissionDeniedException(refusal.Text),
+        // Older servers ignore the parameter. Their plan lacks overrides and extensions, and may have its listeners closed.
+        { Value: ProxyPlan { Envoy: null } } =>
+            throw EnvoyStatus.NotBuilt("a server of an older release has made the plan; Envoy needs all servers upgraded"),
+        _ => (ProxyPlan?)state.Value,
+    };
 
     /// <summary>Returns the newest setup; null while an input is missing.</summary>
     public async ValueTask<ProxySetup?> ComposeAsync(ProxySetup? inUse)
     {
+        Followed plan = Plan.Whole();
+        // The catalog gets a new registration a moment after the agent. That is no failure.
+        _planFailure = inUse is null && plan.Failure?.Status == 404 ? null : plan.ProblemOf("plan", ProblemKind.Plan);
         _inputs.BeginRound();
-        ProxySetup? setup = _composer.Complete(Plan.Whole(), inUse);
+        ProxySetup? setup = _composer.Complete(PlanOf(plan), inUse);
         await _inputs.EndRoundAsync().ConfigureAwait(false);
         return setup;
     }

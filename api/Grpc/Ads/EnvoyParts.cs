@@ -1,11 +1,9 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans;
-using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Agent;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
@@ -20,8 +18,6 @@ internal sealed class EnvoyParts
 
     /// <summary>Null while access control is off.</summary>
     public required ICallerResolver? Callers { get; init; }
-
-    public required DatacenterCall Ask { get; init; }
 
     /// <summary>Null on a client agent.</summary>
     public required ServerRuntime? Server { get; init; }
@@ -63,8 +59,6 @@ internal sealed class EnvoyParts
 
     /// <summary>Gets the time from the start of a stream to its first configuration.</summary>
     public required Histogram<double> StreamStart { get; init; }
-
-    public SharedSets Sets { get; } = new();
 }
 
 /// <summary>The proxies that an agent runs by itself. They listen where their Envoys would. Thread-safe.</summary>

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Praetor.Api.Proxy;
+using Praetor.Core.Acl;
 
 namespace Praetor.Api.Grpc.Ads;
 
@@ -41,7 +42,7 @@ internal sealed class KeptInputs(EnvoyInputs inputs, ProxySetup inUse)
         {
             return _hasEnded ? null : await inputs.ComposeAsync(inUse).ConfigureAwait(false);
         }
-        catch (RpcException)
+        catch (Exception refusal) when (refusal is RpcException or PermissionDeniedException)
         {
             // The new stream asks the servers itself, and gets its own refusal.
             return null;

@@ -1,14 +1,14 @@
-using Praetor.Api.Client;
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans.Direct;
+using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
-/// <summary>Follows the chain and the instances of one service through the HTTP API, as one token sees them.</summary>
+/// <summary>Follows the chain and the instances of one service, as one token sees them.</summary>
 internal sealed class FollowedService(string service, Followers follow, AdsResources shared, TimeProvider time, AdsLog log)
 {
     private volatile ServiceResources? _resources;
@@ -52,7 +52,10 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)
     {
         string path = $"/v1/discovery-chain/{Uri.EscapeDataString(service)}";
-        Followed input = inputs.Get("its discovery chain", path, follow.Blocking(path, static answer => ChainReader.Read(answer.Span)));
+        Followed input = inputs.Get("its discovery chain", path, follow.Topic(
+            new ViewTopic(ViewKind.Chain, service),
+            static root => root.Computed is string refusal ? DatacenterAnswer.Failed(refusal) : root.Computed!,
+            follow.Blocking(path, static answer => ChainReader.Read(answer.Span))));
         DiscoveryChain? chain = IsRefused(input) ? null : (DiscoveryChain?)input.Value;
         if (chain is null && !IsRefused(input))
             return null;
@@ -76,13 +79,10 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
 
     private TargetInstances? InstancesOf(FollowedInputs inputs, ChainTarget target, bool isFar)
     {
-        bool onlyPassing = target.Subset?.OnlyPassing == true;
-        string path = new ApiQuery($"/v1/health/service/{Uri.EscapeDataString(target.Name.Service)}")
-            .WithOptional("dc", isFar ? target.Name.Datacenter : null).WithOptional("filter", target.Subset?.Filter).ToString();
+        var wanted = new WantedInstances(
+            target.Name.Service, isFar ? target.Name.Datacenter : "", target.Subset?.Filter ?? "", target.Subset?.OnlyPassing == true);
         Followed input = inputs.Get(
-            $"instances of {GoQuote.Quote(target.Id)}",
-            $"{path} {onlyPassing}",
-            follow.Blocking(path, answer => new TargetInstances(FoundInstances.OfHealth(answer, onlyPassing, isFar).Endpoints)));
+            $"instances of {GoQuote.Quote(target.Id)}", wanted.ToString(), wanted.Follow(follow, static all => new TargetInstances(all)));
         return IsRefused(input) ? TargetInstances.None : (TargetInstances?)input.Value;
     }
 

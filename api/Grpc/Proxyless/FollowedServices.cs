@@ -4,15 +4,14 @@ using Praetor.Api.Grpc.Ads;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.ProxyFeed;
 using Praetor.Runtime;
-using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Grpc.Proxyless;
 
 /// <summary>The services that the gRPC clients of one agent call. The streams of a token share their followers. Thread-safe.</summary>
-/// <param name="ask">The agent's way to the HTTP API.</param>
+/// <param name="followers">Those of the agent.</param>
 /// <param name="time">Clock.</param>
 /// <param name="log">Gets the problems of services and clients.</param>
-internal sealed class FollowedServices(DatacenterCall ask, TimeProvider time, ILogger log)
+internal sealed class FollowedServices(SharedFollowers followers, TimeProvider time, ILogger log)
 {
     private readonly Lock _gate = new();
     private readonly AdsResources _shared = new();
@@ -67,8 +66,7 @@ internal sealed class FollowedServices(DatacenterCall ask, TimeProvider time, IL
 
     private Entry Start(string token, string service)
     {
-        var follow = new Followers((request, cancellation) => ask(request with { Token = token }, cancellation), time);
-        var entry = new Entry(new FollowedService(service, follow, _shared, time, Log), new CancellationTokenSource());
+        var entry = new Entry(new FollowedService(service, followers.Of(token), _shared, time, Log), new CancellationTokenSource());
         CancellationToken stopping = entry.Stopping.Token;
         Task RunAsync() => entry.Service.RunAsync(() => Wake(entry), stopping);
         entry.Running = BackgroundLoop.Run("gRPC service", RunAsync, time, log, null, stopping);

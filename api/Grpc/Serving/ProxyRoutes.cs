@@ -38,12 +38,11 @@ internal sealed class ProxyRoutes
     /// <summary>Copies the allowed routes.</summary>
     /// <param name="services">Those of the agent's HTTP ports, whose rules hold here, too.</param>
     /// <param name="all">The routes of these ports.</param>
-    /// <param name="ask">Reads plans.</param>
-    /// <param name="domains">The agent's DNS domains.</param>
+    /// <param name="needs">Reads plans.</param>
     /// <param name="isServer">True to serve the proxies of other nodes, too (dataplane 2.1).</param>
-    public ProxyRoutes(ApiServices services, RouteTable all, DatacenterCall ask, IReadOnlyList<string> domains, bool isServer)
+    public ProxyRoutes(ApiServices services, RouteTable all, RecentNeeds needs, bool isServer)
     {
-        (_needs, _isServer) = (new RecentNeeds(ask, domains, services.Time), isServer);
+        (_needs, _isServer) = (needs, isServer);
         foreach (AllowedRoute allowed in s_allowed)
         {
             Route route = all.Find(allowed.Path).Routes!.Find(allowed.Method)!;
@@ -99,6 +98,7 @@ internal sealed class ProxyRoutes
             (string path, string datacenter, string filter) = (request.Path, query.Get("dc"), query.Get("filter"));
             bool IsNeeded(ProxyNeeds needs) => csr is null ? needs.HasRead(path, datacenter, filter) : needs.HasCertificate(csr);
             string token = request.Options.HasAccessControl ? request.Token : "";
+            node = node.Length > 0 ? node : request.Options.NodeName;
             DatacenterAnswer? refused = await _needs.RefusalAsync(id, node, token, IsNeeded).ConfigureAwait(false);
             return refused is null ? null : new Refusal(refused.Status, refused.Text);
         }

@@ -1,7 +1,9 @@
 using Praetor.Api.Client;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Api.Grpc.Serving;
 
@@ -9,7 +11,7 @@ namespace Praetor.Api.Grpc.Serving;
 /// Checks a request against the proxy's plan, which is read with the request's token. A proxy asks for all its inputs at once, so plans
 /// are cached briefly. A request that the cached plan does not allow causes a new read. Thread-safe.
 /// </summary>
-internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> domains, TimeProvider time)
+internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> domains, TimeProvider time, ITopicSource? topics = null)
 {
     /// <summary>How long a proxy can still get what was removed from its plan.</summary>
     private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(10);
@@ -59,6 +61,10 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
         string target = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(key.Id)).WithOptional("node", key.Node).ToString();
         try
         {
+            ViewTopic topic = ViewTopic.OfPlan(key.Node, key.Id, isForEnvoy: false);
+            using ITopicWatch? watch = topics is null ? null : await topics.OpenAsync(key.Token, topic, "", default).ConfigureAwait(false);
+            if (watch?.Read()?.Computed is PlanLayout { Plan: { } plan })
+                return new(new ProxyNeeds(plan, domains), null);
             DatacenterAnswer answer = await ask(new DatacenterRequest("GET", target) { Token = key.Token }, default).ConfigureAwait(false);
             return answer.Status == 200 ? new(new ProxyNeeds(new PlanCopy().Apply(answer.Body.Span), domains), null) : new(null, answer);
         }

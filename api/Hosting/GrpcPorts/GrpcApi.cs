@@ -71,8 +71,9 @@ internal sealed class GrpcApi
         if (!_hasPlainListener && !_hasTlsListener)
             return;
         GrpcServiceList.Add(Server, parts);
+        var needs = new RecentNeeds(parts.Datacenter.AskAsync, Config.Dns.Domains, parts.Http.Time, parts.Datacenter.Topics);
         if (Config.Mesh.ConnectEnabled)
-            Server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, parts.Datacenter.AskAsync, Config.Dns.Domains, Config.Server);
+            Server.ProxyRoutes = new ProxyRoutes(parts.Http, parts.Routes, needs, Config.Server);
         // Kept a second time, to stop before the parts that the services use.
         _context.Keep(Server);
         Apply(Config, parts.Agent);

@@ -5,7 +5,6 @@ using Praetor.Api.Grpc.Protos.Discovery;
 using Praetor.Api.Grpc.Proxyless;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Gossip;
-using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Xds;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Server;
@@ -18,13 +17,12 @@ internal sealed class XdsServing : IAsyncDisposable
     private readonly GrpcParts _parts;
     private readonly ConnectedEnvoys _connected = new();
     private readonly XdsPacing _pacing = new();
-    private readonly SharedFollowers _followers;
     private StreamSlots? _slots;
     private WakeQueue? _wakes;
     private KeptEnvoys? _kept;
     private (long Index, int Count) _proxies = (-1, 0);
 
-    private XdsServing(GrpcParts parts) => (_parts, _followers) = (parts, new(parts.Datacenter.AskAsync, parts.Context.Time));
+    private XdsServing(GrpcParts parts) => _parts = parts;
 
     /// <summary>Call it during the start of the agent.</summary>
     public static XdsServing Start(GrpcParts parts)
@@ -50,20 +48,15 @@ internal sealed class XdsServing : IAsyncDisposable
             Agent = _parts.Agent.Agent,
             Tokens = context.Tokens,
             Callers = _parts.Datacenter.Callers,
-            Ask = _parts.Datacenter.AskAsync,
             Server = server,
             Slots = _slots,
             OwnProxies = _parts.Proxies,
-            Request = new PlanRequest(config.NodeName, "", config.Datacenter, config.DefaultIntention.IsAllowed)
-            {
-                Domain = config.Dns.Domain.Trim('.'),
-                IsForEnvoy = true,
-            },
+            Request = context.Planning with { IsForEnvoy = true },
             DeniesByDefault = config.ClosesOwnProxies,
             Domains = config.Dns.Domains,
             RootChangeSpread = config.Mesh.RootChangeSpread,
             Leaves = context.Leaves,
-            Followers = _followers,
+            Followers = _parts.Datacenter.Followers,
             Kept = _kept = new KeptEnvoys((node, id) => IsNeeded(server, node, id), _parts.Datacenter.Callers, context.Time),
             Pacing = _pacing,
             Wakes = _wakes = new WakeQueue(context.Time),
@@ -73,7 +66,7 @@ internal sealed class XdsServing : IAsyncDisposable
             Time = context.Time,
             StreamStart = context.Meter.CreateHistogram<double>("xds.server.streamStart", "ms"),
         };
-        var services = new FollowedServices(envoys.Ask, context.Time, context.LogOf("agent.grpc.xds"));
+        var services = new FollowedServices(envoys.Followers, context.Time, context.LogOf("agent.grpc.xds"));
         return AggregatedDiscoveryService.BindService(new AdsService(_parts.Caller, envoys.Log, context.Time, context.Meter)
         {
             DeltaFeeds = client => new EnvoyFeed(client, envoys),
@@ -87,7 +80,6 @@ internal sealed class XdsServing : IAsyncDisposable
         _wakes?.Dispose();
         if (_kept is not null)
             await _kept.DisposeAsync().ConfigureAwait(false);
-        await _followers.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>The Envoy of a local proxy can only come back to this agent. One of the catalog may have gone to another server.</summary>

@@ -7,10 +7,8 @@ using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Proxy;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Codec;
-using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Runtime;
 using Praetor.Runtime.Agent;
-using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.Hosting.Proxies;
 
@@ -28,7 +26,6 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     private readonly KeptSetups _kept;
     private readonly ProxyFence _fence;
     private readonly MetricsClaims _claims;
-    private readonly SharedSets _sets = new();
     private readonly Dictionary<string, FedProxy> _proxies = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _tokens = new(StringComparer.Ordinal);
     private readonly Queue<Task> _ending = [];
@@ -79,7 +76,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
     }
 
     /// <summary>Starts to follow the registrations.</summary>
-    public void Start(LocalAgent agent, DatacenterCall ask)
+    public void Start(LocalAgent agent, SharedFollowers followers)
     {
         // Kept a second time, to drain before the parts that have started since then stop.
         _context.Keep(this);
@@ -91,7 +88,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             // Also after a failure, which has lost the ids of its match.
             WakeForAll();
             while (await _changes.Reader.WaitToReadAsync().ConfigureAwait(false) && _changes.Reader.TryRead(out _))
-                await MatchAsync(agent, ask).ConfigureAwait(false);
+                await MatchAsync(agent, followers).ConfigureAwait(false);
         }, _context.Time, _context.Log, _context.Meter, CancellationToken.None);
     }
 
@@ -245,7 +242,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             return _envoys.ContainsKey(id);
     }
 
-    private async Task MatchAsync(LocalAgent agent, DatacenterCall ask)
+    private async Task MatchAsync(LocalAgent agent, SharedFollowers followers)
     {
         SortedSet<string>? ids;
         TaskCompletionSource? matched;
@@ -253,7 +250,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             (ids, matched, _changed, _matched) = (_changed, _matched, new SortedSet<string>(StringComparer.Ordinal), null);
         try
         {
-            await MatchAsync(agent, ask, ids).ConfigureAwait(false);
+            await MatchAsync(agent, followers, ids).ConfigureAwait(false);
         }
         finally
         {
@@ -261,7 +258,7 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
         }
     }
 
-    private async Task MatchAsync(LocalAgent agent, DatacenterCall ask, SortedSet<string>? ids)
+    private async Task MatchAsync(LocalAgent agent, SharedFollowers followers, SortedSet<string>? ids)
     {
         LocalSnapshot local = agent.Snapshot;
         bool hasLapsed = _claims.Prune(id => agent.Snapshot.Services.ContainsKey(id));
@@ -299,12 +296,11 @@ internal sealed class AgentProxies : IOwnProxies, IAsyncDisposable
             _tokens[id] = token;
             if (!_proxies.ContainsKey(id))
                 FeedLog.RunsHere(_context.LogOf("proxy"), id);
-            DatacenterCall own = NodeFacts.InAgent(ask, token, agent, _context.Config.Dns.Domains, id);
-            var source = new ProxySource(id, own)
+            NodeFacts Facts() => NodeFacts.Of(agent, _context.Config.Dns.Domains, id);
+            ProxySource source = ProxySource.In(new FeedingAgent(followers, token, _context.Config.NodeName, Facts), id) with
             {
                 RootChangeSpread = _context.Config.Mesh.RootChangeSpread,
                 DeniesByDefault = _context.Config.ClosesOwnProxies,
-                Sets = _sets,
                 Leaves = _context.Leaves,
             };
             await ProxyOf(id).FollowAsync(source).ConfigureAwait(false);

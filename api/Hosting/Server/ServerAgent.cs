@@ -11,6 +11,7 @@ using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Move;
 using Praetor.Api.Move.Servers;
+using Praetor.Api.ProxyFeed;
 using Praetor.Core.Acl;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
@@ -59,6 +60,7 @@ internal sealed class ServerAgent : IDatacenter
         Calls = calls;
         Catalog = new ServerCatalogAccess(server, tokens.Callers);
         Topics = new ServerTopics(server, tokens.Callers, context.Planning, context.Time);
+        Followers = context.Keep(new SharedFollowers(AskAsync, context.Time, Topics));
         _federation = new ServerFederation(context, server, tokens, calls, pools, callee);
         pools.OnWanMember = _federation.OnWanMember;
         _duties = new ServerDuties(context, server, directory, calls, pools, _federation, callee);
@@ -92,6 +94,8 @@ internal sealed class ServerAgent : IDatacenter
     public ICallerResolver? Callers => _tokens.Callers;
 
     public ITopicSource? Topics { get; }
+
+    public SharedFollowers Followers { get; }
 
     public Func<ConsensusStatus>? Consensus => () => _server.Status;
 

@@ -1,6 +1,5 @@
 using Praetor.Api.Http.Reads;
 using Praetor.Core.Acl;
-using Praetor.Core.Codec;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
@@ -55,7 +54,7 @@ internal sealed class ProxyPlanQuery(PlanRequest plan, Authorizer rights) : Bloc
     {
         PlannedProxy current = At(root);
         if (current.Service is null)
-            return ReadOutcome.Refused(404, $"no proxy with ID {GoQuote.Quote(plan.Id)} on node {GoQuote.Quote(plan.Node)}");
+            return ReadOutcome.Refused(404, ProxyRights.Unknown(plan.Node, plan.Id));
         if (current.Layout is null && (Subscription is null || !current.HasLayoutOf(Subscription.Since)))
             current = ProxyPlanner.Make(root.VisibleTo(_rights), plan);
         if (Subscription is not { } changes)

@@ -19,7 +19,7 @@ namespace Praetor.Api.Http.Views;
 internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, long maxBytes)
 {
     /// <summary>A request does not wait longer for the first snapshot of its view.</summary>
-    private static readonly TimeSpan s_snapshotLimit = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SnapshotLimit = TimeSpan.FromSeconds(2);
 
     private readonly RenderedBudget _rendered = new(maxBytes / 4);
 
@@ -85,7 +85,7 @@ internal sealed class ViewAnswers(ViewFollower views, TimeSpan maxBlindTime, lon
     {
         ViewContent? content = view.Content;
         var state = new ViewState(views, view, request.Services.Time, maxBlindTime) { IsHit = content is not null, Rendered = _rendered };
-        if ((content ?? await views.BeginAsync(view, s_snapshotLimit).ConfigureAwait(false)) is not { } begun)
+        if ((content ?? await views.BeginAsync(view, SnapshotLimit).ConfigureAwait(false)) is not { } begun)
             return null;
         state.Take(begun);
         long maxAgeSeconds = isCached ? request.ReadOptions.MaxCacheSeconds ?? long.MaxValue : -1;

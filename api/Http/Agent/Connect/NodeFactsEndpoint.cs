@@ -21,7 +21,7 @@ internal sealed class NodeFactsEndpoint(LocalAgent agent, LocalMesh? mesh, IRead
         var proxy = ProxyRights.Known(agent.Snapshot.Services.GetValueOrDefault(request.Tail)?.Record, request.Caller.Authorizer);
         if (proxy is not null)
             request.Require(ProxyRights.Needed(ProxyRights.ServiceOf(proxy)));
-        return request.RespondJsonAsync(json => NodeFacts.Write(json, agent, domains, proxy?.Id ?? ""));
+        return request.RespondJsonAsync(NodeFacts.Of(agent, domains, proxy?.Id ?? "").Write);
     }
 
     /// <summary>Takes the port at which the Envoy of a proxy will serve its metrics.</summary>

@@ -91,6 +91,9 @@ public sealed class PlannedProxy
 
     private string LayoutHash => _layoutHash ??= PlanJson.HashOf(json => PlanJson.Write(json, Layout!));
 
+    /// <summary>Wraps a finished plan, for <see cref="PlanChanges"/>.</summary>
+    public static PlannedProxy Of(ProxyPlan plan) => new(StateRoot.Empty, new(plan.Node, plan.Id, plan.Datacenter, false), plan, []);
+
     /// <summary>True if a plan with this <see cref="ContentHash"/> differs at most in its endpoints.</summary>
     public bool HasLayoutOf(string contentHash) => Service is not null && contentHash.StartsWith(LayoutHash, StringComparison.Ordinal);
 
@@ -115,18 +118,16 @@ public sealed class PlannedProxy
     }
 
     /// <summary>Returns the plan for another state: this object if everything that it was made from is the same.</summary>
-    /// <param name="root">The state.</param>
-    /// <param name="changedBits">The <see cref="WatchTopic.Bit"/> of the topics that have changed. Other instances are not read.</param>
-    public PlannedProxy At(StateRoot root, ulong changedBits = ulong.MaxValue)
+    public PlannedProxy At(StateRoot root)
     {
         // Most changes are those of instances.
         bool hasSameEntries = ReferenceEquals(root.ConfigEntries.Version, _entries);
-        if (!PlanAnswer.Hold(hasSameEntries ? _answers.AsSpan(0, _firstAboutEntries) : _answers, root, hasSameEntries, changedBits))
+        if (!PlanAnswer.Hold(hasSameEntries ? _answers.AsSpan(0, _firstAboutEntries) : _answers, root, hasSameEntries))
             return ProxyPlanner.Make(root, _request);
         PlannedProxy next = this;
         for (int i = 0; i < _parts.Length; i++)
         {
-            PlanPart part = _parts[i].At(root, hasSameEntries, changedBits);
+            PlanPart part = _parts[i].At(root, hasSameEntries);
             if (part == _parts[i])
                 continue;
             if (next == this)
@@ -142,22 +143,6 @@ public sealed class PlannedProxy
 
         next._entries = root.ConfigEntries.Version;
         return next;
-    }
-
-    /// <summary>Returns the clusters with other endpoints than in an earlier plan. Null if the layout was made anew since.</summary>
-    public IReadOnlyList<(string Cluster, EndpointSet Set)>? SetsChangedSince(PlannedProxy before)
-    {
-        if (_answers != before._answers)
-            return null;
-        List<(string, EndpointSet)> changed = [];
-        for (int i = 0; i < ClusterNames.Length; i++)
-        {
-            EndpointSet set = SetAt(i), old = before.SetAt(i);
-            if (set != old && set.Hash != old.Hash)
-                changed.Add((ClusterNames[i], set));
-        }
-
-        return changed;
     }
 
     internal EndpointSet SetAt(int cluster) => _parts[_partOfCluster[cluster]].Set;

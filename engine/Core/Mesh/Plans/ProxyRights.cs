@@ -1,4 +1,5 @@
 using Praetor.Core.Acl;
+using Praetor.Core.Codec;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans;
@@ -11,6 +12,9 @@ public static class ProxyRights
     public static AclRight Needed(string? service) => service is null
         ? new AclRight(AclResource.Service, AclLevel.Write, Scope: AclScope.Any)
         : new AclRight(AclResource.Service, AclLevel.Write, service);
+
+    /// <summary>The text for a proxy that is missing or hidden.</summary>
+    public static string Unknown(string node, string id) => $"no proxy with ID {GoQuote.Quote(id)} on node {GoQuote.Quote(node)}";
 
     /// <summary>Returns the service that a sidecar stands for, or the name of a gateway.</summary>
     public static string ServiceOf(ServiceRecord proxy) => proxy.MeshDestination ?? proxy.Name;

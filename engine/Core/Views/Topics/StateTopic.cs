@@ -26,12 +26,12 @@ public sealed class StateTopic
     public static StateTopic? Open(ViewTopic topic, Caller caller, PlanRequest settings)
     {
         TopicKind? kind = TopicKind.Of(topic.Kind);
-        if (kind is not (ComputedTopic or RootsTopic or EntryTopic or ServiceTopic))
+        if (kind is not (ComputedTopic or RootsTopic or ConfigTopic or ServiceTopic))
             throw new ArgumentException($"a server cannot follow topics of the kind {topic.Kind}", nameof(topic));
         return kind.Allows(topic.Name, new ViewRights(caller, default)) ? new(kind, topic.Name, caller.Authorizer, settings) : null;
     }
 
-    /// <summary>Returns a state in which the topic reads as it does in a view.</summary>
+    /// <summary>Returns a state in which the topic reads as it does in a view. In a list of entries, the reader hides rows.</summary>
     public StateRoot Read(StateRoot root)
     {
         root = root.VisibleTo(_rights);

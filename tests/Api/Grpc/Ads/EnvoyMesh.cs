@@ -54,6 +54,13 @@ public sealed class EnvoyMesh : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
+    internal async Task<HostedAgent> AddClientAsync(string settings)
+    {
+        HostedAgent added = await _cluster.AddAsync(isServer: false, more: settings);
+        await _cluster.WaitUntilWholeAsync();
+        return added;
+    }
+
     /// <summary>A proxy with a new service and token. It is not registered yet.</summary>
     internal async Task<MeshedProxy> ProxyAsync(Place place)
     {

@@ -15,7 +15,8 @@ public sealed class FollowedServicesTests
     private readonly ConcurrentQueue<string> _asked = new();
     private readonly FollowedServices _services;
 
-    public FollowedServicesTests() => _services = new FollowedServices(AskAsync, new ManualTime(), NullLogger.Instance) { MaxForToken = 1 };
+    public FollowedServicesTests() =>
+        _services = new FollowedServices(new(AskAsync, new ManualTime()), new ManualTime(), NullLogger.Instance) { MaxForToken = 1 };
 
     [Fact]
     public async Task The_streams_of_one_token_share_their_queries()

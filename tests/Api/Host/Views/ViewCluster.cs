@@ -61,9 +61,11 @@ internal sealed class ViewCluster(AgentCluster cluster) : IAsyncDisposable
     public Task RestartServerAsync() => cluster.RestartAsync(Server);
 
     /// <summary>Returns a metric of the client agent; 0 if it has none of the name.</summary>
-    public async Task<double> MetricAsync(string name)
+    public Task<double> MetricAsync(string name) => MetricAsync(Client, name);
+
+    public static async Task<double> MetricAsync(HostedAgent agent, string name)
     {
-        string text = (await Client.GetAsync("/v1/agent/metrics?format=prometheus")).Body;
+        string text = (await agent.GetAsync("/v1/agent/metrics?format=prometheus")).Body;
         string? line = text.Split('\n').FirstOrDefault(line => line.StartsWith($"consul_{name} ", StringComparison.Ordinal));
         return line is null ? 0 : double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
     }

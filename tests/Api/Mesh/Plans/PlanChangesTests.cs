@@ -49,23 +49,6 @@ public sealed class PlanChangesTests
         Assert.Same(_first.Plan!.Clusters[1].Endpoints, _mesh.Plan("job-21001").Clusters[1].Endpoints);
 
     [Fact]
-    public void The_proxies_of_an_agent_hold_a_set_once_also_after_a_change()
-    {
-        var sets = new SharedSets();
-        (PlanCopy web, PlanCopy job) = (new(sets), new(sets));
-        PlannedProxy other = _mesh.Make("job-21001");
-        static IReadOnlyList<PlanEndpoint> Receive(PlanCopy copy, PlannedProxy plan, PlannedProxy? before) => ProxyFence.None
-            .Confine(copy.Apply(CompactJson.BytesOf(json => PlanChanges.Write(json, plan, copy.Version, before)))).Clusters[1].Endpoints;
-
-        Assert.Same(Receive(web, _first, null), Receive(job, other, null));
-        _mesh.RegisterSidecar("pay", 22050, CheckStatus.Critical);
-        IReadOnlyList<PlanEndpoint> changed = Receive(web, _first.At(_mesh.Root), _first);
-
-        Assert.Same(changed, Receive(job, other.At(_mesh.Root), other));
-        Assert.Equal(99, changed.Count(static endpoint => endpoint.IsHealthy));
-    }
-
-    [Fact]
     public void A_new_intention_or_certificate_is_more_than_a_change_of_endpoints()
     {
         ProxySetup before = SetupOf(_copy.Apply(Changes(_first, null)));
@@ -108,7 +91,6 @@ public sealed class PlanChangesTests
     [InlineData("""{"Version":"v","Plan":{}}""")]
     [InlineData("""{"Version":"v","EndpointSets":[{"Name":"local_app","Hash":"h","Edits":[{"At":0,"Remove":1}]}]}""")]
     [InlineData("""{"Version":"v","EndpointSets":[{"Name":"local_app","Hash":"h","Edits":[{"At":-1}]}]}""")]
-    [InlineData("""{"Version":"v","EndpointSets":[{"Name":"local_app","Edits":[]}]}""")]
     public void Changes_that_do_not_fit_are_refused_and_the_whole_plan_is_asked_for(string answer)
     {
         _copy.Apply(Changes(_first, null));

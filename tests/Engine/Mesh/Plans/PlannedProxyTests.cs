@@ -3,6 +3,8 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Topics;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Mesh.Plans;
@@ -38,29 +40,28 @@ public sealed class PlannedProxyTests
         PlannedProxy second = first.At(_mesh.Root);
         _mesh.Write("""{"Kind":"service-resolver","Name":"pay","ConnectTimeout":"9s"}""");
 
-        (string cluster, EndpointSet set) = Assert.Single(second.SetsChangedSince(first)!);
-        Assert.Equal(("pay.default.dc1.internal.td.consul", false), (cluster, Assert.Single(set).IsHealthy));
-        Assert.Null(second.At(_mesh.Root).SetsChangedSince(second));
+        Assert.Null(second.Layout);
+        Assert.False(Assert.Single(SetOf(second)).IsHealthy);
+        Assert.False(second.At(_mesh.Root).HasLayoutOf(second.ContentHash!));
     }
 
     [Fact]
     public void Only_the_instances_of_changed_topics_are_read_again()
     {
-        PlannedProxy before = _mesh.Make("web-21000");
+        StateTopic set = Read(new ViewTopic(ViewKind.EndpointSet, new ServiceEndpoints("pay", null).Name));
         _mesh.RegisterSidecar("pay", 21001, CheckStatus.Critical);
         ulong bit = WatchTopic.Named(WatchKind.Endpoints, "Pay").Bit;
 
-        Assert.Same(before, before.At(_mesh.Root, ~bit));
-        Assert.Single(before.At(_mesh.Root, bit).SetsChangedSince(before)!);
+        Assert.Equal((true, false), (set.Holds(_mesh.Root, ~bit), set.Holds(_mesh.Root, bit)));
     }
 
     [Fact]
     public void All_but_instances_is_read_again_whatever_topics_have_changed()
     {
-        PlannedProxy before = _mesh.Make("web-21000");
+        StateTopic layout = Read(ViewTopic.OfPlan("node-web-21000", "web-21000", isForEnvoy: false));
         _mesh.RegisterSidecar("web", 21000);
 
-        Assert.Null(before.At(_mesh.Root, changedBits: 0).SetsChangedSince(before));
+        Assert.False(layout.Holds(_mesh.Root, changedBits: 0));
     }
 
     [Fact]
@@ -69,7 +70,7 @@ public sealed class PlannedProxyTests
         PlannedProxy before = _mesh.Make("web-21000");
         _mesh.RegisterSidecar("pay", 21001, meta: new Dictionary<string, string> { ["a"] = "b" });
 
-        Assert.Empty(before.At(_mesh.Root).SetsChangedSince(before)!);
+        Assert.Equal(before.ContentHash, before.At(_mesh.Root).ContentHash);
     }
 
     [Fact]
@@ -83,8 +84,8 @@ public sealed class PlannedProxyTests
         PlannedProxy limited = ProxyPlanner.Make(_mesh.Root.VisibleTo(rights), new PlanRequest("node-web-21000", "web-21000", "dc1", true));
         _mesh.RegisterSidecar("pay", 21002);
 
-        Assert.Equal(2, Assert.Single(free.At(_mesh.Root).SetsChangedSince(free)!).Set.Count);
-        Assert.Empty(limited.At(_mesh.Root.VisibleTo(rights)).SetsChangedSince(limited)!);
+        Assert.Equal(2, SetOf(free.At(_mesh.Root)).Count);
+        Assert.Single(SetOf(limited.At(_mesh.Root.VisibleTo(rights))));
     }
 
     [Fact]
@@ -95,8 +96,8 @@ public sealed class PlannedProxyTests
         StateRoot earlier = _mesh.Root;
         _mesh.RegisterSidecar("pay", 21003);
 
-        Assert.Equal(3, Assert.Single(before.At(_mesh.Root).SetsChangedSince(before)!).Set.Count);
-        Assert.Equal(2, Assert.Single(before.At(earlier).SetsChangedSince(before)!).Set.Count);
+        Assert.Equal(3, SetOf(before.At(_mesh.Root)).Count);
+        Assert.Equal(2, SetOf(before.At(earlier)).Count);
     }
 
     public static TheoryData<string> Changes() => ["health", "chain", "intention", "registration"];
@@ -159,5 +160,14 @@ public sealed class PlannedProxyTests
         _mesh.RegisterSidecar("new", 21005);
 
         Assert.Equal("new", before.At(_mesh.Root).Service);
+    }
+
+    private static EndpointSet SetOf(PlannedProxy plan) => plan.SetOf("pay.default.dc1.internal.td.consul", likelyAt: 0)!;
+
+    private StateTopic Read(ViewTopic topic)
+    {
+        StateTopic opened = StateTopic.Open(topic, Caller.Unrestricted, new PlanRequest("", "", "dc1", true))!;
+        opened.Read(_mesh.Root);
+        return opened;
     }
 }

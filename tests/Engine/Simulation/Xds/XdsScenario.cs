@@ -14,6 +14,8 @@ internal sealed class XdsScenario
     private readonly Random _random;
     private readonly bool _drainsAtOnce;
     private readonly RandomMesh _mesh;
+    private readonly BuildSchedule _schedule = new(new XdsPacing());
+    private long _nowUs;
     private ModelEnvoy _envoy;
     private SabotagedServer _server;
 
@@ -51,6 +53,7 @@ internal sealed class XdsScenario
                         Deliver();
                     else
                         Disturb();
+                    PassTime(_random.NextInt64(XdsPacing.CollectUs));
                 }
 
                 ComeToRest();
@@ -122,9 +125,17 @@ internal sealed class XdsScenario
             default:
                 for (int edits = _random.Next(1, 4); edits > 0; edits--)
                     _mesh.Edit();
-                _server.Configure(_mesh.Build());
+                _schedule.Invalidate();
                 break;
         }
+    }
+
+    /// <summary>Edits wait for their turn, and changed endpoints overtake them.</summary>
+    private void PassTime(long us)
+    {
+        _nowUs += us;
+        if (_schedule.State != BuildState.Resting && _schedule.TakeTurn(_nowUs, isFirst: !_server.IsConfigured))
+            _server.Configure(_mesh.Build());
     }
 
     private void EndDrains()
@@ -163,6 +174,7 @@ internal sealed class XdsScenario
 
     private void ComeToRest()
     {
+        PassTime(2 * XdsPacing.CollectUs);
         if (!_server.IsConfigured)
             _server.Configure(_mesh.Build());
         int messages = 0;
@@ -175,7 +187,7 @@ internal sealed class XdsScenario
         while (AnswerDns());
 
         XdsInvariants.AtRest(_envoy, [.. _mesh.All], _server.Stream.Status());
-        _server.Configure(_mesh.All);
+        _server.Configure(_mesh.Build());
         XdsInvariants.Require(_server.Outbox.Count == 0, "no rest", "an equal configuration has sent something");
         Count(_mesh.All.Any(resource => resource.IsBad) ? "rest with refusals" : "rest");
     }

@@ -12,6 +12,7 @@ internal sealed class ProxyProcess(ConsulClient client, ProxyChoice choice, Time
     public async Task ServeAsync(FedProxy proxy, TimeSpan drainTime, CancellationToken cancellation)
     {
         ProcessSignals.SurviveHangUp();
+        client.Headers[ProxyNeeds.ProxyHeader] = Uri.EscapeDataString(choice.Id);
         // Only the first signal is caught: a second one ends the process without waiting for connections.
         using (var interrupts = new Interrupts(cancellation))
         {

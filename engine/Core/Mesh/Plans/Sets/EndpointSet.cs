@@ -36,7 +36,8 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
     public PlanEndpoint this[int index] => _endpoints[index];
 
     /// <summary>Returns the set of some endpoints.</summary>
-    public static EndpointSet Of(IEnumerable<PlanEndpoint> endpoints) => endpoints.ToArray() is { Length: > 0 } all ? new(all) : Empty;
+    public static EndpointSet Of(IEnumerable<PlanEndpoint> endpoints) =>
+        endpoints as EndpointSet ?? (endpoints.ToArray() is { Length: > 0 } all ? new(all) : Empty);
 
     /// <summary>True if an endpoint passes a pure test. All callers of a service use the same test, so a miss is cached.</summary>
     public bool Has(Func<PlanEndpoint, bool> test)

@@ -4,10 +4,8 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Plans.Sets;
 
 /// <summary>The plan at a proxy, kept current by <see cref="PlanChanges"/>. Unchanged parts are reused. Not thread-safe.</summary>
-/// <param name="shared">The sets of the other proxies in this process. Optional.</param>
-public sealed class PlanCopy(SharedSets? shared = null)
+public sealed class PlanCopy
 {
-    private readonly SharedSets _shared = shared ?? new SharedSets();
     private ProxyPlan? _plan;
 
     /// <summary>The version to ask changes for; empty if the whole plan is needed.</summary>
@@ -34,18 +32,13 @@ public sealed class PlanCopy(SharedSets? shared = null)
 
         foreach (PlanReader.Part set in answer.Items("EndpointSets", static set => set))
         {
-            (string name, string hash) = (set.Text("Name"), set.Text("Hash"));
-            sets[name] = hash.Length == 0 ? throw Refusal("an endpoint set has no hash") : _shared.Get(name, hash, () =>
-            {
-                List<PlanEndpoint> edited = Edited(sets.GetValueOrDefault(name) ?? [], set.Items("Edits", static edit => edit));
-                // A damaged set must not reach other proxies.
-                RefuseProblems(answer);
-                return edited;
-            });
+            string name = set.Text("Name");
+            sets[name] = EndpointSet.Of(Edited(sets.GetValueOrDefault(name) ?? [], set.Items("Edits", static edit => edit)));
         }
 
         string version = answer.Text("Version");
-        RefuseProblems(answer);
+        if (answer.Reader.Problems.Count > 0)
+            throw Refusal(string.Join(", ", answer.Reader.Problems));
         Version = version;
         return _plan = layout with { Clusters = [.. layout.Clusters.Select(each => With(each, sets.GetValueOrDefault(each.Name) ?? []))] };
     }
@@ -69,12 +62,6 @@ public sealed class PlanCopy(SharedSets? shared = null)
 
         after.AddRange(before.Skip(next));
         return after;
-    }
-
-    private static void RefuseProblems(PlanReader.Part answer)
-    {
-        if (answer.Reader.Problems.Count > 0)
-            throw Refusal(string.Join(", ", answer.Reader.Problems));
     }
 
     private static GoJsonException Refusal(string reason) => new($"cannot apply the changes of a plan: {reason}");

@@ -10,7 +10,6 @@ namespace Praetor.Core.Mesh.Plans.Sets;
 internal sealed class PlanPart
 {
     private readonly EndpointSource? _source;
-    private readonly ulong _bits;
 
     // The newest part of this source. A link from each part to the next would let one old plan keep all later parts.
     private readonly StrongBox<PlanPart> _newest;
@@ -24,12 +23,8 @@ internal sealed class PlanPart
     {
     }
 
-    private PlanPart(EndpointSource? source, PlanAnswer[] answers, EndpointSet set, StrongBox<PlanPart> newest)
-    {
+    private PlanPart(EndpointSource? source, PlanAnswer[] answers, EndpointSet set, StrongBox<PlanPart> newest) =>
         (_source, Answers, Set, _newest) = (source, answers, set, newest);
-        foreach (PlanAnswer answer in answers)
-            _bits |= answer.Read.Bit;
-    }
 
     public PlanAnswer[] Answers { get; }
 
@@ -40,15 +35,8 @@ internal sealed class PlanPart
     public static PlanPart Of(EndpointSource source, StateRoot root) => Find(source, root, null);
 
     /// <summary>Returns the part for another state: this object, or a newer one whose answers hold.</summary>
-    public PlanPart At(StateRoot root, bool hasSameEntries, ulong changedBits)
-    {
-        // After a change of its topic, another plan has usually found the next part already.
-        if ((_bits & changedBits) != 0 && changedBits != ulong.MaxValue && NewerAt(root) is { } found)
-            return found;
-        if (PlanAnswer.Hold(Answers, root, hasSameEntries, changedBits))
-            return this;
-        return NewerAt(root) ?? (_newest.Value = Find(_source!, root, _newest));
-    }
+    public PlanPart At(StateRoot root, bool hasSameEntries) =>
+        PlanAnswer.Hold(Answers, root, hasSameEntries) ? this : NewerAt(root) ?? (_newest.Value = Find(_source!, root, _newest));
 
     public bool HasTopicsOf(PlanPart other) => Topics.AsSpan().SequenceEqual(other.Topics);
 

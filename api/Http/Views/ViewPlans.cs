@@ -1,0 +1,88 @@
+using System.Globalization;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Views;
+using Praetor.Runtime;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Api.Http.Views;
+
+/// <summary>
+/// Lets proxies with a process of their own wait for the changes of their plans at a client agent, so that they share its endpoint
+/// sets. A server answers their first request, and all while something fails. Thread-safe.
+/// </summary>
+internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
+{
+    private static readonly string[] s_parameters = ["since", "index", "wait", "node"];
+
+    /// <summary>Returns the handler of the route.</summary>
+    public ApiHandler HandlerOf(Route route, ApiHandler forward) => async request =>
+    {
+        // Other clients than proxies may rely on a rising index.
+        bool waits = s_parameters.Count(request.Query.Has) == request.Query.Count && request.Query.HasValue("since")
+            && request.Header(ProxyNeeds.ProxyHeader).Length > 0 && route.Rules.Admits(request, out _) && request.ReadOptions.Index > 0;
+        if (!waits || !await TryAnswerAsync(request).ConfigureAwait(false))
+            await forward(request).ConfigureAwait(false);
+    };
+
+    /// <summary>A proxy that keeps up has the plan before the newest.</summary>
+    private static Follower Versions(Follower plans) => (publish, stopping) =>
+    {
+        Step? last = null;
+        return plans(
+            state => publish(state is (ProxyPlan plan, null) ? new(last = new Step(last?.Plan, PlannedProxy.Of(plan)), null) : state),
+            stopping);
+    };
+
+    private async Task<bool> TryAnswerAsync(ApiRequest request)
+    {
+        // Hashing a plan is no work for an event loop.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        (string token, string since) = (request.Token, request.Query.Get("since"));
+        string node = request.Query.HasValue("node") ? request.Query.Get("node") : request.Options.NodeName;
+        ViewTopic topic = ViewTopic.OfPlan(node, request.Tail, isForEnvoy: false);
+        // Only a token that may act as the proxy makes the agent follow its sets.
+        if (views.Find(token, topic, willRepeat: true, waits: false) is not { } view
+            || (view.Content ?? await views.BeginAsync(view, ViewAnswers.SnapshotLimit).ConfigureAwait(false))
+            is not { Root.Computed: PlanLayout { Plan: not null } })
+            return false;
+        (var changed, ProxySource source) = (new ChangeSignal(), ProxySource.In(new FeedingAgent(followers, token, node), request.Tail));
+        var input = new SharedInput($"plan {token.Length} {token} {topic.Name}", by => Versions(by.Plan(source)));
+        using SharedFollowers.Member member = followers.Join(input, token, _ => changed.Raise());
+        using var limit = new CancellationTokenSource(request.ReadOptions.Wait, request.Services.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted, limit.Token);
+        for (bool hasWaited = false; ; hasWaited = true)
+        {
+            (Task change, Followed state, bool isOver) = (changed.Next, member.Latest, over.IsCancellationRequested);
+            if (view.End != ViewEnd.None || state.Failure is not null || (isOver && state.Value is null))
+            {
+                if (hasWaited)
+                    request.RemoveParameter("index");
+                return false;
+            }
+
+            if (state.Value is Step step && (isOver || step.Plan.ContentHash != since))
+            {
+                await RespondAsync(request, step, since).ConfigureAwait(false);
+                return true;
+            }
+
+            using (request.Park())
+                await change.WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            request.Aborted.ThrowIfCancellationRequested();
+        }
+    }
+
+    private ValueTask RespondAsync(ApiRequest request, Step step, string since)
+    {
+        views.CountHit();
+        // These views have no index. With the one of the request, a server that is asked next misses no change.
+        request.SetHeader(HeaderNames.Index, request.ReadOptions.Index.ToString(CultureInfo.InvariantCulture));
+        PlannedProxy? before = step.Plan.ContentHash == since ? step.Plan : step.Before?.ContentHash == since ? step.Before : null;
+        return request.RespondJsonAsync(json => PlanChanges.Write(json, step.Plan, since, before));
+    }
+
+    private sealed record Step(PlannedProxy? Before, PlannedProxy Plan);
+}

@@ -1,0 +1,191 @@
+using System.Text;
+using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Views;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Api.ProxyFeed;
+
+/// <summary>
+/// The plan of one proxy in an agent: its layout, which is a topic of its own, with the endpoint sets that it shares with other proxies.
+/// While one of these has no view, it asks the HTTP API for the whole plan. Thread-safe.
+/// </summary>
+internal sealed class FollowedPlan : IAsyncDisposable
+{
+    private static readonly DatacenterAnswer s_noView = DatacenterAnswer.Failed("an endpoint set has no view");
+
+    private readonly Lock _gate = new();
+    private readonly ProxySource _source;
+    private readonly TimeProvider _time;
+    private readonly Action<Followed> _wake;
+    private readonly Follower _ask;
+
+    /// <summary>Its value is an <see cref="Edition"/>, or a whole plan from the HTTP API.</summary>
+    private readonly RunningFollower _layouts;
+
+    /// <summary>Runs while the layout has a view, and one of its sets has none.</summary>
+    private RunningFollower? _asking;
+
+    /// <summary>The state of <see cref="_layouts"/> that the sets belong to.</summary>
+    private Followed _seen = Followed.Pending;
+    private (string Cluster, SharedFollowers.Member? Set)[] _sets = [];
+
+    /// <summary>The last result of <see cref="Whole"/>; null if it was made from the sets.</summary>
+    private Followed? _other = Followed.Pending;
+    private bool _isWoken;
+
+    /// <param name="source">Of a proxy in an agent.</param>
+    /// <param name="time">Clock.</param>
+    /// <param name="changed">Called on any thread, under a lock. Further changes cause no call until the plan was asked for.</param>
+    public FollowedPlan(ProxySource source, TimeProvider time, Action changed)
+    {
+        (_source, _time, Followers follow) = (source, time, source.FollowersOf(time));
+        _ask = follow.AskedPlan(source);
+        _wake = _ =>
+        {
+            if (!Interlocked.Exchange(ref _isWoken, true))
+                changed();
+        };
+        ViewTopic topic = ViewTopic.OfPlan(source.Agent!.Node, source.Id, source.IsForEnvoy);
+        _layouts = Run(follow.Watched(topic, static watch => new Edition(watch), _ask));
+    }
+
+    private bool LacksView => Array.Exists(_sets, static each => each.Set?.Latest.Failure == s_noView);
+
+    private bool AwaitsSet => Array.Exists(_sets, static each => each.Set is { Latest.Value: null });
+
+    /// <summary>Returns the newest plan. It is pending again while a new layout waits for its sets.</summary>
+    public Followed Whole()
+    {
+        lock (_gate)
+        {
+            Interlocked.Exchange(ref _isWoken, false);
+            var edition = (_seen = _layouts.Latest).Value as Edition;
+            PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
+            Join(layout, edition?.Watch.Caller.Authorizer);
+            if (LacksView)
+                return _other = (_asking ??= Run(_ask)).Latest;
+            if (AwaitsSet)
+                return _other = _asking?.Latest ?? Followed.Pending;
+            Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
+            if (edition is null)
+                return _other = _seen;
+            if (layout?.Plan is not { } plan)
+                return _other = new(null, layout is null ? _seen.Failure : RefusalOf(layout, edition.Watch.Caller));
+            _other = null;
+            return _seen with { Value = plan with { Clusters = [.. plan.Clusters.Select(WithEndpoints)] } };
+        }
+    }
+
+    /// <summary>Returns the clusters with other endpoints than at the last call of either method. Null if more has changed.</summary>
+    public List<(string Cluster, EndpointSet Set)>? Changes()
+    {
+        lock (_gate)
+        {
+            Interlocked.Exchange(ref _isWoken, false);
+            bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is Edition { Watch.IsOpen: true };
+            if (isSame && !LacksView && (_other is null || AwaitsSet))
+                return _other is null ? ChangedSets() : [];
+            (Followed? before, Followed after) = (_other, Whole());
+            return after == Followed.Pending || before?.IsSameAs(after) == true ? []
+                : (before, _other) is ((ProxyPlan old, null), (ProxyPlan plan, null))
+                ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
+                : null;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _layouts.DisposeAsync().ConfigureAwait(false);
+        // Without a watch, it leaves all sets.
+        Whole();
+    }
+
+    private static bool ReadsAll(Authorizer rights) => rights is { NodeReadAll: true, ServiceReadAll: true };
+
+    /// <summary>Many writes to an instance leave its endpoint as it is.</summary>
+    private static Follower FollowSet(Followers follow, string name)
+    {
+        EndpointSet? last = null;
+        return follow.Watched(
+            new ViewTopic(ViewKind.EndpointSet, name),
+            watch => watch.Read()?.Computed is EndpointSet set && last?.SequenceEqual(set) != true ? last = set : null,
+            (publish, _) =>
+            {
+                publish(new Followed(last = null, s_noView));
+                return Task.CompletedTask;
+            });
+    }
+
+    private RunningFollower Run(Follower follower) => new(follower, () => _wake(Followed.Pending), _time);
+
+    /// <summary>Follows exactly the sets of a layout. Tokens share a set only if a server lets them read the whole catalog.</summary>
+    private void Join(PlanLayout? layout, Authorizer? rights)
+    {
+        (var old, (SharedFollowers shared, string token, _, _)) = (_sets, _source.Agent!);
+        _sets = new (string, SharedFollowers.Member?)[layout?.Sets.Count ?? 0];
+        for (int i = 0; i < _sets.Length; i++)
+        {
+            (string name, bool isShared) = (layout!.Sets[i], ReadsAll(rights!));
+            string key = isShared ? name : $"{token.Length} {token} {name}";
+            _sets[i].Cluster = layout.Plan!.Clusters[i].Name;
+            if (i < old.Length && old[i].Set?.Key == key)
+                (_sets[i].Set, old[i].Set) = (old[i].Set, null);
+            else if (name.Length > 0)
+                _sets[i].Set = shared.Join(new(key, by => FollowSet(by, name), Lingers: false, isShared ? ReadsAll : null), token, _wake);
+        }
+
+        Array.ForEach(old, static each => each.Set?.Dispose());
+    }
+
+    private PlanCluster WithEndpoints(PlanCluster cluster, int at)
+    {
+        _sets[at].Set?.TakeNews();
+        return _sets[at].Set is { } set ? cluster with { Endpoints = (EndpointSet)set.Latest.Value! } : cluster;
+    }
+
+    private List<(string, EndpointSet)> ChangedSets()
+    {
+        List<(string, EndpointSet)> changed = [];
+        foreach ((string cluster, SharedFollowers.Member? set) in _sets)
+        {
+            if (set?.TakeNews() == true)
+                changed.Add((cluster, (EndpointSet)set.Latest.Value!));
+        }
+
+        return changed;
+    }
+
+    /// <summary>The stream of an Envoy waits for its registration, whatever its rights.</summary>
+    private DatacenterAnswer RefusalOf(PlanLayout layout, Caller caller)
+    {
+        try
+        {
+            if (layout.Service is not null || !_source.IsForEnvoy)
+                caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(layout.Service)));
+            return new(404, 0, Encoding.UTF8.GetBytes(ProxyRights.Unknown(_source.Agent!.Node, _source.Id)));
+        }
+        catch (PermissionDeniedException denied)
+        {
+            return new(403, 0, Encoding.UTF8.GetBytes(denied.Message)) { Kind = FailureKind.Denied };
+        }
+    }
+
+    /// <summary>A layout between two changes. That of an Envoy is not kept, since a server has thousands.</summary>
+    private sealed class Edition(ITopicWatch watch)
+    {
+        private PlanLayout? _kept;
+
+        public ITopicWatch Watch => watch;
+
+        public PlanLayout? Read(bool isKept)
+        {
+            PlanLayout? layout = watch.IsOpen ? _kept ?? (PlanLayout?)watch.Read()?.Computed : null;
+            _kept = isKept ? layout : null;
+            return layout;
+        }
+    }
+}
