@@ -52,7 +52,7 @@ internal static class HeaderOptions
         bool MayStayUnset(string name)
         {
             string value = work.Formats.OfHeader(changes!.Set![name], out bool isWhole);
-            return !isWhole || changes.Set.Count + (changes.Add?.Count ?? 0) > MaxAdded
+            return !isWhole || !IsValue(name, value) || changes.Set.Count + (changes.Add?.Count ?? 0) > MaxAdded
                 || (value is "" or ['%', .., '%'] && !Reads(value, reader, name));
         }
 
@@ -72,10 +72,12 @@ internal static class HeaderOptions
         where !(isRequest && IsHost(name, values![name])) && IsAllowed(work, name, value)
         select Message(("header", Message(("key", name), ("value", value))), ("appendAction", action));
 
+    private static bool IsValue(string name, string value) =>
+        HttpSyntax.IsValue(value) && HttpSyntax.BytesOf(name + value).Length <= MaxLength;
+
     private static bool IsAllowed(Translation work, string name, string value)
     {
-        bool isAllowed = HttpSyntax.IsToken(name) && !name.Equals("host", StringComparison.OrdinalIgnoreCase) && HttpSyntax.IsValue(value)
-            && HttpSyntax.BytesOf(name + value).Length <= MaxLength;
+        bool isAllowed = HttpSyntax.IsToken(name) && !name.Equals("host", StringComparison.OrdinalIgnoreCase) && IsValue(name, value);
         if (!isAllowed)
             work.Report($"a change of the header {GoQuote.Quote(name)} is left out: Envoy does not allow this name or value");
         return isAllowed;

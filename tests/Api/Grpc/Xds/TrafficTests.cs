@@ -41,6 +41,13 @@ public sealed class TrafficTests
         isRemoved ? ["x-user"] : [], Routed($"'RequestHeaders':{{'Set':{{'x-user':'{value}'}}}}").All("requestHeadersToRemove").Texts());
 
     [Fact]
+    public void A_header_whose_value_is_too_long_for_Envoy_loses_the_value_of_the_visitor() => Assert.Equal(
+        ["x-user"],
+        Scene.Sidecar().Speaks("http").Entry("service-router", "db",
+            "'Routes':[{'Destination':{'RequestHeaders':{'Set':{'x-user':'" + new string('a', 20_000) + "'}}}}]")
+            .Resources().Routes.All("requestHeadersToRemove").Texts());
+
+    [Fact]
     public void A_route_sets_the_host()
     {
         JsonNode route = Routed("'RequestHeaders':{'Set':{'Host':'db.test:80'}}");
