@@ -89,13 +89,14 @@ internal sealed class ResourceLedger(XdsType type, bool isDelta)
     }
 
     /// <summary>Lets go of what is retired.</summary>
-    public void Release()
+    /// <param name="keepsUsed">Spares what a client of gRPC still names: it would fail the calls that older routes have led there.</param>
+    public void Release(bool keepsUsed = false)
     {
         if (RetiredCount == 0)
             return;
         foreach (TrackedResource entry in Entries)
         {
-            if (entry.IsRetired)
+            if (entry.IsRetired && !(keepsUsed && !isDelta && entry.IsNamed))
                 Release(entry);
         }
     }

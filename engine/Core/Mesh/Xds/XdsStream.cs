@@ -147,7 +147,7 @@ public abstract class XdsStream
                 Send(_listeners, retries: true);
             Send(_routes, retries: true);
             if (Array.Exists(_senders, static sender => sender.Ledger.RetiredCount > 0) && IsRetiredUnused())
-                Array.ForEach(_senders, static sender => sender.Ledger.Release());
+                Array.ForEach(_senders, static sender => sender.Ledger.Release(keepsUsed: true));
         }
 
         SendIntentions();

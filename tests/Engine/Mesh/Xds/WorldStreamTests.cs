@@ -27,16 +27,19 @@ public sealed class WorldStreamTests
     [Fact]
     public void A_deleted_listener_is_missing_from_the_set_before_its_clusters_are() => Running("""
         set L:m1 => L
-        ack L l => C
-        ack C a b
+        ack L l
+        ack C
+        ack C a b => C
         """);
 
     [Fact]
-    public void A_cluster_stays_in_the_set_until_the_route_that_leaves_it_is_accepted() => Running("""
+    public void A_cluster_stays_in_the_set_until_the_client_no_longer_names_it() => Running("""
         set L:l1>r R:r2 C:a1 C:c1 E:a1 E:c1 => R r2
         ack C a b c => C a1 b1 c1
         ack C a b c
-        ack R r => C a1 c1
+        ack R r
+        ack C a c
+        ack C a b c => C a1 c1
         """);
 
     [Fact]
