@@ -22,6 +22,9 @@ public static class LoadProgram
                 return session.RunAsync().GetAwaiter().GetResult() ? 0 : 1;
             }
 
+            if (arguments is ["sidecars", var agent, var hosts])
+                return new SidecarSession(Path.GetFullPath(agent), hosts, Console.Out).RunAsync().GetAwaiter().GetResult() ? 0 : 1;
+
             var options = LoadOptions.Parse(arguments);
             if (options.IsGrowth)
                 return new GrowthSession(options, Console.Out).Run() ? 0 : 1;
@@ -48,6 +51,7 @@ public static class LoadProgram
         output.WriteLine("       load growth [keys,instances,waits] [--address IP] [--pid N] [--pictures DIRECTORY] [--seconds S] [--connections N]");
         output.WriteLine("       load datacenters BINARY");
         output.WriteLine($"       load envoys BINARY {EnvoyOptions.Synopsis}");
+        output.WriteLine("       load sidecars BINARY HOSTS");
         foreach (var (name, description) in LoadSession.Scenarios)
             output.WriteLine($"  {name,-16}  {description}");
     }

@@ -9,29 +9,33 @@ namespace Praetor.Load.Datacenters;
 internal sealed class Site : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static int s_network = Random.Shared.Next(20 * 256, 220 * 256);
 
     private readonly DirectoryInfo _data;
     private readonly Process _process;
     private readonly HttpClient _http;
 
-    /// <summary>Starts the server, with more settings in HCL, and does not wait.</summary>
-    public Site(string binary, Relay? relay, string name, string settings = "")
+    /// <summary>Starts the server, or a client agent of another one, with more settings in HCL, and does not wait.</summary>
+    public Site(string binary, Relay? relay, string name, string settings = "", Site? clientOf = null)
     {
         if (!File.Exists(binary))
             throw new FileNotFoundException($"{binary} is not there");
         _data = Directory.CreateDirectory($"/var/tmp/praetor-site-{Guid.NewGuid():N}");
-        var prefix = $"127.{Random.Shared.Next(20, 220)}.{Random.Shared.Next(256)}";
+        var network = Interlocked.Increment(ref s_network);
+        var prefix = $"127.{network / 256}.{network % 256}";
         Advertised = $"{prefix}.2";
         Address = IPAddress.Parse($"{prefix}.1");
         relay?.Add(name, $"{prefix}.1", Advertised, 8300, 8302, 8500, 8503);
-        _http = new HttpClient { BaseAddress = new Uri($"http://{prefix}.1:8500/v1/"), Timeout = s_patience, DefaultRequestHeaders = { { "X-Consul-Token", Token } } };
-        _process = Process.Start(new ProcessStartInfo(binary, ["agent", "-server", "-bootstrap-expect=1", $"-datacenter={name}", "-node=s1", $"-data-dir={_data.FullName}",
+        _http = new HttpClient { BaseAddress = new Uri($"http://{prefix}.1:8500/v1/"), Timeout = s_patience };
+        string[] role = clientOf is null ? ["-server", "-bootstrap-expect=1", "-node=s1"]
+            : [$"-retry-join={clientOf.Address}", $"-node=c{network}"];
+        _process = Process.Start(new ProcessStartInfo(binary, ["agent", .. role, $"-datacenter={name}", $"-data-dir={_data.FullName}",
             $"-bind={prefix}.1", $"-client={prefix}.1", $"-advertise-wan={Advertised}", $"-hcl=log_level = \"error\" {settings}"])
         { RedirectStandardOutput = true })!;
         _process.BeginOutputReadLine();
     }
 
-    /// <summary>The token of all requests.</summary>
+    /// <summary>The token of requests that name no other.</summary>
     public static string Token { get; } = Guid.NewGuid().ToString();
 
     /// <summary>The address of its listeners.</summary>
@@ -50,9 +54,10 @@ internal sealed class Site : IDisposable
 
     /// <summary>Sends a request to a path below /v1/, and returns body and index of the answer.</summary>
     /// <exception cref="IOException">The status is not 200.</exception>
-    public async Task<(string Body, string Index)> SendAsync(string method, string path, string? body = null)
+    public async Task<(string Body, string Index)> SendAsync(string method, string path, string? body = null, string? token = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = body is null ? null : new StringContent(body) };
+        request.Headers.Add("X-Consul-Token", token ?? Token);
         using var answer = await _http.SendAsync(request);
         var text = await answer.Content.ReadAsStringAsync();
         return answer.IsSuccessStatusCode ? (text, answer.Headers.TryGetValues("X-Consul-Index", out var index) ? index.First() : "") : throw new IOException($"{method} {path}: {(int)answer.StatusCode} {text}");

@@ -35,8 +35,8 @@ public sealed class Deliveries(MeshLayout layout)
     {
         var change = Changes;
         _answeredAt.Add(0);
-        Expected += layout.CallersOf(change % layout.Proxies);
-        return (change, change % layout.Proxies, MakesHealthy(change));
+        Expected += layout.CallersOf(change % layout.Instances);
+        return (change, change % layout.Instances, MakesHealthy(change));
     }
 
     /// <summary>Notes the answer to the write of a change.</summary>
@@ -45,13 +45,13 @@ public sealed class Deliveries(MeshLayout layout)
     /// <summary>Notes an endpoint in a resource. Returns true if it is news to the proxy.</summary>
     public bool Saw(int proxy, int instance, bool isHealthy, long now)
     {
-        if (instance < 0 || instance >= Math.Min(Changes, layout.Proxies))
+        if (instance < 0 || instance >= Math.Min(Changes, layout.Instances))
             return false;
         if (layout.PlaceOf(instance, proxy) is not (>= 0 and var place) || _seenUnhealthy[proxy][place] != isHealthy)
             return false;
         _seenUnhealthy[proxy][place] = !isHealthy;
-        var latest = instance + ((Changes - 1 - instance) / layout.Proxies * layout.Proxies);
-        _arrivals.Add((MakesHealthy(latest) == isHealthy ? latest : latest - layout.Proxies, now));
+        var latest = instance + ((Changes - 1 - instance) / layout.Instances * layout.Instances);
+        _arrivals.Add((MakesHealthy(latest) == isHealthy ? latest : latest - layout.Instances, now));
         return true;
     }
 
@@ -73,5 +73,5 @@ public sealed class Deliveries(MeshLayout layout)
         return delays;
     }
 
-    private bool MakesHealthy(int change) => change / layout.Proxies % 2 == 1;
+    private bool MakesHealthy(int change) => change / layout.Instances % 2 == 1;
 }

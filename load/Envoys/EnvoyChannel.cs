@@ -47,9 +47,9 @@ internal sealed class EnvoyChannel(
 
     public long Responses { get; private set; }
 
-    public void AskForClusters()
+    public void AskForClusters(bool namesNode)
     {
-        var metadata = Message(3, Message(1, Text(1, "node_name"), Message(2, Text(3, $"node-{proxy}"))));
+        var metadata = namesNode ? Message(3, Message(1, Text(1, "node_name"), Message(2, Text(3, $"node-{proxy}")))) : [];
         var node = Field(1, [.. Text(1, $"proxy-{proxy}"), .. metadata, .. s_build]);
         AddMessage([.. node, .. s_clusters]);
         Flush();

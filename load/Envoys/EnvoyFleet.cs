@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using Praetor.Load.Datacenters;
 using Praetor.Load.Wire;
 
 namespace Praetor.Load.Envoys;
 
 /// <summary>The streams of all proxies, and the connections that write changes, on one thread. Not thread-safe.</summary>
-internal sealed class EnvoyFleet(IPAddress server, string token, Deliveries deliveries, bool repeatsNode) : IDisposable
+internal sealed class EnvoyFleet(MeshCluster cluster, Deliveries deliveries, bool repeatsNode) : IDisposable
 {
     public const int GrpcPort = 8502;
 
@@ -21,7 +22,7 @@ internal sealed class EnvoyFleet(IPAddress server, string token, Deliveries deli
     private readonly byte[] _buffer = new byte[256 * 1024];
     private readonly int[] _ready = new int[512];
     private readonly RequestWriter _frames = new();
-    private readonly RequestWriter _request = new(token);
+    private readonly RequestWriter _request = new(Site.Token);
     private readonly List<EnvoyChannel> _proxies = [];
     private readonly List<HttpChannel> _writers = [];
     private readonly Stack<int> _freeWriters = new();
@@ -39,7 +40,8 @@ internal sealed class EnvoyFleet(IPAddress server, string token, Deliveries deli
     {
         while (_proxies.Count < count)
         {
-            var proxy = new EnvoyChannel(_proxies.Count, repeatsNode, deliveries, new IPEndPoint(server, GrpcPort), _buffer, _frames);
+            var agent = new IPEndPoint(cluster.AgentOf(_proxies.Count).Address, GrpcPort);
+            var proxy = new EnvoyChannel(_proxies.Count, repeatsNode, deliveries, agent, _buffer, _frames);
             _proxies.Add(proxy);
             proxy.Call(EnvoyChannel.Method, MeshLayout.SecretOf(_proxies.Count - 1));
             _epoll.Watch(proxy, _proxies.Count - 1);
@@ -51,25 +53,30 @@ internal sealed class EnvoyFleet(IPAddress server, string token, Deliveries deli
     public void Configure()
     {
         for (; _subscribed < _proxies.Count; _subscribed++)
-            _proxies[_subscribed].AskForClusters();
+        {
+            _proxies[_subscribed].AskForClusters(namesNode: cluster.Clients.Count == 0);
+            // An agent closes a connection whose ping has no answer.
+            Serve(TimeSpan.Zero);
+        }
+
         if (!ServeUntil(() => _configured == _proxies.Count, s_patience))
             throw new IOException($"only {_configured} of {_proxies.Count} proxies were configured");
     }
 
     /// <summary>Writes changes by schedule, and waits for the answers. With all writers busy, a change starts late.</summary>
-    public void Change(int rate, int seconds)
+    public void Change(double rate, int seconds)
     {
-        while (_writers.Count < Writers)
+        while (_writers.Count < Math.Min(Writers, rate))
         {
             _freeWriters.Push(_writers.Count);
-            _writers.Add(new HttpChannel(new IPEndPoint(server, HttpPort), _buffer));
+            _writers.Add(new HttpChannel(new IPEndPoint(cluster.Server.Address, HttpPort), _buffer));
             _writers[^1].Open();
             _epoll.Watch(_writers[^1], ~_freeWriters.Peek());
         }
 
         for (var begun = Now; deliveries.Changes < rate * seconds;)
         {
-            var early = begun + (deliveries.Changes * NanosecondsPerSecond / rate) - Now;
+            var early = begun + (long)(deliveries.Changes * NanosecondsPerSecond / rate) - Now;
             if (early > 0)
                 Serve(TimeSpan.FromTicks(early / TimeSpan.NanosecondsPerTick));
             else if (_freeWriters.TryPop(out var writer))
@@ -78,7 +85,7 @@ internal sealed class EnvoyFleet(IPAddress server, string token, Deliveries deli
                 AwaitWriters(1);
         }
 
-        AwaitWriters(Writers);
+        AwaitWriters(_writers.Count);
     }
 
     /// <summary>Answers the server until a condition holds. Returns false if the time is over before.</summary>

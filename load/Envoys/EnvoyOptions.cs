@@ -10,10 +10,13 @@ namespace Praetor.Load.Envoys;
 /// <param name="Seconds">How long they change.</param>
 /// <param name="SettleSeconds">Rest before memory is read. An agent collects its garbage after 10 to 20 s of rest.</param>
 /// <param name="RepeatsNode">Every request describes the proxy, and not only the first.</param>
-public sealed record EnvoyOptions(int Proxies, int Services, int Upstreams, int Rate, int Seconds, int SettleSeconds, bool RepeatsNode)
+/// <param name="Agents">Client agents, among which the proxies are divided. With none, they connect to the server.</param>
+public sealed record EnvoyOptions(
+    int Proxies, int Services, int Upstreams, int Rate, int Seconds, int SettleSeconds, bool RepeatsNode, int Agents)
 {
     /// <summary>For the usage.</summary>
-    public const string Synopsis = "[--proxies N] [--services N] [--upstreams N] [--rate N] [--seconds S] [--settle S] [--repeat-node]";
+    public const string Synopsis =
+        "[--proxies N] [--services N] [--upstreams N] [--rate N] [--seconds S] [--settle S] [--repeat-node] [--agents N]";
 
     /// <summary>Parses the arguments behind the binary.</summary>
     /// <exception cref="FormatException">With what is wrong.</exception>
@@ -35,7 +38,7 @@ public sealed record EnvoyOptions(int Proxies, int Services, int Upstreams, int 
         // An instance that changed twice within a second could be back in its old state before a proxy is updated.
         var options = new EnvoyOptions(
             proxies, services, Take("--upstreams", 20, 1, Math.Min(services - 1, 1000)), Take("--rate", proxies / 10, 1, proxies),
-            Take("--seconds", 20, 1, 600), Take("--settle", 30, 0, 600), left.Remove("--repeat-node"));
+            Take("--seconds", 20, 1, 600), Take("--settle", 30, 0, 600), left.Remove("--repeat-node"), Take("--agents", 0, 0, 1000));
         return left.Count == 0 ? options : throw new FormatException($"unknown option {left[0]}");
     }
 }

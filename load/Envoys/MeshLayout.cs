@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Praetor.Load.Envoys;
 
 /// <summary>The call graph. Proxy i is a sidecar of the service i modulo their number, on a node of its own. Immutable.</summary>
@@ -12,7 +14,7 @@ public sealed class MeshLayout
     /// <summary>Draws the upstreams of each service, the same in every run.</summary>
     public MeshLayout(int proxies, int services, int upstreams)
     {
-        (Proxies, _upstreams, _callers) = (proxies, new int[services][], new int[services]);
+        (Proxies, Instances, _upstreams, _callers) = (proxies, proxies, new int[services][], new int[services]);
         var random = new Random(1);
         for (var service = 0; service < services; service++)
         {
@@ -27,13 +29,19 @@ public sealed class MeshLayout
             _callers[called]++;
     }
 
-    /// <summary>Number of proxies, which is that of instances.</summary>
+    /// <summary>One service, which all proxies call. They must be at client agents.</summary>
+    public MeshLayout(int proxies, int instances) => (Proxies, Instances, _upstreams, _callers) = (proxies, instances, [[0]], [proxies]);
+
+    /// <summary>Number of proxies that call.</summary>
     public int Proxies { get; }
+
+    /// <summary>Number of instances that are called.</summary>
+    public int Instances { get; }
 
     /// <summary>The most instances that one proxy knows.</summary>
     public int KnownByOne => _upstreams[0].Length * MostInstances;
 
-    private int MostInstances => (Proxies + _upstreams.Length - 1) / _upstreams.Length;
+    private int MostInstances => (Instances + _upstreams.Length - 1) / _upstreams.Length;
 
     /// <summary>The number of a proxy's service.</summary>
     public int ServiceOf(int proxy) => proxy % _upstreams.Length;
@@ -51,18 +59,32 @@ public sealed class MeshLayout
     internal static string HealthChange(int instance, bool isHealthy) =>
         $$"""{"Node": "node-{{instance}}", "SkipNodeUpdate": true, "Check": {{CheckOf(instance, isHealthy)}} }""";
 
-    internal string TokenOf(int proxy) =>
-        $$"""{"SecretID": "{{SecretOf(proxy)}}", "ServiceIdentities": [{"ServiceName": "service-{{ServiceOf(proxy)}}"}]}""";
+    internal static string TokenOf(int proxy, string service) =>
+        $$"""{"SecretID": "{{SecretOf(proxy)}}", "ServiceIdentities": [{"ServiceName": "{{service}}"}]}""";
 
-    internal string RegistrationOf(int proxy)
+    internal string NameOf(int instance) => $"service-{ServiceOf(instance)}";
+
+    /// <summary>The service of a proxy at a client agent. Nobody calls it, because its agent would undo a change in the catalog.</summary>
+    internal string CallerOf(int proxy) => $"caller-{(_upstreams.Length == 1 ? proxy : ServiceOf(proxy))}";
+
+    internal string RegistrationOf(int instance) => $$"""
+        {"Node": "node-{{instance}}", "Address": "127.1.{{instance / 250}}.{{1 + (instance % 250)}}", "Check": {{CheckOf(instance, true)}},
+         "Service": {"Service": "{{NameOf(instance)}}-sidecar-proxy", {{SidecarOf(instance, NameOf(instance), "", 9000)}} } }
+        """;
+
+    /// <summary>The ports of upstreams differ between the proxies of an agent only if each has one upstream.</summary>
+    internal string RegistrationOf(int proxy, IPAddress agent) => $$"""
+        {"Name": "{{CallerOf(proxy)}}-sidecar-proxy", "Address": "{{agent}}",
+         {{SidecarOf(proxy, CallerOf(proxy), $"{agent}", 9000 + (proxy % 1000))}} }
+        """;
+
+    private string SidecarOf(int proxy, string service, string address, int firstPort)
     {
-        var upstreams = _upstreams[ServiceOf(proxy)]
-            .Select(static (called, at) => $$"""{"DestinationName": "service-{{called}}", "LocalBindPort": {{9000 + at}} }""");
+        var upstreams = _upstreams[ServiceOf(proxy)].Select((called, at) =>
+            $$"""{"DestinationName": "service-{{called}}", "LocalBindAddress": "{{address}}", "LocalBindPort": {{firstPort + at}} }""");
         return $$"""
-            {"Node": "node-{{proxy}}", "Address": "10.0.{{proxy / 250}}.{{1 + (proxy % 250)}}", "Check": {{CheckOf(proxy, true)}},
-             "Service": {"Kind": "connect-proxy", "ID": "proxy-{{proxy}}", "Service": "service-{{ServiceOf(proxy)}}-sidecar-proxy",
-              "Port": {{FirstPort + proxy}}, "Proxy": {"DestinationServiceName": "service-{{ServiceOf(proxy)}}", "LocalServicePort": 8080,
-               "Upstreams": [{{string.Join(", ", upstreams)}}] } } }
+            "Kind": "connect-proxy", "ID": "proxy-{{proxy}}", "Port": {{FirstPort + proxy}},
+            "Proxy": {"DestinationServiceName": "{{service}}", "LocalServicePort": 8080, "Upstreams": [{{string.Join(", ", upstreams)}}] }
             """;
     }
 
