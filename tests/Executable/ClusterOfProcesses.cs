@@ -14,6 +14,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     private readonly List<AgentProcess> _ended = [];
     private readonly string _relayed = Loopback.FreshNetwork();
     private string[] _settings = [];
+    private string[] _ofClients = [];
 
     private ClusterOfProcesses(string prefix) => Prefix = prefix;
 
@@ -35,11 +36,12 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
     public IEnumerable<string> Addresses => Agents.Select(static agent => agent.Address);
 
     public static async Task<ClusterOfProcesses> StartAsync(
-        bool splittable = false, string? program = null, string? token = null, string? settings = null)
+        bool splittable = false, string? program = null, string? token = null, string? settings = null, string? ofClients = null)
     {
         string prefix = Loopback.FreshNetwork();
         var cluster = new ClusterOfProcesses(prefix) { Network = splittable ? new Relay() : null, Program = program, Token = token };
         cluster._settings = settings is null ? [] : [settings];
+        cluster._ofClients = ofClients is null ? [] : [ofClients];
         for (int i = 0; i < cluster.Agents.Length; i++)
         {
             cluster.Network?.Add(NameOf(i), $"{prefix}.{i + 1}", $"{cluster._relayed}.{i + 1}", 8300, 8301);
@@ -68,7 +70,7 @@ internal sealed class ClusterOfProcesses : IAsyncDisposable
 
         if (Agents[number] is { } before)
             _ended.Add(before);
-        string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common, .. _settings] : common;
+        string[] flags = number < Servers ? ["-server", "-bootstrap-expect=3", .. common, .. _settings] : [.. common, .. _ofClients];
         Agents[number] = Program is null ? AgentProcess.LaunchAgent(address, flags) : AgentProcess.LaunchRelease(Program, address, flags);
         if (Token is not null)
             Agents[number].Http.DefaultRequestHeaders.Add("X-Consul-Token", Token);

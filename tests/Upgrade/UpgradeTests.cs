@@ -8,7 +8,8 @@ using Praetor.Tests.Executable;
 namespace Praetor.Tests.Upgrade;
 
 /// <summary>
-/// A cluster of the previous release becomes one of this release, agent by agent, with access control on and while clients write.
+/// A cluster of the previous release becomes one of this release, agent by agent, with access control on, while clients write,
+/// hold a lock and call through the mesh.
 /// <c>.ci/upgrade</c> passes the previous release's executable in PRAETOR_PREVIOUS.
 /// </summary>
 public sealed class UpgradeTests
@@ -20,33 +21,40 @@ public sealed class UpgradeTests
 
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
 
-    [Fact]
-    public async Task Agents_are_upgraded_one_after_the_other_under_load_and_nothing_is_lost()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Agents_are_upgraded_one_after_the_other_under_load_and_nothing_is_lost(bool isClientFirst)
     {
         string? previous = Environment.GetEnvironmentVariable("PRAETOR_PREVIOUS");
         Assert.SkipWhen(string.IsNullOrEmpty(previous), "PRAETOR_PREVIOUS is not set: run .ci/upgrade");
-        await using ClusterOfProcesses cluster = await ClusterOfProcesses.StartAsync(program: previous, token: Management);
+        await using ClusterOfProcesses cluster = await ClusterOfProcesses.StartAsync(
+            program: previous, token: Management, ofClients: MeshAndLock.Settings);
         AgentProcess first = cluster.Agents[0];
         const string Policy = """{"Name": "writer", "Rules": "key_prefix \"upgrade/\" { policy = \"write\" }"}""";
         Assert.True(await first.PutAsync("/v1/acl/policy", Policy));
         Assert.True(await first.PutAsync("/v1/acl/token", $$"""{"SecretID": "{{Writer}}", "Policies": [{"Name": "writer"}]}"""));
         string old = (await ReleasesAsync(first)).Distinct().Single();
+        await using MeshAndLock users = await MeshAndLock.StartAsync(cluster);
         using var ending = new CancellationTokenSource();
         Task[] writing = [.. cluster.Agents.Select((_, agent) => WriteAsync(cluster, agent, ending.Token))];
 
-        // The leader last, as upgrades.md says, then the client agents.
+        // The leader last, as upgrades.md says, then the client agents. One that comes first has old servers.
         cluster.Program = null;
         int leader = await cluster.LeaderAsync();
-        int[] order = [.. Enumerable.Range(0, 3).Where(server => server != leader), leader, 3, 4];
+        int[] servers = [.. Enumerable.Range(0, 3).Where(server => server != leader), leader];
+        int[] order = isClientFirst ? [3, .. servers, 4] : [.. servers, 3, 4];
         List<AgentProcess> upgraded = [];
         foreach (int agent in order)
         {
+            users.BeginRestart(agent);
             await cluster.Agents[agent].TerminateAsync();
             cluster.Start(agent);
             upgraded.Add(cluster.Agents[agent]);
             await cluster.WaitUntilWholeAsync();
             await AssertMixedClusterWorksAsync(cluster);
-            int oldServers = Math.Max(3 - upgraded.Count, 0);
+            await users.AssertUndisturbedAsync();
+            int oldServers = order.Skip(upgraded.Count).Count(servers.Contains);
             await upgraded[0].WaitAsync(
                 async () => (await ReleasesAsync(upgraded[0])).Count(each => each == old) == oldServers, "releases that differ");
         }
