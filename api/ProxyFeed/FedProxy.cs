@@ -87,7 +87,8 @@ internal sealed class FedProxy(ProxyFence fence, TimeProvider time, ILoggerFacto
         _following = BackgroundLoop.Run("proxy setup", () => RunAsync(source, stopping), time, _log, meter, stopping);
         // The leader takes reports only from registered proxies.
         if (source.PlanQuery.Length == 0)
-            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports", () => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(stopping), time, _log, meter, stopping));
+            _following = Task.WhenAll(_following, BackgroundLoop.Run("proxy reports",
+                () => new LiveReports(this, source, source.FollowersOf(time), time).RunAsync(stopping), time, _log, meter, stopping));
     }
 
     /// <summary>Completes when no further setup will be used or kept.</summary>

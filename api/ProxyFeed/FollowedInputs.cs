@@ -9,7 +9,7 @@ namespace Praetor.Api.ProxyFeed;
 internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) : IAsyncDisposable
 {
     /// <summary>A change waits this long for new inputs, however many follow each other. A datacenter that never answers must not hold back a new intention.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, Input> _inputs = new(StringComparer.Ordinal);
     private readonly Channel<string>? _changes = changed is not null ? null
@@ -38,7 +38,7 @@ internal sealed class FollowedInputs(TimeProvider time, Action? changed = null) 
         {
             _inputs[key] = input = new Input(subject, follow, Wake, time) { Kind = kind };
             if (_patience is null)
-                (_patience = new CancellationTokenSource(s_patience, time)).Token.Register(Wake);
+                (_patience = new CancellationTokenSource(Patience, time)).Token.Register(Wake);
         }
 
         input.IsUsed = true;

@@ -16,6 +16,7 @@ namespace Praetor.Api.ProxyFeed;
 internal sealed class FollowedPlan : IAsyncDisposable
 {
     private static readonly DatacenterAnswer s_noView = DatacenterAnswer.Failed("an endpoint set has no view");
+    private static readonly DatacenterAnswer s_late = DatacenterAnswer.Failed("the endpoints of a cluster have not arrived");
 
     private readonly Lock _gate = new();
     private readonly ProxySource _source;
@@ -33,8 +34,17 @@ internal sealed class FollowedPlan : IAsyncDisposable
     private Followed _seen = Followed.Pending;
     private (string Cluster, SharedFollowers.Member? Set)[] _sets = [];
 
-    /// <summary>The last result of <see cref="Whole"/>; null if it was made from the sets.</summary>
-    private Followed? _other = Followed.Pending;
+    /// <summary>True if the last plan was a layout with all its sets. It is not kept, and the sets tell what changes.</summary>
+    private bool _isFromSets;
+
+    /// <summary>Otherwise the last result.</summary>
+    private Followed _last = Followed.Pending;
+
+    /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan that had all its endpoints; null before the first.</summary>
+    private string? _access;
+
+    /// <summary>Completes when other intentions have waited long enough for endpoints.</summary>
+    private Task? _patience;
     private bool _isWoken;
 
     /// <param name="source">Of a proxy in an agent.</param>
@@ -67,16 +77,15 @@ internal sealed class FollowedPlan : IAsyncDisposable
             PlanLayout? layout = edition?.Read(isKept: !_source.IsForEnvoy);
             Join(layout, edition?.Watch.Caller.Authorizer);
             if (LacksView)
-                return _other = (_asking ??= Run(_ask)).Latest;
-            if (AwaitsSet)
-                return _other = _asking?.Latest ?? Followed.Pending;
-            Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
-            if (edition is null)
-                return _other = _seen;
-            if (layout?.Plan is not { } plan)
-                return _other = new(null, layout is null ? _seen.Failure : RefusalOf(layout, edition.Watch.Caller));
-            _other = null;
-            return _seen with { Value = plan with { Clusters = [.. plan.Clusters.Select(WithEndpoints)] } };
+                _asking ??= Run(_ask);
+            else if (!AwaitsSet)
+                Interlocked.Exchange(ref _asking, null)?.DisposeAsync().AsTask().Detach("end of a proxy input");
+            _isFromSets = layout?.Plan is not null && _asking is null && !AwaitsSet;
+            Followed result = edition is null ? _seen
+                : layout?.Plan is not null ? Complete(layout)
+                : new(null, layout is null ? _seen.Failure : RefusalOf(layout, edition.Watch.Caller));
+            _last = _isFromSets ? Followed.Pending : result;
+            return result;
         }
     }
 
@@ -87,11 +96,11 @@ internal sealed class FollowedPlan : IAsyncDisposable
         {
             Interlocked.Exchange(ref _isWoken, false);
             bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is Edition { Watch.IsOpen: true };
-            if (isSame && !LacksView && (_other is null || AwaitsSet))
-                return _other is null ? ChangedSets() : [];
-            (Followed? before, Followed after) = (_other, Whole());
-            return after == Followed.Pending || before?.IsSameAs(after) == true ? []
-                : (before, _other) is ((ProxyPlan old, null), (ProxyPlan plan, null))
+            if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCompleted: true })))
+                return _isFromSets ? ChangedSets() : [];
+            (Followed before, Followed after) = (_last, Whole());
+            return after == Followed.Pending || before.IsSameAs(after) ? []
+                : (before, after) is ((ProxyPlan old, null), (ProxyPlan plan, null))
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
         }
@@ -103,8 +112,6 @@ internal sealed class FollowedPlan : IAsyncDisposable
         // Without a watch, it leaves all sets.
         Whole();
     }
-
-    private static bool ReadsAll(Authorizer rights) => rights is { NodeReadAll: true, ServiceReadAll: true };
 
     /// <summary>Many writes to an instance leave its endpoint as it is.</summary>
     private static Follower FollowSet(Followers follow, string name)
@@ -129,22 +136,43 @@ internal sealed class FollowedPlan : IAsyncDisposable
         _sets = new (string, SharedFollowers.Member?)[layout?.Sets.Count ?? 0];
         for (int i = 0; i < _sets.Length; i++)
         {
-            (string name, bool isShared) = (layout!.Sets[i], ReadsAll(rights!));
+            (string name, bool isShared) = (layout!.Sets[i], rights!.CatalogReadAll);
             string key = isShared ? name : $"{token.Length} {token} {name}";
             _sets[i].Cluster = layout.Plan!.Clusters[i].Name;
             if (i < old.Length && old[i].Set?.Key == key)
                 (_sets[i].Set, old[i].Set) = (old[i].Set, null);
             else if (name.Length > 0)
-                _sets[i].Set = shared.Join(new(key, by => FollowSet(by, name), Lingers: false, isShared ? ReadsAll : null), token, _wake);
+                _sets[i].Set = shared.Join(
+                    new(key, by => FollowSet(by, name), Lingers: false, Accepts: given => !isShared || given.CatalogReadAll), token, _wake);
         }
 
         Array.ForEach(old, static each => each.Set?.Dispose());
     }
 
+    /// <summary>Calls to a cluster without its endpoints fail. Only a change of access, which may be a deny, is worth that.</summary>
+    private Followed Complete(PlanLayout layout)
+    {
+        Followed asked = _asking?.Latest ?? Followed.Pending;
+        ProxyPlan Filled() => layout.Plan! with { Clusters = [.. layout.Plan!.Clusters.Select(WithEndpoints)] };
+        if (_isFromSets || asked is (not null, null))
+        {
+            (_access, _patience) = (layout.AccessHash, null);
+            return _isFromSets ? _seen with { Value = Filled() } : asked;
+        }
+
+        if (_patience is null && _access is not null && _access != layout.AccessHash)
+            (_patience = Task.Delay(FollowedInputs.Patience, _time)).GetAwaiter().OnCompleted(() => _wake(Followed.Pending));
+        return _patience is { IsCompleted: true } ? new(Filled(), asked.Failure ?? s_late) : asked;
+    }
+
     private PlanCluster WithEndpoints(PlanCluster cluster, int at)
     {
         _sets[at].Set?.TakeNews();
-        return _sets[at].Set is { } set ? cluster with { Endpoints = (EndpointSet)set.Latest.Value! } : cluster;
+        IReadOnlyList<PlanEndpoint>? asked = _isFromSets ? null
+            : (_asking?.Latest.Value as ProxyPlan)?.Clusters.FirstOrDefault(each => each.Name == cluster.Name)?.Endpoints;
+        return _sets[at].Set is { } set
+            ? cluster with { Endpoints = asked ?? set.Latest.Value as EndpointSet ?? EndpointSet.Empty }
+            : cluster;
     }
 
     private List<(string, EndpointSet)> ChangedSets()

@@ -84,6 +84,9 @@ internal sealed class EnvoyInputs : IAsyncDisposable
         Followed plan = Plan.Whole();
         // The catalog gets a new registration a moment after the agent. That is no failure.
         _planFailure = inUse is null && plan.Failure?.Status == 404 ? null : plan.ProblemOf("plan", ProblemKind.Plan);
+        // A round without a plan would drop the certificates.
+        if (PlanOf(plan) is null && inUse is not null)
+            return null;
         _inputs.BeginRound();
         ProxySetup? setup = _composer.Complete(PlanOf(plan), inUse);
         await _inputs.EndRoundAsync().ConfigureAwait(false);

@@ -56,14 +56,17 @@ internal sealed class ViewPlans(ViewFollower views, SharedFollowers followers)
         for (bool hasWaited = false; ; hasWaited = true)
         {
             (Task change, Followed state, bool isOver) = (changed.Next, member.Latest, over.IsCancellationRequested);
-            if (view.End != ViewEnd.None || state.Failure is not null || (isOver && state.Value is null))
+            var step = state.Value as Step;
+            // A layout that is not known here may be newer than the view, and have a deny.
+            if (view.End != ViewEnd.None || state.Failure is not null
+                || (step is null ? isOver : !step.Plan.HasLayoutOf(since) && step.Before?.HasLayoutOf(since) != true))
             {
                 if (hasWaited)
                     request.RemoveParameter("index");
                 return false;
             }
 
-            if (state.Value is Step step && (isOver || step.Plan.ContentHash != since))
+            if (step is not null && (isOver || step.Plan.ContentHash != since))
             {
                 await RespondAsync(request, step, since).ConfigureAwait(false);
                 return true;

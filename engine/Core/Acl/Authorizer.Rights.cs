@@ -38,6 +38,9 @@ public sealed partial class Authorizer
     /// <summary>Seeing all nodes, so that no filtering is necessary.</summary>
     public bool NodeReadAll => Of(AclResource.Node).AllowsAll(AclLevel.Read);
 
+    /// <summary>True if no node or service is hidden.</summary>
+    public bool CatalogReadAll => NodeReadAll && ServiceReadAll;
+
     /// <summary>Seeing all services, so that no filtering is necessary.</summary>
     public bool ServiceReadAll => Of(AclResource.Service).AllowsAll(AclLevel.Read);
 

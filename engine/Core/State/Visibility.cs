@@ -26,7 +26,7 @@ public sealed class Visibility(Authorizer rights)
     public Authorizer Rights { get; } = rights;
 
     /// <summary>True if the caller may read the whole catalog.</summary>
-    internal bool SeesCatalog { get; } = rights.NodeReadAll && rights.ServiceReadAll;
+    internal bool SeesCatalog { get; } = rights.CatalogReadAll;
 
     /// <summary>Rules for local names say nothing about a peer's, so the caller sees all imports or none (datacenters 6.8).</summary>
     public bool SeesImports() => Note(SeesCatalog || Rights.Allows(new AclRight(AclResource.Service, AclLevel.Write, Scope: AclScope.Any)));

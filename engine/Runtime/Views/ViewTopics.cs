@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -17,7 +18,9 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
     /// <inheritdoc/>
     public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
     {
-        if (views.Find(token, topic, willRepeat: true, waits: true, datacenter) is not { } view)
+        // Servers give no view of a private key.
+        if ((topic.Kind == ViewKind.ConfigEntry && topic.Name.StartsWith(InlineCertificate.Description.Name, StringComparison.Ordinal))
+            || views.Find(token, topic, willRepeat: true, waits: true, datacenter) is not { } view)
             return null;
         Watch? watch = null;
         try
@@ -47,7 +50,7 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         {
             ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes, or a plan has too many clusters",
             ViewEnd.TooMany => "the agent or its server has too many views or tokens",
-            ViewEnd.Unsupported => "the server has no such views; it may be of an older release",
+            ViewEnd.Unsupported => "the server is of an older release, or a subset's filter has a regular expression",
             _ => null,
         };
         if (reason is null || ViewMeters.NowMs(time) < _quietUntilMs[(int)view.End])
@@ -61,10 +64,11 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         private readonly WatchTicket _ticket = views.Watches.Register(view.WatchTopics[0]);
         private readonly ViewRights _rights = first.Rights;
         private object _version = first.Version;
+        private volatile bool _isDisposed;
 
         public Caller Caller => _rights.Caller;
 
-        public bool IsOpen => view.End == ViewEnd.None && !owner.HasExpired(_rights);
+        public bool IsOpen => !_isDisposed && view.End == ViewEnd.None && !owner.HasExpired(_rights);
 
         public bool IsCurrent { get; private set; } = true;
 
@@ -91,6 +95,7 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
 
         public void Dispose()
         {
+            _isDisposed = true;
             _ticket.Dispose();
             owner.Leave(view);
         }

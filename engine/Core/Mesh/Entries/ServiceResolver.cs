@@ -148,7 +148,7 @@ public sealed class ResolverSubset
         .Bool("OnlyPassing", static s => s.OnlyPassing, static (s, v) => s.OnlyPassing = v);
 
     /// <summary>Filter for its instances; empty for all.</summary>
-    public string Filter { get; internal set; } = "";
+    public string Filter { get; private set; } = "";
 
     /// <summary>True if instances with a warning do not count.</summary>
     public bool OnlyPassing { get; internal set; }

@@ -9,10 +9,10 @@ using Praetor.Core.State.Gateways;
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>A question to the state. A plan stays as it is while all its questions have the same answers. Immutable.</summary>
-internal abstract class PlanRead
+internal abstract class PlanRead(ulong bit = 0)
 {
     /// <summary>The <see cref="WatchTopic.Bit"/> of its one topic. With 0 it is asked again after any change.</summary>
-    public ulong Bit { get; protected init; }
+    public ulong Bit { get; protected init; } = bit;
 
     /// <summary>Adds the topics whose changes may change an answer.</summary>
     public abstract void AddTopics(object? answer, HashSet<WatchTopic> topics);
@@ -319,7 +319,7 @@ internal sealed class VirtualAddressesRead() : TableRead(WatchTable.VirtualIps)
 }
 
 /// <summary>The virtual addresses of one service, or null.</summary>
-internal sealed class VirtualAddressRead(string service) : PlanRead
+internal sealed class VirtualAddressRead(string service) : PlanRead(Upstream(service).Bit)
 {
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(Upstream(service));
 

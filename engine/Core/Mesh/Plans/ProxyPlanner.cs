@@ -19,6 +19,16 @@ public sealed record PlanRequest(string Node, string Id, string Datacenter, bool
 
     /// <summary>True if the proxy is an Envoy. Its plan has <see cref="ProxyPlan.Envoy"/>, and extensions close nothing.</summary>
     public bool IsForEnvoy { get; init; }
+
+    /// <summary>True on the thread that serves all views. A regular expression could hold it for seconds.</summary>
+    internal bool RefusesSlowFilters { get; init; }
+
+    /// <exception cref="NotSupportedException">The filter must not run here.</exception>
+    internal void Admit(string? filter)
+    {
+        if (RefusesSlowFilters && filter?.Contains("matches", StringComparison.Ordinal) == true)
+            throw new NotSupportedException("a filter may have a regular expression");
+    }
 }
 
 /// <summary>Makes the plans of proxies from the state. Equal states give equal plans.</summary>

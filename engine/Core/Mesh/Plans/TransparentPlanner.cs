@@ -75,8 +75,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
         return found.Items.Length > 0 ? found : null;
     }
 
-    private static Func<ServiceView, object?> AddressesOf(ResolverSubset? subset) => view =>
-        new Sequence<string>([.. EndpointPlans.Of(view, subset).Select(static each => each.Address).Distinct(StringComparer.Ordinal)]);
+    private static Func<ServiceView, object?> AddressesOf(ResolverSubset? subset) => view => EndpointPlans.Of(view, subset).Addresses;
 
     /// <summary>An instance must not attract the calls to the virtual address of another service.</summary>
     private static bool MayBeClaimed(string address, VirtualRanges ranges) => GoAddress.TryParse(address, out IPAddress? parsed)
@@ -85,6 +84,7 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
     /// <summary>Single instances, called by their own addresses.</summary>
     private void AddDirect(ChainTarget target)
     {
+        builder.Request.Admit(target.Subset?.Filter);
         string[] addresses = (builder.AboutEndpoints(target.Name.Service, AddressesOf(target.Subset)) as Sequence<string>)?.Items ?? [];
         if (addresses.Length == 0 || !builder.MayRead(target.Name.Service))
             return;

@@ -48,7 +48,10 @@ public static class MeshPorts
     }
 
     /// <summary>Returns the names that callers can use for the ports of some sidecars, sorted and separated by spaces.</summary>
-    internal static string NamesIn(ServiceView sidecars)
+    internal static string NamesIn(ServiceView sidecars) =>
+        sidecars.Derived.Find<string>(nameof(NamesIn)) ?? sidecars.Derived.Keep(nameof(NamesIn), FindNames(sidecars));
+
+    private static string FindNames(ServiceView sidecars)
     {
         SortedSet<string>? names = null;
         foreach (ServiceInstance instance in sidecars.Instances)

@@ -181,7 +181,9 @@ internal sealed class AgentStreams(IFeedSource source)
     private void WriteSnapshot(FieldWriter writer, Subscriber subscriber, FollowRequest follow, int maxBytes, ref long work)
     {
         Drop(subscriber, follow.Id);
-        bool isFull = subscriber.Subscriptions.Count >= Publisher.MaxViewsOfAgent || Subscriptions.Count >= MaxViews;
+        // Proxies can name hundreds of sets each, and must leave room for DNS and the HTTP API.
+        double share = follow.Topic.Kind == ViewKind.EndpointSet ? 0.75 : 1;
+        bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent || Subscriptions.Count >= share * MaxViews;
         ViewEnd refusal = isFull ? ViewEnd.TooMany : work > DeliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
         if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
         {

@@ -52,10 +52,28 @@ internal sealed class ComputedFeed(ComputedTopic kind, ViewTopic topic, Authoriz
         return _refusal;
     }
 
+    /// <summary>A failure must end only this feed. Its agents then ask the HTTP API, which reports it.</summary>
+    private object? Read()
+    {
+        try
+        {
+            return _state.Read(source.Root).Computed;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Writes all rows, or else takes a step with those that have changed.</summary>
     private void Compute(ArrayBufferWriter<byte>? all)
     {
-        object value = _state.Read(source.Root).Computed!;
+        if (Read() is not { } value)
+        {
+            (_hashes, _isStale, _refusal) = ([], false, ViewEnd.Unsupported);
+            return;
+        }
+
         source.Computed.List(this, _state.WatchTopics);
         (Dictionary<string, ulong>? was, long next) = (all is null ? _hashes : null, BeginStep());
         (_hashes, _isStale) = (new(_hashes?.Count ?? 0, StringComparer.Ordinal), false);

@@ -28,7 +28,7 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
 
     public SnapshotCache Snapshots { get; } = new();
 
-    public PlanRequest Settings => settings;
+    public PlanRequest Settings { get; } = settings with { RefusesSlowFilters = true };
 
     public ComputedFeeds Computed => field ??= new(this);
 

@@ -11,7 +11,7 @@ namespace Praetor.Core.Views.Topics;
 internal abstract class CatalogTopic : TableTopic
 {
     public override Authorizer? RightsFor(string name, ViewRights rights) =>
-        rights.Caller.Authorizer is { NodeReadAll: true, ServiceReadAll: true } ? Authorizer.Everything : rights.Caller.Authorizer;
+        rights.Caller.Authorizer.CatalogReadAll ? Authorizer.Everything : rights.Caller.Authorizer;
 
     public override ViewEnd Write(FieldWriter writer, object row, IRecordHeap values)
     {

@@ -97,12 +97,13 @@ internal sealed class EndpointSetTopic : ComputedTopic
     public override Authorizer? RightsFor(string name, ViewRights rights) => rights.Caller.Authorizer switch
     {
         var given when EndpointSource.Named(name, given) is null => null,
-        { NodeReadAll: true, ServiceReadAll: true } => Authorizer.Everything,
+        { CatalogReadAll: true } => Authorizer.Everything,
         var given => given,
     };
 
     public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
+        settings.Admit(EndpointSource.FilterIn(name));
         var reads = new PlanReads(visible);
         EndpointSet set = EndpointSource.Named(name, Authorizer.Everything)!.Find(reads);
         answers = reads.Answers;

@@ -114,6 +114,19 @@ public sealed class MeshViewTests : IAsyncLifetime
         Assert.Equal(VersionOf(await _mesh.Client.GetAsync(plan)), VersionOf(await waiting));
     }
 
+    [Fact]
+    public async Task A_server_answers_a_proxy_whose_plan_its_agent_does_not_know()
+    {
+        MeshedProxy web = await _mesh.ProxyAsync(Place.Client);
+        await web.RegisterAsync();
+        string plan = $"/v1/internal/mesh/plan/{web.Id}?since=";
+        await _mesh.Client.UntilBodyAsync(plan, "Version");
+
+        Reply answer = await _mesh.Client.SendAsync("GET", $"{plan}newer&index=1", header: $"X-Praetor-Proxy: {web.Id}");
+
+        Assert.Equal((200, 0), (answer.Status, await ViewCluster.MetricAsync(_mesh.Client, "views_hits")));
+    }
+
     private static string VersionOf(Reply changes) => Uri.EscapeDataString(changes.Body.Split('"')[3]);
 
     private static async Task<string> UntilEndpointAsync(ScriptedEnvoy envoy, string address)

@@ -55,6 +55,18 @@ public sealed class PlanViewTests
         Assert.Equal((ViewEnd.TooLarge, 0), (plan.End, _stream.Publisher.Feeds));
     }
 
+    [Fact]
+    public void A_regular_expression_in_a_subset_ends_only_the_views_that_need_it()
+    {
+        (View plan, View other) = (Follow("web", "pay"), Follow("job", "db"));
+
+        _mesh.Write("""{"Kind":"service-resolver","Name":"pay","DefaultSubset":"a","Subsets":{"a":{"Filter":"Service.ID matches a"}}}""");
+        View set = _stream.Follow(ViewKind.EndpointSet, "mesh\0pay\0\0Service.ID matches a");
+        Settle();
+
+        Assert.Equal((ViewEnd.Unsupported, ViewEnd.Unsupported, ViewEnd.None), (plan.End, set.End, other.End));
+    }
+
     [Theory]
     [InlineData(ViewKind.Plan, "web")]
     [InlineData(ViewKind.EndpointSet, "web")]

@@ -29,6 +29,9 @@ public sealed class EndpointSet : IReadOnlyList<PlanEndpoint>
     /// <summary>For a set from the catalog: a lasting name of each endpoint. They sort as the endpoints do.</summary>
     internal IEnumerable<string> Keys { get; private init; } = [];
 
+    /// <summary>Each address once.</summary>
+    internal Sequence<string> Addresses => field ??= new([.. this.Select(static each => each.Address).Distinct(StringComparer.Ordinal)]);
+
     /// <summary>The part that last found this set, for other plans to share. Optional.</summary>
     internal PlanPart? Part { get; set; }
 

@@ -24,7 +24,7 @@ internal abstract record EndpointSource
     {
         if (name.Split('\0', 4) is not [string kind, string service, string flag, string rest])
             return null;
-        ResolverSubset? subset = flag.Length + rest.Length == 0 ? null : new() { OnlyPassing = flag.Length > 0, Filter = rest };
+        ResolverSubset? subset = flag.Length + rest.Length == 0 ? null : ResolverSubset.Of(rest, flag.Length > 0);
         return kind switch
         {
             "gateways" => new MeshGatewayEndpoints(),
@@ -37,6 +37,9 @@ internal abstract record EndpointSource
             _ => null,
         };
     }
+
+    /// <summary>Returns the filter in a <see cref="Name"/>.</summary>
+    public static string FilterIn(string name) => name.Split('\0', 4)[^1];
 
     public abstract EndpointSet Find(PlanReads state);
 
