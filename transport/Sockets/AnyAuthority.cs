@@ -36,7 +36,7 @@ internal sealed class AnyAuthority : Encoding
     public override int GetMaxByteCount(int charCount) => Latin1.GetMaxByteCount(charCount);
 
     /// <summary>Keeps what Kestrel accepts: nothing, or a name or an address in brackets, with or without a port.</summary>
-    private static ReadOnlySpan<byte> HostOf(ReadOnlySpan<byte> authority)
+    public static ReadOnlySpan<byte> HostOf(ReadOnlySpan<byte> authority)
     {
         int colon = authority.LastIndexOfAnyExceptInRange((byte)'0', (byte)'9');
         bool hasPort = colon > 0 && colon < authority.Length - 1 && authority[colon] == ':';

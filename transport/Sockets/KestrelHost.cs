@@ -44,6 +44,9 @@ public sealed class KestrelHost
     /// <summary>If set, a request whose authority is no host is served, with the host <c>invalid</c>. Otherwise it is reset.</summary>
     public bool TakesAnyAuthority { get; init; }
 
+    /// <summary>False for an authority that Kestrel takes for no host.</summary>
+    public static bool IsAuthority(ReadOnlySpan<byte> text) => AnyAuthority.HostOf(text).SequenceEqual(text);
+
     /// <summary>Serves a connection to its end.</summary>
     public async Task ServeAsync(IHttp2Connection connection)
     {
