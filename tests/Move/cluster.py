@@ -200,10 +200,16 @@ class Cluster:
         self.stop_agent(host)
         self.start_agent(host, program, **variables)
         self.await_agent(host)
+        eventually(f"the leader to see {host.name}", partial(self.is_alive_in_catalog, host))
         if host.server:
             self.await_return([host])
         self.restarts.append(Restart(host.name, host.server, signalled, now()))
         self.say(f"{host.name}{', the leader,' if leader else ''} runs {Path(program).name} after {now() - signalled:.1f} s")
+
+    def is_alive_in_catalog(self, host):
+        """Consul's gossip may bring a return to the leader seconds late. Until then that host can make no session."""
+        checks = self.api(host).get(f"health/node/{host.name}").body
+        return any(check["CheckID"] == "serfHealth" and check["Status"] == "passing" for check in checks)
 
     def save_snapshot(self, server):
         """
