@@ -67,7 +67,8 @@ def front(cluster):
 
 def switch(cluster):
     every_host(cluster, install_front, REQUESTS_SETTLE)
-    install_consul(cluster, cluster.clients[0])
+    # Consul's gossip can take a client for gone for half a minute if it leaves again in its first second.
+    in_turn(cluster, cluster.clients[:1], install_consul)
     install_front(cluster, cluster.clients[0])
     steps.prepare(cluster)
     steps.require_refusal(cluster, "stays")
