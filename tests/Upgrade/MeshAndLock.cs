@@ -62,7 +62,8 @@ internal sealed class MeshAndLock(ClusterOfProcesses cluster) : IAsyncDisposable
     private Task RegisterAsync(AgentProcess agent, string name, int port, string proxy) =>
         PutAsync(agent, "/v1/agent/service/register", $$"""
         {'Name':'{{name}}','Port':{{_app.Port}},'Connect':{'SidecarService':{
-         'Address':'{{agent.Address}}','Port':{{port}},'Check':{'TTL':'1h','Status':'passing'},'Proxy':{ {{proxy}} } } } }
+         'Address':'{{agent.Address}}','Port':{{port}},
+         'Check':{'TCP':'{{agent.Address}}:{{port}}','Interval':'1s'},'Proxy':{ {{proxy}} } } } }
         """);
 
     private async Task AddServiceAsync()

@@ -38,7 +38,7 @@ public interface ITopicWatch : IDisposable
 /// <summary>Follows topics for as long as they are needed.</summary>
 public static class TopicSources
 {
-    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5)) { Jitter = (0.5, 1.5) };
+    private static readonly Backoff s_backoff = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5));
 
     /// <summary>Runs until it is cancelled. The two callbacks never run at the same time.</summary>
     /// <param name="open">Opens a watch, or returns null.</param>
@@ -75,7 +75,7 @@ public static class TopicSources
         {
             for (int failures = 1; ; failures++)
             {
-                await Task.Delay(s_backoff.After(failures, Random.Shared.NextDouble()), time, stopping).ConfigureAwait(false);
+                await Task.Delay(s_backoff.After(failures), time, stopping).ConfigureAwait(false);
                 if (await open().ConfigureAwait(false) is { } watch)
                     return watch;
             }
