@@ -40,7 +40,7 @@ public sealed partial class ApiRequest
                 string name = pair.Split('=')[0];
                 // Clients may write any letter of the name as an escape, or split pairs by ';' (which is refused, and logged).
                 bool hasToken = Uri.UnescapeDataString(pair).Contains("token=", StringComparison.OrdinalIgnoreCase);
-                return hasToken || (isSearch && name == "q") ? $"{name}={Hidden}" : pair;
+                return hasToken || name == "header" || (isSearch && name == "q") ? $"{name}={Hidden}" : pair;
             });
             return $"{path ?? EncodedPath}?{string.Join('&', shown)}";
         }

@@ -23,7 +23,7 @@ internal sealed class PlanParts(ProxyServices services)
     private readonly Kept<Credential?> _credentials = new();
     private readonly Kept<X509Certificate2?> _roots = new();
     private readonly Kept<TokenVerifier> _verifiers = new(static verifier => verifier.Stop());
-    private readonly Kept<Regex?> _patterns = new();
+    private readonly Kept<TextTest?> _patterns = new();
     private readonly Kept<RateLimiter> _limiters = new();
     private readonly Kept<EntranceStats> _entranceStats = new();
     private readonly LogPace _logFailures = new(services.Time);
@@ -35,6 +35,9 @@ internal sealed class PlanParts(ProxyServices services)
     private volatile StatGroup[] _stats = [];
 
     public ProxyPlan Plan => _setup!.Plan;
+
+    /// <summary>Limits the time of all expressions together. Optional.</summary>
+    public RegexUse? Regexes { get; init; }
 
     public AccessLog? Log { get; private set; }
 
@@ -89,8 +92,7 @@ internal sealed class PlanParts(ProxyServices services)
 
     public MeshTrust TrustOf(PlanServerTls? tls) => new([_local!, .. BundlesOf(tls?.Peers ?? [])]);
 
-    public Regex? Pattern(string expression) => _patterns.Get(expression, () =>
-        Try(expression, () => GoRegex.TryCompile(expression, out Regex? regex, out string? error) ? regex : throw new FormatException(error)));
+    public TextTest? Pattern(string expression) => _patterns.Get(expression, () => Try(expression, () => TestOf(expression)));
 
     public TokenVerifier? Verifier(string name) => Plan.TokenProviders.FirstOrDefault(provider => provider.Name == name) is { } found
         ? _verifiers.Get(CompactJson.Of(json => PlanJson.Write(json, found)), () => new TokenVerifier(found, services.Time, services.Log))
@@ -103,6 +105,17 @@ internal sealed class PlanParts(ProxyServices services)
     {
         string[] labels = StatLabels.Of(Plan, listener, entrance);
         return _entranceStats.Get(string.Join('\0', labels), () => new EntranceStats(entrance.Hosts is null ? "tcp" : "http", labels));
+    }
+
+    private TextTest TestOf(string expression)
+    {
+        if (!GoRegex.TryCompile(expression, out Regex? regex, out string? error, Regexes?.MaxMatchTime))
+            throw new FormatException(error);
+        if (Regexes?.Bind(regex) is not { } limited)
+            return regex.IsMatch;
+        // Only a match looks at the limit, and compiling takes time, too.
+        limited("");
+        return text => limited(text.ToString());
     }
 
     private void Add(PlanCluster plan)

@@ -24,22 +24,36 @@ internal sealed class CallTrend(long startedAt)
     private long _inARow;
     private int _quiet;
     private long _mismatches;
+    private double _shareForAll = AlmostAll;
+
+    /// <summary>The same for the responses with status 403, from the first one on.</summary>
+    private CallTrend? _forbidden;
+
+    /// <summary>Which calls get status 403, in the words of <see cref="Failing"/>.</summary>
+    public string Forbidden => _forbidden?.Failing ?? "";
 
     /// <summary>The text of the last protocol mismatch among the current failures; empty if there was none.</summary>
     public string Mismatch { get; private set; } = "";
 
     /// <summary><c>all</c>, <c>some</c>, or empty.</summary>
     public string Failing => _failedFrom is not { } from ? ""
-        : _inARow >= LeastForAll && _seen.Failures - from.Failures >= (_seen.Calls - from.Calls) * AlmostAll ? "all" : "some";
+        : _inARow >= LeastForAll && _seen.Failures - from.Failures >= (_seen.Calls - from.Calls) * _shareForAll ? "all" : "some";
 
     /// <summary>Adds failed calls that never got as far as the cluster. They count at the next look.</summary>
     public void AddMismatches(long count, string text) => (_mismatches, Mismatch) = (_mismatches + count, text);
 
-    public void Look(ClusterStatus cluster, long now)
+    public void Look(ClusterStatus cluster, long now, bool hasRequests = false)
     {
+        _shareForAll = hasRequests ? 1 : AlmostAll;
+        if (cluster.Forbidden > 0)
+        {
+            _forbidden ??= new CallTrend(now) { _seen = new(_seen.Calls - _mismatches, 0, now) };
+            _forbidden.Look(cluster with { Failures = cluster.Forbidden, Forbidden = 0 }, now, hasRequests);
+        }
+
         var counts = new Counts(cluster.Calls + _mismatches, cluster.Failures + _mismatches, now);
         long failures = counts.Failures - _seen.Failures;
-        _inARow = failures >= (counts.Calls - _seen.Calls) * AlmostAll ? _inARow + failures : 0;
+        _inARow = failures >= (counts.Calls - _seen.Calls) * _shareForAll ? _inARow + failures : 0;
         if (failures > 0)
             (_failedFrom, _quiet) = (_seen, 0);
         else if (_failedFrom is not null && ++_quiet >= QuietLooks)
@@ -54,6 +68,7 @@ internal sealed class CallTrend(long startedAt)
     public void Forget()
     {
         _inARow = 0;
+        _forbidden?.Forget();
         EndFailures();
     }
 

@@ -4,6 +4,7 @@ using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Datacenters;
@@ -69,7 +70,8 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
 
     /// <summary>Changes when the leader should learn of a cluster at once.</summary>
     private string NewsOf(ClusterStatus cluster) =>
-        $"{cluster.Calls > 0} {CauseOf(cluster)} {_trends[cluster.Name].Failing} {cluster.Instances.Count(IsInUse)}";
+        $"{cluster.Calls > 0} {CauseOf(cluster)} {_trends[cluster.Name].Failing} {cluster.Instances.Count(IsInUse)}"
+        + $" {_trends[cluster.Name].Forbidden}";
 
     private void Follow(ProxyStatus status, ProxyPlan? plan)
     {
@@ -78,8 +80,10 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         foreach (ClusterStatus cluster in status.Clusters)
             trends[cluster.Name] = _trends.GetValueOrDefault(cluster.Name) ?? new CallTrend(_lookedAt);
         _mismatches.Look(status.Listeners, plan, trends);
+        HashSet<string> ofRequests =
+            [.. (plan?.Clusters ?? []).Where(static each => DiscoveryChain.HasRequests(each.Protocol)).Select(static each => each.Name)];
         foreach (ClusterStatus cluster in status.Clusters)
-            trends[cluster.Name].Look(cluster, now);
+            trends[cluster.Name].Look(cluster, now, ofRequests.Contains(cluster.Name));
         (_trends, _lookedAt) = (trends, now);
     }
 
@@ -153,6 +157,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
     {
         json.BeginObject();
         json.Member("Connections"u8, status.Listeners.Sum(static listener => listener.Connections));
+        json.MemberIfTrue("InAgent"u8, source.Agent is not null);
         ProblemJson.Write(json, problems);
         json.Name("Certificates"u8);
         json.StringMapOrEmpty(status.Certificates.Take(MaxItems).ToDictionary(static each => each.Name, static each => GoTime.Format(each.ExpiresAt)));
@@ -187,6 +192,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         if (trend.Failing.Length > 0)
             json.MemberIfNotEmpty("Cause"u8, isDown ? TroubleCause.LocalService : CauseOf(cluster));
         json.MemberIfNotEmpty("Mismatch"u8, trend.Mismatch);
+        json.MemberIfNotEmpty("Forbidden"u8, trend.Forbidden);
         json.MemberIfTrue("Closed"u8, isClosed);
         json.MemberIfNotEmpty("LastError"u8, cluster.LastError);
         json.MemberIfNotEmpty("LastErrorAt"u8, cluster.LastErrorAt is { } at ? GoTime.Format(at) : "");

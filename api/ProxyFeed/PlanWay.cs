@@ -1,4 +1,3 @@
-using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 
@@ -18,14 +17,9 @@ internal sealed record PlanWay(PlanListener Listener, PlanEntrance Entrance, Pla
     /// <summary>The name of a target's cluster in reports.</summary>
     public static string Short(string cluster) => cluster.Split(".internal.")[0];
 
-    /// <summary>Finds a way to a cluster by its name in reports. One whose route has the given conditions is preferred.</summary>
-    public static PlanWay? To(ProxyPlan plan, string cluster, RouteHttpMatch? match)
-    {
-        // Exposed paths lead to the local service, too.
-        List<PlanWay> ways = All(plan).FindAll(
-            way => NameOf(way.Cluster) == cluster && (cluster != MeshPorts.LocalApp || way.Entrance.Tls is not null));
-        return ways.Find(way => match is not null && way.Route?.Match == match) ?? ways.LastOrDefault();
-    }
+    /// <summary>Finds a way to a cluster by its name in reports. Exposed paths, which lead to the local service, do not count.</summary>
+    public static PlanWay? To(ProxyPlan plan, string cluster) =>
+        All(plan).FindLast(way => NameOf(way.Cluster) == cluster && (cluster != MeshPorts.LocalApp || way.Entrance.Tls is not null));
 
     /// <summary>Returns all ways of a plan, except those that a client chooses by server name.</summary>
     public static List<PlanWay> All(ProxyPlan plan)

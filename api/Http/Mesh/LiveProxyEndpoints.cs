@@ -20,6 +20,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
 
     private readonly ProxyReports _reports = new(ProxyReports.Lifetime);
     private readonly ProxyReports _envoys = new(EnvoyReportRules.Lifetime);
+    private readonly ProxyLives _lives = new();
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -39,7 +40,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     public VisibleReports VisibleTo(ApiRequest request)
     {
         DateTimeOffset now = request.Services.Time.GetUtcNow();
-        return new VisibleReports(_reports.All(now).Concat(_envoys.All(now)),
+        return new VisibleReports(_reports.All(now).Concat(_envoys.All(now)), _lives,
             request.Services.Runtime.Root, request.Caller.Authorizer, now);
     }
 
@@ -63,7 +64,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         ReportAsync(request, isOfEnvoy: true, report =>
             !EnvoyReportRules.Replaces(report, _envoys.Before(report)) || _envoys.TryPut(report));
 
-    private static async ValueTask ReportAsync(ApiRequest request, bool isOfEnvoy, Func<ProxyReport, bool> keep)
+    private async ValueTask ReportAsync(ApiRequest request, bool isOfEnvoy, Func<ProxyReport, bool> keep)
     {
         string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
         if (ProxyRights.Known(Find(request, node, request.Tail), request.Caller.Authorizer) is not { } proxy)
@@ -81,10 +82,14 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             Kind = proxy.Kind,
             IsOfEnvoy = isOfEnvoy,
         };
-        if (body.Length == 0 || report.Read() is null)
+        if (body.Length == 0 || report.Read() is not { } content)
+        {
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
-        else
-            await request.RespondStatusAsync(keep(report) ? 200 : 429).ConfigureAwait(false);
+            return;
+        }
+
+        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true);
+        await request.RespondStatusAsync(keep(report) ? 200 : 429).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)

@@ -97,6 +97,12 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             return;
         }
 
+        if (ExampleHead.HeadersOf(request.Query.All("header")) is not { } headers)
+        {
+            await request.RespondErrorAsync(400, ExampleHead.Form).ConfigureAwait(false);
+            return;
+        }
+
         StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
         var call = new CallQuestion(from.Name, to.Name, path.StartsWith('/') ? path : "/" + path, method.Length > 0 ? method.ToUpperInvariant() : "GET", request.Options.Datacenter, otherwise)
         {
@@ -104,14 +110,18 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             DestinationPeer = to.Peer,
         };
         StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
+        var plans = new PlanRequest("", "", call.Datacenter, otherwise.IsAllowed, domain);
+        // Commands of older releases always send path and method.
+        bool isOpen = call is { Path: "/", Method: "GET" } && !request.Query.Has("exact");
         // Others have written the regular expressions of routes and intentions.
         await request.RespondFilteredAsync(json =>
         {
-            CallExplanation explained = CallExplainer.Explain(visible, call, FilterTime.Regexes);
+            var example = new ExampleRequest(call, headers, visible, plans, FilterTime.Regexes) { IsOpen = isOpen };
+            CallExplanation explained = CallExplainer.Explain(visible, call with { Send = example.Send }, FilterTime.Regexes);
             json.BeginObject();
-            new CallVerdict(explained, _live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
-            CallWay? way = CallWay.Of(explained, visible, new PlanRequest("", "", call.Datacenter, otherwise.IsAllowed, domain));
-            CallTimeouts.WriteMember(json, explained, way);
+            new CallVerdict(explained, example, _live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
+            CallWay? way = CallWay.Of(explained, example.Entry, visible, plans);
+            CallTimeouts.WriteMember(json, way);
             way?.WriteMember(json);
             json.EndObject();
         }).ConfigureAwait(false);

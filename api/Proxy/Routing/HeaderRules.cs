@@ -32,11 +32,16 @@ internal sealed class HeaderRules
         return false;
     }
 
-    public void Apply(MessageHead head, CallRecord record)
+    /// <summary>True if a header may get a value that depends on the call.</summary>
+    public bool Varies(string name) =>
+        _steps.Exists(step => step.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && step.Text.Contains('%'));
+
+    /// <summary>Without a record, operators stay as they are written.</summary>
+    public void Apply(MessageHead head, CallRecord? record)
     {
         foreach (Step step in _steps)
         {
-            string? value = step.Value?.Render(record, missing: "");
+            string? value = record is null ? HttpSyntax.BytesOf(step.Text) : step.Value?.Render(record, missing: "");
             if (step.Removes)
                 head.Headers.Remove(step.Name);
             if (string.IsNullOrEmpty(value) || !HttpSyntax.IsValue(value))
@@ -49,7 +54,7 @@ internal sealed class HeaderRules
     }
 
     private void Add(IReadOnlyDictionary<string, string>? values, bool removes) =>
-        _steps.AddRange((values?.Keys ?? []).Select(name => new Step(name, removes, new CallFormat(values![name]))));
+        _steps.AddRange((values?.Keys ?? []).Select(name => new Step(name, removes, new CallFormat(values![name]), values[name])));
 
-    private sealed record Step(string Name, bool Removes, CallFormat? Value);
+    private sealed record Step(string Name, bool Removes, CallFormat? Value, string Text = "");
 }

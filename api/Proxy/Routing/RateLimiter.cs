@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Praetor.Core.Mesh.Entries.Rates;
 using Praetor.Runtime;
 using Praetor.Transport.Http1;
@@ -6,7 +5,7 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Proxy.Routing;
 
 /// <summary>The token buckets of one instance of a service (dataplane 12.10). Thread-safe.</summary>
-internal sealed class RateLimiter(InstanceRate rates, Func<string, Regex?> compile, TimeProvider time)
+internal sealed class RateLimiter(InstanceRate rates, Func<string, TextTest?> compile, TimeProvider time)
 {
     private readonly TokenBucket _others = BucketOf(rates, time);
 

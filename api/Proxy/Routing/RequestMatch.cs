@@ -8,6 +8,8 @@ using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Routing;
 
+internal delegate bool TextTest(ReadOnlySpan<char> text);
+
 /// <summary>The conditions of a route (dataplane 12.3) or a permission (dataplane 11.3). Immutable once made.</summary>
 internal sealed class RequestMatch
 {
@@ -16,17 +18,16 @@ internal sealed class RequestMatch
     private static readonly TextTest s_isAmbiguous = Deferred(static () => Spellings.BuiltIn.Ambiguous, otherwise: true);
 
     private readonly List<Func<RequestHead, bool>> _conditions = [];
-    private readonly Func<string, Regex?> _compile;
+    private readonly Func<string, TextTest?> _compile;
     private readonly Purpose _purpose;
+    private int _lineConditions;
 
-    private RequestMatch(IReadOnlyList<string>? methods, Func<string, Regex?> compile, Purpose purpose)
+    private RequestMatch(IReadOnlyList<string>? methods, Func<string, TextTest?> compile, Purpose purpose)
     {
         (_compile, _purpose) = (compile, purpose);
         if (methods is { Count: > 0 })
             _conditions.Add(request => methods.Contains(request.Method));
     }
-
-    private delegate bool TextTest(ReadOnlySpan<char> text);
 
     /// <summary>Decides what a request with several readings matches: a deny takes any of them.</summary>
     private enum Purpose
@@ -40,12 +41,13 @@ internal sealed class RequestMatch
     public bool IsBroken { get; private set; }
 
     /// <summary>With <paramref name="guards"/>, it matches like a deny.</summary>
-    public static RequestMatch Of(RouteHttpMatch? given, Func<string, Regex?> compile, bool guards = false)
+    public static RequestMatch Of(RouteHttpMatch? given, Func<string, TextTest?> compile, bool guards = false)
     {
         var match = new RequestMatch(given?.Methods, compile, guards ? Purpose.Deny : Purpose.Route);
         if (given is null)
             return match;
         match.AddPath(new TextRule(given.PathExact, given.PathRegex, given.PathPrefix, IgnoresCase: given.CaseInsensitive));
+        match._lineConditions = match._conditions.Count;
         foreach (RouteHeaderMatch header in given.Header ?? [])
             match.AddHeader(header.Name, header.Invert, new TextRule(header.Exact, header.Regex, header.Prefix, header.Suffix));
         foreach (RouteQueryMatch parameter in given.QueryParam ?? [])
@@ -53,13 +55,14 @@ internal sealed class RequestMatch
         return match;
     }
 
-    public static RequestMatch Of(IntentionPermission permission, Func<string, Regex?> compile)
+    public static RequestMatch Of(IntentionPermission permission, Func<string, TextTest?> compile)
     {
         IntentionHttpMatch? given = permission.Http;
         var match = new RequestMatch(given?.Methods, compile, permission.Action == "allow" ? Purpose.Allow : Purpose.Deny);
         if (given is null)
             return match;
         match.AddPath(new TextRule(given.PathExact, given.PathRegex, given.PathPrefix));
+        match._lineConditions = match._conditions.Count;
         foreach (IntentionHeaderMatch each in given.Header ?? [])
             match.AddHeader(each.Name, each.Invert, new(each.Exact, each.Regex, each.Prefix, each.Suffix, each.Contains, each.IgnoreCase));
         return match;
@@ -87,6 +90,9 @@ internal sealed class RequestMatch
 
         return !IsBroken;
     }
+
+    /// <summary>Tests only method and path.</summary>
+    public bool MatchesLine(RequestHead request) => _conditions.Take(_lineConditions).All(condition => condition(request));
 
     /// <summary>True if a path has only one reading.</summary>
     private static bool IsPlain(ReadOnlySpan<char> path) => !path.ContainsAnyExcept(s_plainInPath)
@@ -168,9 +174,9 @@ internal sealed class RequestMatch
     {
         if (rule.Regex.Length > 0)
         {
-            Regex? compiled = _compile($"{(rule.IgnoresCase ? "(?i)" : "")}^(?:{GoRegex.Portable(rule.Regex)})$");
+            TextTest? compiled = _compile($"{(rule.IgnoresCase ? "(?i)" : "")}^(?:{GoRegex.Portable(rule.Regex)})$");
             IsBroken |= compiled is null;
-            return compiled is null ? null : compiled.IsMatch;
+            return compiled;
         }
 
         StringComparison comparison = rule.IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;

@@ -43,6 +43,10 @@ internal sealed class Route
         HashPolicies = [.. (plan.HashBalancer ?? _shares.FirstOrDefault()?.Cluster?.Plan.LoadBalancer)?.HashPolicies ?? []];
     }
 
+    public PlanRoute Plan => _plan;
+
+    public IReadOnlyList<Share> Shares => _shares;
+
     public RequestMatch Match { get; }
 
     /// <summary>Matches the other spellings of its requests, which must not reach a later route without a token. Optional.</summary>

@@ -90,7 +90,7 @@ public sealed class ReferenceTests
             + "omit-deprecated-tags prometheus-backend-port prometheus-ca-file prometheus-ca-path prometheus-cert-file "
             + "prometheus-key-file prometheus-scrape-path proxy-id register service sidecar-for wan-address"
         },
-        { "connect explain", "C S", "format method path probe" },
+        { "connect explain", "C S", "format header method path probe" },
         { "connect expose", "C S", "host ingress-gateway port protocol service" },
         { "connect grpc-bootstrap", "C", "grpc-addr grpc-ca-file grpc-ca-path name" },
         {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Api.Proxy;
 using Praetor.Api.Proxy.Routing;
 using Praetor.Core.Mesh.Intentions;
@@ -128,7 +129,8 @@ public sealed class GatewayRouterTests
         _mesh.RegisterSidecar("new", 21000);
         Assert.Equal(arrives, Send(Plan($"{Matching("prefix", "/v2/a")},{Old}"), path) == $"new {path}");
         var call = new CallQuestion("gw", "old", path, "GET", "dc1", IntentionDecision.Default("", aclAllows: true));
-        Assert.Equal(arrives, CallExplainer.Explain(_mesh.Root, call).Arrives);
+        var example = new ExampleRequest(call, [], _mesh.Root, new PlanRequest("", "", "dc1", true), null);
+        Assert.Equal(arrives, CallExplainer.Explain(_mesh.Root, call with { Send = example.Send }).Arrives);
     }
 
     private static string Matching(string kind, string path) => $"'Matches':[{{'Path':{{'Match':'{kind}','Value':'{path}'}}}}]";

@@ -3,7 +3,10 @@ using Praetor.Api.Cli.Commands.Acl;
 using Praetor.Api.Cli.Commands.Connect.Probe;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Api.Http.Mesh.Troubles;
+using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Json;
+using Praetor.Transport.Http1;
 using static Praetor.Api.Cli.CliOutput;
 
 namespace Praetor.Api.Cli.Commands.Connect;
@@ -14,6 +17,12 @@ internal sealed class ConnectExplainCommand : ClientCommand
     /// <summary>The exit code if the call arrives, but not all is well.</summary>
     private const int Degraded = 3;
 
+    /// <summary>A proxy that has just started sends its first report within this many pauses.</summary>
+    private const int MaxPauses = 5;
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ListFlag _header;
     private readonly BoolFlag _probe;
     private readonly StringFlag _path;
     private readonly StringFlag _method;
@@ -24,6 +33,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
     {
         _path = Declare(new StringFlag("path", "Path of an example request, for services with HTTP.", unset: "/"));
         _method = Declare(new StringFlag("method", "Method of the example request.", unset: "GET"));
+        _header = Declare(new ListFlag("header", "Header of the example request, as \"Name: value\". May be given several times."));
         _probe = Declare(new BoolFlag("probe", "Make one real connection from here, with the example request for HTTP, and name the "
             + "hop that fails. The token needs service:write on SOURCE."));
         _format = Declare(new StringFlag("format", "Output format: pretty or json.", unset: "pretty"));
@@ -39,11 +49,11 @@ internal sealed class ConnectExplainCommand : ClientCommand
         the route, the instances and the time-outs, and what the proxies at both ends report.
         For an Envoy, it shows whether it is connected, and what it has accepted and refused.
         The exit code is 0 if all is well, 2 if the call does not arrive, and 3 if some calls
-        fail or a proxy has a problem.
+        fail, a proxy has a problem, or nothing shows that the proxies run.
 
             $ consul connect explain web api
             $ consul connect explain -probe web api
-            $ consul connect explain -path=/admin web api
+            $ consul connect explain -path=/admin -method=PUT -header="x-role: admin" web api
             $ consul connect explain web peer:east/api
         """;
 
@@ -55,15 +65,21 @@ internal sealed class ConnectExplainCommand : ClientCommand
         string format = _format.Get(call.Flags);
         if (format is not ("pretty" or "json"))
             return call.Io.Fail("Invalid format, valid formats are {pretty|json}");
+        if (ExampleHead.HeadersOf(_header.Get(call.Flags)) is not { } headers)
+            return call.Io.Fail(ExampleHead.Form);
         using ConsulClient? client = Connect(call);
         if (client is null)
             return ExitCode.Failure;
         ApiQuery query = new ApiQuery("/v1/internal/mesh/explain").With("source", source).With("destination", destination)
             .With("path", _path.Get(call.Flags)).With("method", _method.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
-        ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+        query.WithFlag("exact", _path.IsSet(call.Flags) || _method.IsSet(call.Flags));
+        Array.ForEach(_header.Get(call.Flags), header => query.With("header", header));
+        ApiAnswer answer = await AskAsync(client, query, call.Io.Time, cancellation).ConfigureAwait(false);
         using JsonDocument? json = answer.ReadJson(out string? error);
         if (json is null)
             return call.Io.Fail($"Error explaining the call: {error}");
+        if (headers.Length > 0 && json.RootElement.Field("Doubts").ValueKind != JsonValueKind.Array)
+            return call.Io.Fail("Error explaining the call: the leader is of a release without -header");
         List<JsonElement> callers = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
         List<JsonElement> proxies = [.. callers];
         IEnumerable<string> called = LiveObstacles.GatewaysOf(json.RootElement).Prepend(destination);
@@ -76,7 +92,11 @@ internal sealed class ConnectExplainCommand : ClientCommand
         if (_probe.Get(call.Flags))
         {
             var probe = new CallProbe(client, explained, call.Io.Time);
-            probed = await probe.RunAsync(_method.Get(call.Flags), _path.Get(call.Flags), cancellation).ConfigureAwait(false);
+            // At a gateway, the servers choose what the user has left open.
+            string Chosen(string name, string given) => explained.Field("Way").Text(name) is { Length: > 0 } chosen ? chosen : given;
+            RequestHead request = ExampleHead.Of(Chosen("Method", _method.Get(call.Flags).ToUpperInvariant()),
+                Chosen("Path", _path.Get(call.Flags)), Chosen("Host", destination.Split('/')[^1]), headers);
+            probed = await probe.RunAsync(request, cancellation).ConfigureAwait(false);
             if (probed is null)
             {
                 Print(call, format, explained, proxies, null);
@@ -84,25 +104,62 @@ internal sealed class ConnectExplainCommand : ClientCommand
             }
         }
 
-        using JsonDocument? refuted = probed is { HasFailed: true } ? AsFailing(explained) : null;
-        explained = refuted?.RootElement ?? explained;
+        using JsonDocument? revised = probed is null ? null : Revised(explained, probed);
+        explained = revised?.RootElement ?? explained;
         Print(call, format, explained, proxies, probed);
-        return !Arrives(explained) ? ExitCode.Special : explained.Text("Verdict") == "degraded" ? Degraded : ExitCode.Success;
+        return !Arrives(explained) ? ExitCode.Special : explained.Text("Verdict") is "degraded" or "unknown" ? Degraded : ExitCode.Success;
     }
+
+    private static async Task<ApiAnswer> AskAsync(ConsulClient client, ApiQuery query, TimeProvider time, CancellationToken cancellation)
+    {
+        for (int pauses = 0; ; pauses++)
+        {
+            ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
+            using JsonDocument? json = answer.ReadJson(out _);
+            if (json is null || pauses == MaxPauses || !DoubtsOf(json.RootElement).Exists(CallSummary.IsOfSilence))
+                return answer;
+            await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static List<string> DoubtsOf(JsonElement call) => [.. call.Field("Doubts").Elements().Select(static each => each.AsText())];
 
     private static bool Arrives(JsonElement item) => LiveObstacles.IsSet(item, "Arrives");
 
     private static string Reaches(JsonElement call, bool arrives) =>
         $"{call.Text("Source")} {(arrives ? "reaches" : "does not reach")} {call.Text("Destination")}";
 
-    /// <summary>A real connection that fails outweighs what the servers know.</summary>
-    private static JsonDocument AsFailing(JsonElement call) => JsonDocument.Parse(LiveObstacles.Replaced(call, name => name switch
+    /// <summary>A real call outweighs what the servers assume. Returns null if their verdict stands.</summary>
+    private static JsonDocument? Revised(JsonElement call, ProbeResult probed)
     {
-        "Arrives" => "false",
-        "Verdict" => "\"failing\"",
-        "Summary" => CompactJson.Of(json => json.String(Reaches(call, arrives: false))),
-        _ => null,
-    }));
+        List<string> doubts = DoubtsOf(call);
+        if (call.Text("Verdict") == "failing" || (!probed.HasFailed && doubts.Count == 0))
+            return null;
+        // The real requests may have the header or token that the probe lacks.
+        if (probed.Hop == TroubleCause.Intention && doubts.Contains(CallSummary.Allow))
+            return null;
+        if (probed.Hop == ProbeResult.Listener && doubts.Contains(CallSummary.Gateway))
+            return Rejudged(call, Harm.None, [.. doubts.Union([CallSummary.Allow])]);
+        bool othersWork = probed.IsLimited || (call.Text("Verdict") == "degraded" && LiveObstacles.IsSet(call, "GoodCalls"));
+        Harm harm = probed.HasFailed ? (othersWork ? Harm.Partial : Harm.Outage)
+            : call.Field("Troubles").Elements().Any() ? Harm.Risk : Harm.None;
+        // The probe has not passed the caller's own proxy, and has tried only one part.
+        if (!probed.HasFailed && call.Field("Parts").Elements().Count() != 1)
+            return null;
+        doubts.RemoveAll(each => probed.HasFailed
+            || each is CallSummary.End or CallSummary.Allow or CallSummary.Deny or CallSummary.Datacenter);
+        return Rejudged(call, harm, doubts);
+    }
+
+    private static JsonDocument Rejudged(JsonElement call, Harm harm, List<string> doubts) =>
+        JsonDocument.Parse(LiveObstacles.Replaced(call, name => name switch
+        {
+            "Arrives" => harm == Harm.Outage ? "false" : "true",
+            "Verdict" => $"\"{CallSummary.VerdictOf(harm, doubts)}\"",
+            "Summary" => CompactJson.Of(json => json.String(CallSummary.Of(call.Text("Source"), call.Text("Destination"), harm, doubts))),
+            "Doubts" => CompactJson.Of(json => json.StringListOrEmpty([.. doubts])),
+            _ => null,
+        }));
 
     private static void Print(CliCall call, string format, JsonElement explained, List<JsonElement> proxies, ProbeResult? probed)
     {

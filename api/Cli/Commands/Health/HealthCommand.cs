@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
+using Praetor.Api.Proxy.Observing;
 
 namespace Praetor.Api.Cli.Commands.Health;
 
@@ -131,7 +132,12 @@ internal sealed class HealthCommand : ClientCommand
         if (json is null)
             return $"What proxies report is not known: {error}";
         foreach (JsonElement trouble in json.RootElement.Field("Troubles").Elements())
-            troubles.Add(new ProxyTrouble(trouble));
+        {
+            // A proxy that does not run is known from its checks, which are shown anyway.
+            if (trouble.Text("Cause") != TroubleCause.Proxy || trouble.Field("Callers").Elements().Any())
+                troubles.Add(new ProxyTrouble(trouble));
+        }
+
         return json.RootElement.Number("More") is > 0 and long more ? $"Proxies report {more} more troubles." : "";
     }
 

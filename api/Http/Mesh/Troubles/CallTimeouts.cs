@@ -9,26 +9,22 @@ namespace Praetor.Api.Http.Mesh.Troubles;
 internal static class CallTimeouts
 {
     /// <summary>Writes them as a member of an explanation. The list is empty without a way.</summary>
-    public static void WriteMember(GoJsonWriter json, CallExplanation explained, CallWay? way)
+    public static void WriteMember(GoJsonWriter json, CallWay? way)
     {
         json.Name("Timeouts"u8);
         json.BeginArray();
         if (way is not null)
         {
-            Write(json, way.Caller, explained, way.Cluster);
-            Write(json, way.End, explained, way.EndCluster);
+            Write(json, way.Caller, way.Start);
+            Write(json, way.End, way.End is null ? null : PlanWay.To(way.End, PlanWay.Short(way.EndCluster)));
         }
 
         json.EndArray();
     }
 
-    private static void Write(GoJsonWriter json, ProxyPlan? plan, CallExplanation explained, string cluster)
+    private static void Write(GoJsonWriter json, ProxyPlan? plan, PlanWay? way)
     {
-        if (plan is null)
-            return;
-        // An API gateway combines the conditions of a router with those of its rule.
-        PlanRoute? combined = PlanWay.All(plan).Find(each => each.Route?.RouterMatch is { } match && match == explained.Match)?.Route;
-        if (PlanWay.To(plan, PlanWay.Short(cluster), combined?.Match ?? explained.Match) is not { } way)
+        if (plan is null || way is null)
             return;
         Add("connect", Of(ProxyLimits.Of(way.Cluster.ConnectTimeoutNs, ProxyLimits.Connect)));
         if (way.Route is not { } route)

@@ -14,29 +14,46 @@ internal sealed class CallVerdict
     private readonly CallQuestion _call;
     private readonly List<string> _obstacles;
     private readonly List<Trouble> _troubles = [];
+    private readonly SortedSet<string> _doubts = new(StringComparer.Ordinal);
     private readonly CallExplanation _judged;
     private readonly Harm _harm;
+    private readonly bool _hasGoodCalls;
 
-    public CallVerdict(CallExplanation explained, VisibleReports reports)
+    /// <param name="explained">What the state says.</param>
+    /// <param name="example">Its request.</param>
+    /// <param name="reports">What the proxies say.</param>
+    public CallVerdict(CallExplanation explained, ExampleRequest example, VisibleReports reports)
     {
         (_reports, _call, _obstacles) = (reports, explained.Call, [.. explained.Obstacles]);
-        List<ProxyReport> callers = _call.SourcePeer.Length > 0 ? [] : reports.Of(_call.Source);
+        var names = new HashSet<string>(explained.Proxies.Select(static each => $"{each.Node}/{each.Id}"), StringComparer.Ordinal);
+        List<ProxyReport> callers = _call.SourcePeer.Length > 0 ? []
+            : reports.Of(_call.Source).FindAll(each => names.Count == 0 || names.Contains(each.Name));
+        Harm stopped = Keep(reports.Stopped(explained.Proxies) is { } trouble ? [trouble] : []);
         var parts = new List<CallPart>();
-        bool hasOpenPart = false;
-        foreach (CallPart part in explained.Parts)
+        var open = new List<CallPart>();
+        foreach (CallPart part in explained.Parts.Select(each => example.IsOpen ? ForAnyRequest(callers, each) : each))
         {
-            Harm harm = part.Percent > 0 ? Worse(Worse(AtCaller(callers, part), AtGateways(explained, part)), AtEnd(part)) : Harm.None;
+            Harm harm = part.Percent == 0 ? Harm.None
+                : Worse(Worse(stopped, AtCaller(callers, part)), Worse(AtGateways(explained, part), AtEnd(part)));
             parts.Add(harm == Harm.Outage ? part with { Arrives = false } : part);
-            hasOpenPart |= part.Percent > 0 && parts[^1].Arrives;
-            _harm = Worse(_harm, part.Percent > 0 && !parts[^1].Arrives ? Harm.Partial : harm);
+            bool isOpen = harm != Harm.Outage && part is { Arrives: true } or { HasWay: true, IsUndecided: true };
+            if (part.Percent > 0 && isOpen)
+                open.Add(part);
+            _harm = Worse(_harm, part.Percent > 0 && !isOpen ? Harm.Partial : harm);
         }
 
-        if (!explained.Arrives || !hasOpenPart)
+        if (!explained.CanCall || open.Count == 0)
             _harm = Harm.Outage;
         _troubles.Sort(Trouble.Compare);
-        _obstacles.AddRange(_troubles.Select(static trouble => trouble.Text));
+        _obstacles.AddRange(_troubles.Select(static each => each.Text));
         NoteDisconnected(explained);
-        _judged = explained with { Arrives = _harm != Harm.Outage, Parts = parts, Obstacles = [.. _obstacles.Distinct()] };
+        _hasGoodCalls = open.Exists(part => HasGoodCalls(callers, part));
+        if (_harm < Harm.Partial)
+            NoteDoubts(explained, example.Doubt, callers, open);
+        else if (_harm == Harm.Partial && explained.Proxies.All(each => reports.LifeOf(each) >= Life.Unknown))
+            NoteSilent(explained.Proxies, CallSummary.Caller, CallSummary.Callers);
+        bool arrives = _harm == Harm.Partial || (_harm != Harm.Outage && open.Exists(static part => part.Arrives));
+        _judged = explained with { Arrives = arrives, Parts = parts, Obstacles = [.. _obstacles.Distinct()] };
     }
 
     /// <param name="json">Gets the members.</param>
@@ -44,16 +61,66 @@ internal sealed class CallVerdict
     public void WriteMembers(GoJsonWriter json, bool hasHidden)
     {
         _judged.WriteMembers(json);
-        json.Member("Verdict"u8, _harm switch { Harm.None => "well", Harm.Outage => "failing", _ => "degraded" });
-        json.Member("Summary"u8, _harm switch
-        {
-            Harm.None => $"{_call.FullSource} reaches {_call.FullDestination}",
-            Harm.Risk => $"a proxy between {_call.FullSource} and {_call.FullDestination} has a problem, but no call is known to fail",
-            Harm.Partial => $"some calls of {_call.FullSource} to {_call.FullDestination} fail",
-            _ => $"{_call.FullSource} does not reach {_call.FullDestination}{(hasHidden ? ", as far as the token may read" : "")}",
-        });
+        json.Member("Verdict"u8, CallSummary.VerdictOf(_harm, _doubts));
+        json.Member("Summary"u8, CallSummary.Of(_call.FullSource, _call.FullDestination, _harm, _doubts)
+            + (hasHidden && _harm == Harm.Outage ? ", as far as the token may read" : ""));
         json.Name("Troubles"u8);
         json.ObjectList(_troubles, trouble => trouble.WriteMembers(json));
+        json.Name("Doubts"u8);
+        json.StringListOrEmpty([.. _doubts]);
+        json.Member("GoodCalls"u8, _hasGoodCalls);
+    }
+
+    private static bool HasGoodCalls(List<ProxyReport> callers, CallPart part) => callers.Exists(caller => caller.Facts.Upstreams.Any(
+        each => MeshPorts.Split(each.Name).Target == PlanWay.Short(part.Cluster) && each.Calls > each.Failures
+            && each.Forbidden == Harm.None));
+
+    /// <summary>The user has named no request. That <c>GET /</c> is denied then says little about calls that are seen to work.</summary>
+    private CallPart ForAnyRequest(List<ProxyReport> callers, CallPart part)
+    {
+        if (part.IsAllowed != false || !HasGoodCalls(callers, part) || !_reports.DependsOnRequests(_call.Source, part.Service))
+            return part;
+        _obstacles.Add($"whether {part.Service} allows {_call.FullSource} depends on the request, and recent ones have worked");
+        return part with { IsUndecided = true };
+    }
+
+    /// <summary>That no call is known to fail proves nothing where nobody would tell.</summary>
+    private void NoteDoubts(CallExplanation explained, string gatewayDoubt, List<ProxyReport> callers, List<CallPart> open)
+    {
+        if (gatewayDoubt.Length > 0)
+            Note(CallSummary.Gateway, gatewayDoubt);
+        NoteSilent(explained.Proxies, CallSummary.Caller, CallSummary.Callers);
+        if (callers.Exists(static each => each.IsOfEnvoy))
+            _doubts.Add(CallSummary.Envoy);
+        foreach (CallPart part in open)
+        {
+            if (part.IsUndecided)
+                _doubts.Add(part.Arrives ? CallSummary.Deny : CallSummary.Allow);
+            if (HasGoodCalls(callers, part))
+                continue;
+            if (part.IsRemote)
+                _doubts.Add(CallSummary.Datacenter);
+            IEnumerable<ServiceRecord?> ends = part.Instances.Where(each => each.IsHealthy && part.Service.Length > 0)
+                .Select(each => _reports.Root.Catalog.FindService(each.Node, each.Id));
+            NoteSilent([.. ends.OfType<ServiceRecord>()], CallSummary.End, CallSummary.Instances);
+        }
+    }
+
+    /// <summary>A service that speaks mutual TLS itself has no proxy that could report.</summary>
+    private void NoteSilent(IReadOnlyList<ServiceRecord> proxies, string ifAll, string ifSome)
+    {
+        List<ServiceRecord> silent = [.. proxies.Where(each => each.Kind.Length > 0 && _reports.LifeOf(each) != Life.Reports)];
+        if (silent is not [var first, ..])
+            return;
+        bool areAll = silent.Count == proxies.Count && !silent.Exists(each => _reports.LifeOf(each) == Life.Listens);
+        Note(areAll ? ifAll : ifSome, $"{first.Node}/{first.Id} sends no report{(areAll ? ", and no check shows that it runs" : "")}"
+            + (proxies.Count > 1 ? $" ({silent.Count} of {proxies.Count} proxies)" : ""));
+    }
+
+    private void Note(string doubt, string obstacle)
+    {
+        _doubts.Add(doubt);
+        _obstacles.Add(obstacle);
     }
 
     private static Harm Worse(Harm one, Harm other) => one > other ? one : other;
@@ -75,6 +142,9 @@ internal sealed class CallVerdict
             _obstacles.Add("the caller's proxies report that they cannot listen for this upstream");
         else if (found.Exists(static each => each is { Harm: Harm.Outage, Fault.LacksLeaf: true }))
             _obstacles.Add($"the caller's proxies report that they have no certificate for {_call.Source}");
+        // If the example is allowed, the refused requests are others.
+        if (part is { IsAllowed: true })
+            found = found.ConvertAll(static each => each.Fault.Cause == TroubleCause.Intention ? each with { Harm = Harm.Partial } : each);
         return Worse(Keep(found), AtNamedPorts(callers, part));
     }
 
@@ -139,7 +209,7 @@ internal sealed class CallVerdict
         return worst;
     }
 
-    /// <summary>This never changes the verdict: such an Envoy keeps its configuration, or has been stopped on purpose.</summary>
+    /// <summary>Such an Envoy may still run, with the configuration that it has.</summary>
     private void NoteDisconnected(CallExplanation explained)
     {
         string[] ends = [_call.SourcePeer.Length > 0 ? "" : _call.Source, _call.DestinationPeer.Length > 0 ? "" : _call.Destination];

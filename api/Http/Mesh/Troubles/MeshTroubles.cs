@@ -2,6 +2,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
 
@@ -106,7 +107,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     /// </summary>
     private List<Trouble> Find()
     {
-        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of)];
+        List<Trouble> all = [.. reports.ServicesWith(IsTroubled).SelectMany(Of), .. Stopped()];
         all.Sort(Trouble.Compare);
         var causes = new Dictionary<string, Trouble>(StringComparer.Ordinal);
         foreach (Trouble trouble in all.FindAll(static each => each.Harm > Harm.Risk))
@@ -131,6 +132,12 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         return all;
     }
 
+    private IEnumerable<Trouble> Stopped() => reports.Root.Catalog.Services()
+        .Where(each => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
+            && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node))
+        .GroupBy(ProxyRights.ServiceOf, StringComparer.OrdinalIgnoreCase)
+        .Select(proxies => reports.Stopped([.. proxies])).OfType<Trouble>();
+
     private bool IsHere(string cluster) => cluster.EndsWith(_localEnd, StringComparison.Ordinal);
 
     private bool IsTroubled(ProxyReport report) =>
@@ -140,6 +147,9 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     {
         List<ProxyReport> proxies = reports.Of(service);
         List<Trouble> found = Trouble.Of(reports, proxies, proxies.Count, "", static fault => !fault.IsInbound);
+        // The visitors of a gateway choose their requests, so their refusal proves no outage.
+        found = found.ConvertAll(static each =>
+            each.Fault.Cause == TroubleCause.Intention && ServiceKinds.IsGateway(each.Proxy.Kind) ? each with { Harm = Harm.Risk } : each);
         // As in a verdict, calls go only to healthy instances. Checks show the others already.
         List<ServiceInstance> instances = [.. reports.Root.Catalog.EndpointsOf(service).Instances
             .Where(instance => instance.NotCritical && reports.Rights.NodeRead(instance.Node.Name))];

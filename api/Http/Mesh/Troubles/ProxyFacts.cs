@@ -1,6 +1,7 @@
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
 
@@ -8,6 +9,9 @@ namespace Praetor.Api.Http.Mesh.Troubles;
 internal sealed record ReportedUpstream(
     string Name, string Service, string Protocol, double Calls, double Failures, Harm Harm, bool IsClosed)
 {
+    /// <summary>How many of its recent calls got status 403.</summary>
+    public Harm Forbidden { get; init; }
+
     public double ErrorPercent => PercentOf(Failures, Calls);
 
     public static double PercentOf(double failures, double calls) =>
@@ -45,15 +49,24 @@ internal sealed class ProxyFacts
             _faults.Add(ProxyFault.OfCertificate(name, TroubleCause.Certificate, Cut($"has an expired certificate: {name}"), report));
         foreach (SortedList<string, object?> each in ListOf(content, "Upstreams").OfType<SortedList<string, object?>>().Take(MaxItems))
         {
-            Harm harm = TextOf(each, "Failing") switch { "all" => Harm.Outage, "some" => Harm.Partial, _ => Harm.None };
+            Harm ShareOf(string name) => TextOf(each, name) switch { "all" => Harm.Outage, "some" => Harm.Partial, _ => Harm.None };
+            Harm harm = ShareOf("Failing");
             var upstream = new ReportedUpstream(TextOf(each, "Name").Split('~')[^1], TextOf(each, "Service"), TextOf(each, "Protocol"),
-                RateOf(each, "CallsPerSecond"), RateOf(each, "FailuresPerSecond"), harm, each.GetValueOrDefault("Closed") is true);
+                RateOf(each, "CallsPerSecond"), RateOf(each, "FailuresPerSecond"), harm, each.GetValueOrDefault("Closed") is true)
+            {
+                Forbidden = ShareOf("Forbidden"),
+            };
             if (upstream.Name.Length == 0 || upstream.Service.Length == 0)
                 continue;
             _upstreams.Add(upstream);
             string error = TextOf(each, "Mismatch") is { Length: > 0 } mismatch ? mismatch : TextOf(each, "LastError");
             if (harm != Harm.None)
                 _faults.Add(ProxyFault.OfCalls(upstream, TextOf(each, "Cause"), error, report));
+            if (upstream.Forbidden == Harm.Outage && !MeshPorts.IsApplication(upstream.Name)
+                && report.Kind is not (ServiceKinds.TerminatingGateway or ServiceKinds.MeshGateway))
+            {
+                _faults.Add(ProxyFault.OfForbidden(upstream));
+            }
         }
     }
 

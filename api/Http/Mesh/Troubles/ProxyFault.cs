@@ -43,7 +43,7 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
     public bool MayNameOthers { get; init; }
 
     /// <summary>True for failed calls whose cause may lie further on.</summary>
-    public bool IsSymptom => Cluster.Length > 0 && !IsInbound && Cause != TroubleCause.Protocol;
+    public bool IsSymptom => Cluster.Length > 0 && !IsInbound && Cause is not (TroubleCause.Protocol or TroubleCause.Intention);
 
     /// <summary>The fault of a proxy that reports a problem.</summary>
     /// <param name="problem">The problem.</param>
@@ -92,16 +92,26 @@ internal sealed record ProxyFault(string Cause, string Text, Harm Harm)
             TroubleCause.Instances => (cause, $"{text}there is no healthy instance"),
             TroubleCause.Connection => (isLocal ? TroubleCause.LocalService : cause, $"{text}cannot connect to {error}"),
             TroubleCause.Tls => (cause, $"{text}the TLS handshake fails with {error}"),
+            TroubleCause.RateLimit => (cause, text + error),
             "" => (TroubleCause.Errors, $"{text}they are answered with a status of 500 or more"),
             _ => (TroubleCause.Errors, text + error),
         };
-        return new(cause, text, upstream.Harm)
+        // A rate limit lets calls pass again within a second.
+        return new(cause, text, cause == TroubleCause.RateLimit ? Harm.Partial : upstream.Harm)
         {
             Called = isLocal ? "" : upstream.Service,
             Cluster = upstream.Name,
             IsInbound = isLocal,
         };
     }
+
+    /// <summary>The fault of a proxy whose recent calls to a cluster were all refused.</summary>
+    public static ProxyFault OfForbidden(ReportedUpstream upstream) =>
+        new(TroubleCause.Intention, $"gets status 403 for all calls to {upstream.Service}, whose intention tests each request", Harm.Outage)
+        {
+            Called = upstream.Service,
+            Cluster = upstream.Name,
+        };
 
     private static ProxyFault OfListener(string name, string text, ProxyReport report)
     {

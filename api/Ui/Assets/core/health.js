@@ -39,6 +39,8 @@ async function follow({ signal, redraw }) {
       const answer = await get(`internal/mesh/troubles?dc=${encodeURIComponent(dc)}`, { signal })
         .catch(failure => failure.status === 404 || /Connect must be enabled/.test(failure.message) ? {} : { error: failure.message });
       if (signal.aborted) return;
+      // A proxy that does not run is known from its checks, which are shown anyway.
+      answer.Troubles &&= answer.Troubles.filter(each => each.Cause !== 'proxy' || each.Callers.length);
       if (JSON.stringify(answer) === JSON.stringify(answers.get(dc))) continue;
       answers.set(dc, answer);
       // The first answer belongs to the opening of the page, although its rows are there already.

@@ -1,9 +1,7 @@
-using System.Text.RegularExpressions;
 using Praetor.Core.Acl;
 using Praetor.Core.Filtering;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
-using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Exports;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Proxies;
@@ -13,7 +11,7 @@ using Praetor.Core.State.Gateways;
 
 namespace Praetor.Core.Mesh.Plans;
 
-/// <summary>A call of one service to another, as an example request without headers and parameters.</summary>
+/// <summary>A call of one service to another, with an example request.</summary>
 /// <param name="Source">The calling service.</param>
 /// <param name="Destination">The called service.</param>
 /// <param name="Path">Path of the request. Only protocols with requests use it.</param>
@@ -27,6 +25,9 @@ public sealed record CallQuestion(string Source, string Destination, string Path
 
     /// <summary>The peer of the called service. Optional.</summary>
     public string DestinationPeer { get; init; } = "";
+
+    /// <summary>Takes the request through a caller's proxy, given the routes of the chain. Without it, it meets no condition.</summary>
+    public Func<ServiceRecord?, IReadOnlyList<PlanRoute>, RoutedRequest>? Send { get; init; }
 
     /// <summary>The calling service, with its peer.</summary>
     public string FullSource => NameOf(SourcePeer, Source);
@@ -45,7 +46,8 @@ public sealed class CallExplainer
     private readonly RegexUse _regexes;
     private readonly SortedSet<string> _entries = new(StringComparer.Ordinal);
     private readonly List<string> _obstacles = [];
-    private ServiceRecord? _proxy;
+    private List<ServiceRecord> _proxies = [];
+    private bool _canCall;
     private RouteHttpMatch? _match;
     private bool _usesGateways;
 
@@ -56,22 +58,23 @@ public sealed class CallExplainer
 
     private CallExplanation Explain() => Follow() with
     {
-        Proxy = _proxy,
+        Proxies = _proxies,
+        CanCall = _canCall,
         Match = _match,
         MeshGateways = _usesGateways ? [.. PeerAddresses.GatewayNames(_root)] : [],
     };
 
     private CallExplanation Follow()
     {
-        bool canCall = CanCall();
+        _canCall = CanCall();
         if (_call.DestinationPeer.Length > 0)
         {
             PeerService imported = Imported(TargetName.InPeer(_call.Destination, _call.DestinationPeer));
             CallPart all = PartOf(imported, 100, isFailover: false);
-            return new CallExplanation(_call, canCall && all.Arrives, imported.Protocol, "", [all], [], _obstacles);
+            return new CallExplanation(_call, _canCall && all.Arrives, imported.Protocol, "", [all], [], _obstacles);
         }
 
-        var request = new ChainRequest(_call.Destination, _call.Datacenter, _root.CertificateAuthority.TrustDomain);
+        ChainRequest request = ChainOfCaller();
         CompiledChain compiled = _root.ConfigEntries.Compile(request).VisibleTo(MayRead, _root.ConfigEntries, request);
         foreach (ConfigEntry entry in compiled.Entries)
             Note(entry);
@@ -85,20 +88,56 @@ public sealed class CallExplainer
         if (UnsupportedExtensions.CloseCalls(chain.Service, chain.EnvoyExtensions, problems.Add))
         {
             problems.ForEach(problem => Hinder(problem.Text));
-            canCall = false;
+            _canCall = false;
         }
 
-        (string route, ChainNode next) = RouteOf(chain);
-        if (chain.Start.Routes is { } routes && _match != routes[^1].Definition.Match?.Http && !GatewayTakesRequest())
+        RoutedRequest routed = Send(chain);
+        if (_canCall && routed.Refusal.Length > 0)
         {
-            Hinder($"no rule of {_call.Source} leads {_call.Method} {_call.Path} to {_call.Destination}");
-            canCall = false;
+            Hinder(routed.Refusal);
+            _canCall = false;
+            return new CallExplanation(_call, false, chain.Protocol, "", [], [.. _entries], _obstacles);
         }
 
-        List<CallPart> parts = next.Splits is { } splits
-            ? [.. splits.Select(split => PartOf(chain, chain.Nodes[split.NextNode], split.Weight))]
-            : [PartOf(chain, next, 100)];
-        return new CallExplanation(_call, canCall && parts.Exists(static part => part is { Percent: > 0, Arrives: true }), chain.Protocol, route, parts, [.. _entries], _obstacles);
+        ChainRoute? taken = chain.Start.Routes?[routed.Route];
+        _match = taken?.Definition.Match?.Http;
+        ChainNode next = taken is null ? chain.Start : chain.Nodes[taken.NextNode];
+        // A split without weight has no share.
+        int share = 0;
+        CallPart Part(ChainNode node, double percent) =>
+            PartOf(chain, node, percent, routed.Shares.ElementAtOrDefault(percent > 0 ? Math.Min(share++, routed.Shares.Count - 1) : 0));
+        List<CallPart> parts = next.Splits is { } splits ? [.. splits.Select(split => Part(chain.Nodes[split.NextNode], split.Weight))]
+            : [Part(next, 100)];
+        bool arrives = _canCall && parts.Exists(static part => part is { Percent: > 0, Arrives: true });
+        string route = taken is null ? "" : $"{routed.Route + 1} of {chain.Start.Routes!.Count}";
+        return new CallExplanation(_call, arrives, chain.Protocol, route, parts, [.. _entries], _obstacles);
+    }
+
+    private ServiceRecord? Proxy => _proxies.FirstOrDefault();
+
+    /// <summary>An upstream may name another datacenter, or a protocol for which routers and splitters do not count.</summary>
+    private ChainRequest ChainOfCaller()
+    {
+        var request = new ChainRequest(_call.Destination, _call.Datacenter, _root.CertificateAuthority.TrustDomain);
+        if (Proxy is not { } proxy || UpstreamOf(proxy) is not { } upstream)
+            return request;
+        string protocol = new CentralConfig(proxy, _root.ConfigEntries).CallsTo(upstream).Overrides.Protocol;
+        return request with
+        {
+            Datacenter = Texts.FirstOf(upstream.Datacenter, _call.Datacenter),
+            Overrides = new(Protocol: protocol == ChainCompiler.ProtocolOf(_root.ConfigEntries, _call.Destination) ? "" : protocol),
+        };
+    }
+
+    /// <summary>The called proxy reads requests even if the caller's passes them on as TCP.</summary>
+    private bool HasRequests(string service) => DiscoveryChain.HasRequests(ChainCompiler.ProtocolOf(_root.ConfigEntries, service));
+
+    private RoutedRequest Send(DiscoveryChain chain)
+    {
+        if (_call.Send is not { } send || !(DiscoveryChain.HasRequests(chain.Protocol) || HasRequests(_call.Destination)))
+            return new((chain.Start.Routes?.Count ?? 1) - 1, []);
+        var builder = new PlanBuilder(_root, new PlanRequest("", "", _call.Datacenter, _call.Otherwise.IsAllowed));
+        return send(Proxy, new ChainPlans(builder, chain, _call.Source).Routes());
     }
 
     /// <summary>What is hidden from the caller seems to be missing.</summary>
@@ -134,14 +173,13 @@ public sealed class CallExplainer
         if (_root.CertificateAuthority.TrustDomain.Length == 0)
             Hinder("the certificate authority of the mesh is not set up");
         ServiceInstance[] proxies = _root.Catalog.EndpointsOf(_call.Source).Instances;
-        ServiceRecord? gateway = Array.Find(_root.Catalog.Service(_call.Source).Instances,
-            static instance => instance.Service.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway)?.Service;
-        if (_call.SourcePeer.Length == 0)
-            _proxy = gateway
-                ?? Array.Find(proxies, proxy => proxy.Service.Kind == ServiceKinds.ConnectProxy && Leads(proxy.Service))?.Service;
+        List<ServiceRecord> gateways = [.. _root.Catalog.Service(_call.Source).Instances.Select(static instance => instance.Service)
+            .Where(static each => each.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway)];
+        _proxies = _call.SourcePeer.Length > 0 ? [] : gateways.Count > 0 ? gateways
+            : [.. proxies.Select(static instance => instance.Service).Where(each => each.Kind == ServiceKinds.ConnectProxy && Leads(each))];
         if (_call.SourcePeer.Length > 0)
             CheckExport();
-        else if (gateway is not null)
+        else if (gateways.Count > 0)
         {
             if (!GatewayServices.BehindEntrance(_root, _call.Source).Contains(_call.FullDestination, StringComparer.OrdinalIgnoreCase))
                 Hinder($"no listener of {_call.Source} leads to {_call.FullDestination}");
@@ -181,45 +219,28 @@ public sealed class CallExplainer
     private bool Leads(ServiceRecord proxy) => proxy.ConnectNative || new CentralConfig(proxy, _root.ConfigEntries).Proxy.Mode == CentralConfig.Transparent
         || UpstreamOf(proxy) is not null;
 
-    private ServiceUpstream? UpstreamOf(ServiceRecord proxy) => proxy.Proxy?.Upstreams?.FirstOrDefault(upstream =>
-        upstream.DestinationPeer == _call.DestinationPeer && string.Equals(upstream.DestinationName, _call.Destination, StringComparison.OrdinalIgnoreCase));
-
-    /// <summary>At an API gateway, a router sees only what the rules for its service take. Any headers and parameters count.</summary>
-    private bool GatewayTakesRequest()
+    /// <summary>Of several, one to this datacenter counts.</summary>
+    private ServiceUpstream? UpstreamOf(ServiceRecord proxy)
     {
-        BoundApiGateway? bound = _proxy?.Kind == ServiceKinds.ApiGateway
-            ? _root.ConfigEntries.Find(BoundApiGateway.Description, _call.Source)
-            : null;
-        RouteHttpMatch?[] matches = [.. (bound?.Listeners ?? []).SelectMany(static listener => listener.Routes ?? [])
-            .SelectMany(route => _root.ConfigEntries.Find(HttpRoute.Description, route.Name)?.Rules ?? [])
-            .Where(rule => rule.Services?.Any(each => each.Name.Equals(_call.Destination, StringComparison.OrdinalIgnoreCase)) == true)
-            .SelectMany(ApiGatewayPlanner.MatchesOf)];
-        return matches.Length == 0 || Array.Exists(matches, match =>
-            match is null || Matches(match.PathExact, match.PathPrefix, match.PathRegex, match.Methods, ignoresCase: false));
+        ServiceUpstream[] all = Array.FindAll(proxy.Proxy?.Upstreams ?? [], upstream => upstream.DestinationPeer == _call.DestinationPeer
+            && string.Equals(upstream.DestinationName, _call.Destination, StringComparison.OrdinalIgnoreCase));
+        return Array.Find(all, each => each.Datacenter.Length == 0 || each.Datacenter == _call.Datacenter) ?? all.FirstOrDefault();
     }
 
-    /// <summary>Finds the route of the example request.</summary>
-    private (string Route, ChainNode Next) RouteOf(DiscoveryChain chain)
-    {
-        if (chain.Start.Routes is not { } routes)
-            return ("", chain.Start);
-        // The last route takes all requests.
-        int number = routes.TakeWhile(route => !Matches(route.Definition.Match?.Http)).Count();
-        ChainRoute found = routes[Math.Min(number, routes.Count - 1)];
-        _match = found.Definition.Match?.Http;
-        return ($"{number + 1} of {routes.Count}", chain.Nodes[found.NextNode]);
-    }
+    private bool IsRemote(ChainTarget target) =>
+        target.Name.Peer.Length == 0 && _call.SourcePeer.Length == 0 && target.Name.Datacenter != _call.Datacenter;
 
-    private CallPart PartOf(DiscoveryChain chain, ChainNode node, double percent)
+    private CallPart PartOf(DiscoveryChain chain, ChainNode node, double percent, ArrivedRequest? request)
     {
         ChainTarget primary = chain.Targets[node.Resolver!.Target];
-        ChainTarget target = (node.Resolver.Failover ?? []).Select(id => chain.Targets[id]).Prepend(primary).FirstOrDefault(each => InstancesOf(each).Any(static instance => instance.IsHealthy)) ?? primary;
+        ChainTarget target = (node.Resolver.Failover ?? []).Select(id => chain.Targets[id]).Prepend(primary)
+            .FirstOrDefault(each => IsRemote(each) || InstancesOf(each).Any(static instance => instance.IsHealthy)) ?? primary;
         if (IsInPeer(target))
             return PartOf(Imported(target.Name), percent, target != primary);
         if (!MayRead(target.Name.Service))
         {
             Hinder($"the way ends at {target.Name.Service}, which the token may not read");
-            return new CallPart(target.Id, percent, target != primary, false, "", []);
+            return new CallPart(target.Id, percent, target != primary, false, "", []) { HasWay = true, IsUndecided = true };
         }
 
         _usesGateways |= target.Name.Datacenter != _call.Datacenter && (target.MeshGatewayMode == "local" || UsesLocalGateways());
@@ -229,14 +250,25 @@ public sealed class CallExplainer
         if (!isHealthy)
             Hinder(target.Name.Datacenter != _call.Datacenter ? $"{target.Id} is not in this datacenter, so its instances are not known here"
                 : instances.Length == 0 ? $"{target.Id} has no instance in the mesh{AsFarAsVisible}" : $"{target.Id} has no healthy instance{AsFarAsVisible}");
-        (bool isAllowed, string reason) = Access(target.Name.Service, chain.Protocol);
-        if (!isAllowed)
-            Hinder(reason.Length > 0 ? $"{target.Name.Service} does not allow {_call.FullSource}: {reason}" : $"whether {target.Name.Service} allows {_call.FullSource} is not known, because the token may not read its intentions");
-        return new CallPart(target.Id, percent, target != primary, isHealthy && isAllowed && !isClosed, reason, instances)
+        string called = target.Name.Service;
+        if (request is { Status: > 0 })
+            Hinder($"the proxy of {called} answers {request.Line} with status {request.Status}, when it normalizes the request");
+        (bool isAllowed, string reason, string doubt) = Access(called, request);
+        string changed = request is null || request.Line == $"{_call.Method} {_call.Path}" ? "" : $" (it gets {request.Line})";
+        if (!isAllowed && reason.Length > 0)
+            Hinder($"{called} does not allow {_call.FullSource}: {reason}{changed}");
+        if (doubt.Length > 0)
+            Hinder($"whether {called} allows {_call.FullSource} {doubt}");
+        bool hasWay = (isHealthy || IsRemote(target)) && !isClosed && request is not { Status: > 0 };
+        return new CallPart(target.Id, percent, target != primary, hasWay && isAllowed, reason, instances)
         {
+            HasWay = hasWay,
+            IsUndecided = doubt.Length > 0,
+            IsRemote = IsRemote(target),
+            Request = request,
             Service = instances.Length > 0 ? target.Name.Service : "",
             Cluster = target.ClusterName,
-            IsAllowed = reason.Length > 0 ? isAllowed : null,
+            IsAllowed = doubt.Length == 0 ? isAllowed : null,
         };
     }
 
@@ -273,44 +305,43 @@ public sealed class CallExplainer
         return new CallInstance(instance.Node.Name, instance.Service.Id, endpoint.Address, endpoint.Port, endpoint.IsHealthy, gateway);
     });
 
-    /// <summary>Decides about the example request (dataplane 11.3).</summary>
-    private (bool IsAllowed, string Reason) Access(string service, string protocol)
+    /// <summary>Decides about the example request, as one without a JWT (dataplane 11.3). The doubt says what could change that.</summary>
+    private (bool IsAllowed, string Reason, string Doubt) Access(string service, ArrivedRequest? request)
     {
+        const string OnJwt = "depends on the JWT of a request";
         if (_root.Viewer?.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, service)) == false)
-            return (false, "");
+            return (false, "", "is not known, because the token may not read its intentions");
         // Proxies compare the source with the spelling in the caller's certificate, which is that of its registration.
-        string source = _proxy is null ? _call.Source : ProxyRights.ServiceOf(_proxy);
+        string source = Proxy is null ? _call.Source : ProxyRights.ServiceOf(Proxy);
         IntentionDecision decision = IntentionMatches.Decide(_root.ConfigEntries, source, service, _call.Otherwise, _call.SourcePeer);
         if (decision.Intention is { } intention)
             _entries.Add($"{ServiceIntentions.Description.Name}/{intention.DestinationName}");
+        (bool byDefault, bool hasRequests) = (_call.Otherwise.IsAllowed, HasRequests(service));
         // The JWT of the entry is a condition only for what it allows.
-        bool asksForJwt = _call.Otherwise.IsAllowed ? decision.IsAllowed && DiscoveryChain.HasRequests(protocol)
-            : decision.IsAllowed || decision.Intention?.Permissions is not null;
+        bool asksForJwt = byDefault ? decision.IsAllowed && hasRequests : decision.IsAllowed || decision.Intention?.Permissions is not null;
         if (asksForJwt && decision.Intention?.Jwt?.Providers is { Count: > 0 })
-            return (_call.Otherwise.IsAllowed, $"{decision.Reason}, which needs a JWT; without one: {_call.Otherwise.Reason}");
-        if (decision.Intention?.Permissions is not { } permissions || !DiscoveryChain.HasRequests(protocol))
-            return (decision.IsAllowed, decision.Reason);
-        for (int i = 0; i < permissions.Count; i++)
         {
-            if (permissions[i].Http is { Header: null } http && Matches(http.PathExact, http.PathPrefix, http.PathRegex, http.Methods, ignoresCase: false))
-                return (permissions[i].Action == "allow" && permissions[i].Jwt is null, $"{decision.Reason}, permission {i + 1}{(permissions[i].Jwt is null ? "" : ", which needs a token")}");
+            return (byDefault, $"{decision.Reason}, which needs a JWT; without one: {_call.Otherwise.Reason}",
+                hasRequests && !byDefault ? OnJwt : "");
         }
 
-        return (_call.Otherwise.IsAllowed, $"{decision.Reason}, no permission matches: {_call.Otherwise.Reason}");
+        if (decision.Intention?.Permissions is not { } permissions || !hasRequests)
+            return (decision.IsAllowed, decision.Reason, "");
+        (string mayAllow, string mayDeny) = ("", "");
+        for (int i = 0; i < permissions.Count; i++)
+        {
+            bool? matches = request is null ? false : request.Matches(permissions[i]);
+            (bool allows, bool hasJwt) = (permissions[i].Action == "allow", permissions[i].Jwt?.Providers is { Count: > 0 });
+            // A deny by the claims of a token also holds without one.
+            if (matches == true && !(allows && hasJwt))
+                return (allows, $"{decision.Reason}, permission {i + 1}", hasJwt ? OnJwt : allows ? mayDeny : mayAllow);
+            if (matches == false)
+                continue;
+            string doubt = matches == true ? OnJwt
+                : $"depends on the header {string.Join(" and ", permissions[i].Http!.Header!.Select(static each => each.Name).Distinct())}";
+            (mayAllow, mayDeny) = allows ? (doubt, mayDeny) : (mayAllow, doubt);
+        }
+
+        return (byDefault, $"{decision.Reason}, no permission matches: {_call.Otherwise.Reason}", byDefault ? mayDeny : mayAllow);
     }
-
-    private bool Matches(RouteHttpMatch? match) => match is null
-        || (match is { Header: null, QueryParam: null } && Matches(match.PathExact, match.PathPrefix, match.PathRegex, match.Methods, match.CaseInsensitive));
-
-    private bool Matches(string exact, string prefix, string regex, IReadOnlyList<string>? methods, bool ignoresCase)
-    {
-        StringComparison comparison = ignoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        return methods?.Contains(_call.Method) != false
-            && (exact.Length == 0 || string.Equals(exact, _call.Path, comparison))
-            && (prefix.Length == 0 || _call.Path.StartsWith(prefix, comparison))
-            && (regex.Length == 0 || Matches($"{(ignoresCase ? "(?i)" : "")}^(?:{GoRegex.Portable(regex)})$"));
-    }
-
-    private bool Matches(string expression) =>
-        GoRegex.TryCompile(expression, out Regex? compiled, out _, _regexes.MaxMatchTime) && _regexes.Bind(compiled)(_call.Path);
 }

@@ -15,8 +15,14 @@ namespace Praetor.Core.Mesh.Plans;
 public sealed record CallExplanation(
     CallQuestion Call, bool Arrives, string Protocol, string Route, IReadOnlyList<CallPart> Parts, IReadOnlyList<string> Entries, IReadOnlyList<string> Obstacles)
 {
-    /// <summary>One of the caller's proxies that lead to the called service. Null if it has none.</summary>
-    public ServiceRecord? Proxy { get; init; }
+    /// <summary>The caller's proxies that lead to the called service.</summary>
+    public IReadOnlyList<ServiceRecord> Proxies { get; init; } = [];
+
+    /// <summary>The one whose way is told. Null if there is none.</summary>
+    public ServiceRecord? Proxy => Proxies is [var first, ..] ? first : null;
+
+    /// <summary>True if nothing stops the call at the caller's side.</summary>
+    public bool CanCall { get; init; }
 
     /// <summary>The conditions of the route that the example request takes. Optional.</summary>
     public RouteHttpMatch? Match { get; init; }
@@ -62,6 +68,18 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
     /// <summary>What the intentions decide; null if that is not known here.</summary>
     public bool? IsAllowed { get; init; }
 
+    /// <summary>True if the intentions may decide the other way, for a reason that the example does not show.</summary>
+    public bool IsUndecided { get; init; }
+
+    /// <summary>True if nothing but intentions could stop it.</summary>
+    public bool HasWay { get; init; }
+
+    /// <summary>True if its instances are in another datacenter, and so are not known.</summary>
+    public bool IsRemote { get; init; }
+
+    /// <summary>The example as the called proxy sees it; null without requests.</summary>
+    public ArrivedRequest? Request { get; init; }
+
     internal void Write(GoJsonWriter json)
     {
         json.BeginObject();
@@ -86,9 +104,22 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
 
         json.EndArray();
         json.MemberIfNotEmpty("Service"u8, Service);
+        json.MemberIfNotEmpty("Request"u8, Request?.Line ?? "");
         json.EndObject();
     }
 }
+
+/// <summary>What the caller's proxy does with the example request.</summary>
+/// <param name="Route">The index of the chain's route that it takes.</param>
+/// <param name="Shares">The request as it arrives by each share of that route.</param>
+/// <param name="Refusal">Why the proxy does not pass it on; empty if it does.</param>
+public sealed record RoutedRequest(int Route, IReadOnlyList<ArrivedRequest> Shares, string Refusal = "");
+
+/// <summary>The example request as the called proxy sees it.</summary>
+/// <param name="Line">Method and path.</param>
+/// <param name="Status">What that proxy answers before it asks the intentions; 0 if it gets as far.</param>
+/// <param name="Matches">Tests the HTTP conditions of a permission. Returns null if they depend on a header that is not known.</param>
+public sealed record ArrivedRequest(string Line, int Status, Func<IntentionPermission, bool?> Matches);
 
 /// <summary>An instance that may answer. <c>Gateway</c> is its service, if it is a terminating gateway.</summary>
 public sealed record CallInstance(string Node, string Id, string Address, int Port, bool IsHealthy, string Gateway = "");

@@ -262,9 +262,6 @@ public sealed record PlanRoute(IReadOnlyList<PlanShare> Shares)
     /// <summary>How requests are spread by hash. Optional.</summary>
     public LoadBalancer? HashBalancer { get; init; }
 
-    /// <summary>At an API gateway, the conditions of the service-router's route. Only explanations use them; proxies get none.</summary>
-    public RouteHttpMatch? RouterMatch { get; internal init; }
-
     private bool IsLocal => Shares is [{ Cluster: MeshPorts.LocalApp }];
 
     /// <summary>No setting reaches the route of an exposed path.</summary>

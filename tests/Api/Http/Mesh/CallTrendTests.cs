@@ -49,6 +49,17 @@ public sealed class CallTrendTests
         Assert.Equal(failing, Look(1, 1));
     }
 
+    [Theory]
+    [InlineData(99, 0, "some", "")]
+    [InlineData(100, 0, "all", "")]
+    [InlineData(0, 99, "", "some")]
+    [InlineData(0, 100, "", "all")]
+    public void One_good_request_in_a_hundred_shows_that_there_is_a_way(int failed, int forbidden, string failing, string refused)
+    {
+        _trend.Look(new ClusterStatus("db", [], "", null) { Calls = 100, Failures = failed, Forbidden = forbidden }, 1, hasRequests: true);
+        Assert.Equal((failing, refused), (_trend.Failing, _trend.Forbidden));
+    }
+
     [Fact]
     public void A_confirmed_cause_counts_without_further_calls()
     {

@@ -19,6 +19,7 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     private const string Down = "'Upstreams':[{'Name':'local_app','Service':'DB','Failing':'all','Cause':'local-service','LastError':'x'}]";
     private const string PortFails = "{'Name':'admin.port.DB.default.dc1','Service':'DB','CallsPerSecond':2,'FailuresPerSecond':2,"
         + "'Failing':'all','Cause':'instances'}";
+    private const string NotKnown = "it is not known whether calls of WEB to DB arrive";
     private const string Taken = "'Problems':['listener DB:127.0.0.1:1: in use']";
     private const string Unsigned = "'Problems':['leaf/DB: Permission denied']";
 
@@ -37,7 +38,7 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
         }
 
         await mesh.Server.EntryAsync("service-intentions", _db, $"'Sources':[{{'Name':'{_web}','Action':'allow'}}]");
-        await MeshSteps.UntilTextAsync(async () => (await ExplainAsync()).Output, " reaches ");
+        await mesh.Client.UntilBodyAsync($"/v1/internal/mesh/explain?source={_web}&destination={_db}", "\"Verdict\":\"unknown\"");
     }
 
     public ValueTask DisposeAsync() => default;
@@ -108,10 +109,11 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     }
 
     [Theory]
-    [InlineData("true", 3, "has refused a part of its configuration")]
+    [InlineData("true", 3, "has refused a part of its configuration (1 of 2 proxies)")]
     [InlineData("false", 0, "is not connected, so it learns of no change")]
     public async Task An_Envoys_refusal_counts_while_it_is_connected(string isConnected, int code, string obstacle)
     {
+        await ReportAsync(null, "", "", "");
         await mesh.Client.WriteAsync(
             $"/v1/internal/mesh/envoy/a?node={_node}", $"{{'Connected':{isConnected},'Counts':[{{'Refused':1}}]}}");
         (int exitCode, string output, _) = await ExplainAsync();
@@ -161,6 +163,7 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     [Fact]
     public async Task Explain_shows_the_time_outs_of_the_route_that_the_request_takes()
     {
+        await ReportAsync("", "", "", "");
         await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
         await mesh.Server.EntryAsync("service-router", _db,
             "'Routes':[{'Match':{'HTTP':{'PathPrefix':'/slow'}},'Destination':{'RequestTimeout':'1m'}}]");
@@ -172,17 +175,84 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
         Assert.Contains($"at {_db}, idle: 5m0s (", usual, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, null, "", 3, NotKnown)]
+    [InlineData("", "", null, 3, NotKnown)]
+    [InlineData("", null, "", 0, "WEB reaches DB, as far as is known")]
+    [InlineData(Well, "", null, 0, "WEB reaches DB")]
+    public async Task No_report_is_no_proof_of_health(string? a, string? b, string? called, int code, string line)
+    {
+        await ReportAsync(a, b, called, called);
+        Assert.Equal((code, line), await VerdictAsync());
+    }
+
+    [Theory]
+    [InlineData(null, "critical", 3, "some calls of WEB to DB fail", "WEB proxy partial 1/2 []")]
+    [InlineData(null, "passing", 0, "WEB reaches DB, as far as is known", "")]
+    [InlineData("", "critical", 0, "WEB reaches DB", "")]
+    public async Task The_check_of_its_port_speaks_for_a_proxy_without_a_report(string? a, string status, int code, string line, string all)
+    {
+        await CheckAsync($"'CheckID':'port','ServiceID':'a','Type':'tcp','Output':'dialed','Status':'{status}'");
+        await ReportAsync(a, "", "", "");
+        Assert.Equal(((code, line), all), (await VerdictAsync(), await OverviewAsync("root")));
+    }
+
+    [Fact]
+    public async Task The_first_line_admits_that_failed_calls_of_an_Envoy_are_not_seen()
+    {
+        await ReportAsync(null, "", "", "");
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/a?node={_node}", "{'Connected':true}");
+        Assert.Equal((0, "WEB reaches DB, as far as is known: Envoy does not report on its calls"), await VerdictAsync());
+    }
+
+    [Theory]
+    [InlineData("-header=X-Role: admin", 0, "WEB reaches DB")]
+    [InlineData("-header=x-role: guest", 2, "WEB does not reach DB")]
+    [InlineData("-path=/", 2, NotKnown)]
+    [InlineData("-header=x-role", 1, "")]
+    [InlineData("-header=x-role: a\r\nb: c", 1, "")]
+    public async Task An_intention_that_asks_for_a_header_is_judged_by_the_given_one(string flag, int code, string line)
+    {
+        await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
+        await mesh.Server.EntryAsync("service-intentions", _db, $"'Sources':[{{'Name':'{_web}',"
+            + "'Permissions':[{'Action':'allow','HTTP':{'Header':[{'Name':'x-role','Exact':'admin'}]}}]}]");
+        await ReportAsync("", "", "", "");
+        Assert.Equal((code, line), await VerdictAsync(flag));
+    }
+
+    [Theory]
+    [InlineData(Well, "-format=pretty", NotKnown)]
+    [InlineData(Well, "-path=/", "WEB does not reach DB")]
+    [InlineData(Idle, "-format=pretty", "WEB does not reach DB")]
+    public async Task A_denied_default_request_is_no_outage_while_other_calls_work(string report, string flag, string line)
+    {
+        await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
+        await mesh.Server.EntryAsync("service-intentions", _db,
+            $"'Sources':[{{'Name':'{_web}','Permissions':[{{'Action':'allow','HTTP':{{'PathPrefix':'/api'}} }}]}}]");
+        await ReportAsync(report, "", "", "");
+        Assert.Equal((2, line), await VerdictAsync(flag));
+    }
+
+    private async Task<(int Code, string Line)> VerdictAsync(string flag = "-path=/")
+    {
+        (int code, string output, _) = await ExplainAsync(flag);
+        return (code, Neutral(output.Split('\n')[0]));
+    }
+
+    private async Task CheckAsync(string fields) =>
+        await mesh.Server.WriteAsync("/v1/catalog/register", $"{{'Node':'{_node}','SkipNodeUpdate':true,'Check':{{ {fields} }} }}");
+
     private string Neutral(string text) => text.Replace(_web, "WEB", StringComparison.Ordinal).Replace(_db, "DB", StringComparison.Ordinal);
 
     private Task<(int Code, string Output, string Error)> ExplainAsync(string flag = "-path=/") =>
         mesh.Client.RunAsync("connect", "explain", flag, _web, _db);
 
-    private async Task ReportAsync(params string[] reports)
+    private async Task ReportAsync(params string?[] reports)
     {
         for (int at = 0; at < reports.Length; at++)
         {
-            string report = reports[at].Replace("DB", _db, StringComparison.Ordinal);
-            await mesh.Client.WriteAsync($"/v1/internal/mesh/report/{"abcd"[at]}?node={_node}", $"{{ {report} }}");
+            if (reports[at]?.Replace("DB", _db, StringComparison.Ordinal) is { } report)
+                await mesh.Client.WriteAsync($"/v1/internal/mesh/report/{"abcd"[at]}?node={_node}", $"{{ {report} }}");
         }
     }
 

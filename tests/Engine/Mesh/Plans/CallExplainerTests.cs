@@ -12,8 +12,8 @@ public sealed class CallExplainerTests
     private const string Http = """{"Kind":"proxy-defaults","Config":{"protocol":"http"}}""";
     private static readonly ServiceProxy s_toApi = new() { Upstreams = [new ServiceUpstream { DestinationName = "api", LocalBindPort = 9100 }] };
 
-    private static CallExplanation Explain(MeshState mesh, string path = "/", string destination = "api", string source = "web") =>
-        CallExplainer.Explain(mesh.Root, new CallQuestion(source, destination, path, "GET", "dc1", IntentionDecision.Default("", aclAllows: true)));
+    private static CallExplanation Explain(MeshState mesh, string destination = "api", string source = "web") =>
+        CallExplainer.Explain(mesh.Root, new(source, destination, "/", "GET", "dc1", IntentionDecision.Default("", aclAllows: true)));
 
     private static MeshState Mesh(params string[] entries)
     {
@@ -49,7 +49,6 @@ public sealed class CallExplainerTests
     [Theory]
     [InlineData("api does not allow web: Matched L4 intention: default/web => default/api (Precedence: 9, Action: DENY)", """{"Kind":"service-intentions","Name":"api","Sources":[{"Name":"web","Action":"deny"}]}""")]
     [InlineData("other.default.default.dc1 has no instance in the mesh", """{"Kind":"service-resolver","Name":"api","Redirect":{"Service":"other"}}""")]
-    [InlineData("api.default.default.dc2 is not in this datacenter, so its instances are not known here", """{"Kind":"service-resolver","Name":"api","Redirect":{"Datacenter":"dc2"}}""")]
     [InlineData("discovery chain \"api\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior", """{"Kind":"service-router","Name":"api"}""")]
     public void An_obstacle_is_told(string obstacle, string entry)
     {
@@ -151,18 +150,17 @@ public sealed class CallExplainerTests
     }
 
     [Theory]
-    [InlineData("/", "2 of 2", true)]
-    [InlineData("/admin/x", "2 of 2", false)]
-    [InlineData("/old", "1 of 2", false)]
-    public void Path_and_method_select_route_and_permission(string path, string route, bool arrives)
+    [InlineData("", """{"Kind":"service-resolver","Name":"api","Redirect":{"Datacenter":"dc2"}}""")]
+    [InlineData("", """{"Kind":"service-resolver","Name":"api","Failover":{"*":{"Datacenters":["dc2"]}}}""")]
+    [InlineData("dc2", Http)]
+    public void A_call_into_another_datacenter_is_not_judged_by_the_instances_of_this_one(string datacenter, string entry)
     {
-        MeshState mesh = Mesh(
-            Http,
-            """{"Kind":"service-router","Name":"api","Routes":[{"Match":{"HTTP":{"PathRegex":"/o.d"}},"Destination":{"Service":"other"}}]}""",
-            """{"Kind":"service-intentions","Name":"api","Sources":[{"Name":"web","Permissions":[{"Action":"deny","HTTP":{"PathPrefix":"/admin"}},{"Action":"allow","HTTP":{"Methods":["GET"]}}]}]}""");
+        var mesh = new MeshState(entry);
+        mesh.RegisterSidecar("web", 21000, proxy: new() { Upstreams = [s_toApi.Upstreams![0] with { Datacenter = datacenter }] });
 
-        CallExplanation explanation = Explain(mesh, path);
+        CallExplanation explanation = Explain(mesh);
 
-        Assert.Equal((route, arrives), (explanation.Route, explanation.Arrives));
+        Assert.True(explanation is { Arrives: true, Parts: [{ IsRemote: true }] });
+        Assert.Equal(["api.default.default.dc2 is not in this datacenter, so its instances are not known here"], explanation.Obstacles);
     }
 }

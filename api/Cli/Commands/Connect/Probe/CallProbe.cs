@@ -9,6 +9,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
+using Praetor.Transport.Http1;
 using LiveCluster = Praetor.Api.Proxy.Clusters.Cluster;
 
 namespace Praetor.Api.Cli.Commands.Connect.Probe;
@@ -27,8 +28,17 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
     public string Error { get; private set; } = "";
 
     /// <summary>Returns null after an <see cref="Error"/>.</summary>
-    public async Task<ProbeResult?> RunAsync(string method, string path, CancellationToken cancellation)
+    public async Task<ProbeResult?> RunAsync(RequestHead request, CancellationToken cancellation)
     {
+        if (!HttpSyntax.IsToken(request.Method))
+            return Fail("the method is not valid");
+        // A chain without parts: the caller's proxy answers the request itself.
+        if (explained.Text("Protocol").Length > 0 && explained.Field("Parts") is { ValueKind: JsonValueKind.Array } targets
+            && targets.GetArrayLength() == 0)
+        {
+            return new(ProbeResult.Listener, explained.Field("Obstacles").Elements().FirstOrDefault().AsText());
+        }
+
         if (_way.Text("ID").Length == 0)
         {
             return explained.Text("Verdict").Length == 0 ? Fail("the leader is of a release without probes")
@@ -37,13 +47,16 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
 
         if (await SetupAsync(cancellation).ConfigureAwait(false) is not { } setup)
             return null;
-        if (PlanWay.To(setup.Plan, _way.Text("Cluster"), null) is not { } way)
+        PlanWay? named = PlanWay.All(setup.Plan).Find(each => each.Listener.Name == _way.Text("Listener")
+            && ReferenceEquals(each.Entrance, each.Listener.Entrances.ElementAtOrDefault((int)_way.Number("Entrance"))));
+        if ((named ?? PlanWay.To(setup.Plan, _way.Text("Cluster"))) is not { } way)
             return new(ProbeResult.Listener, $"no listener of {setup.Plan.Id} leads to {_way.Text("Cluster")}");
         // The listener is usually on the loopback of another machine, so only its proxy can tell.
         foreach (JsonElement trouble in explained.Field("Troubles").Elements())
         {
             if (trouble.Text("Service") == setup.Plan.Service && trouble.Text("Harm") == "outage"
-                && trouble.Text("Cause") is TroubleCause.Port or TroubleCause.Token or TroubleCause.Certificate or TroubleCause.Protocol)
+                && trouble.Text("Cause") is TroubleCause.Port or TroubleCause.Token or TroubleCause.Certificate or TroubleCause.Protocol
+                    or TroubleCause.Proxy)
             {
                 return new(ProbeResult.Listener, trouble.Text("Text"));
             }
@@ -53,7 +66,9 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
         var parts = new PlanParts(new ProxyServices(time, NullLogger.Instance));
         ProxyPlan bare = setup.Plan with { Listeners = [], Clusters = [way.Cluster], AccessLogs = null, PrometheusAddress = "" };
         parts.Compile(setup with { Plan = bare });
-        return await ConnectAsync(parts.Cluster(way.Cluster.Name)!, method, path, cancellation).ConfigureAwait(false);
+        var proxy = new ProbeProxy(setup, way, _way.Text("Allowed") == "false", _way.Number("Status"), time);
+        ProbeResult? result = await ConnectAsync(parts.Cluster(way.Cluster.Name)!, proxy, request, cancellation).ConfigureAwait(false);
+        return result ?? Fail(proxy.Error);
     }
 
     private ProbeResult? Fail(string error)
@@ -100,7 +115,8 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
         }
     }
 
-    private async Task<ProbeResult> ConnectAsync(LiveCluster cluster, string method, string path, CancellationToken cancellation)
+    private async Task<ProbeResult?> ConnectAsync(
+        LiveCluster cluster, ProbeProxy proxy, RequestHead request, CancellationToken cancellation)
     {
         bool isBehindMeshGateway = cluster.Plan.Remote?.GatewayMode is "local" or "remote" || cluster.Plan.Tls?.Peer.Length > 0;
         Instance? instance = cluster.Pick(null, null);
@@ -110,10 +126,8 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
         try
         {
             using Link link = await instance.ConnectAsync(isHttp2: false, cancellation).ConfigureAwait(false);
-            var end = new FarEnd(link, instance.Address, _way.Text("Allowed"), time);
-            return await (DiscoveryChain.HasRequests(cluster.Plan.Protocol)
-                ? end.AskAsync(method, path, explained.Text("Destination").Split('/')[^1], cancellation)
-                : end.ListenAsync(cancellation)).ConfigureAwait(false);
+            if (!DiscoveryChain.HasRequests(cluster.Plan.Protocol))
+                return await new FarEnd(link, instance.Address, _way.Text("Allowed"), time).ListenAsync(cancellation).ConfigureAwait(false);
         }
         catch (UpstreamException error)
         {
@@ -123,6 +137,8 @@ internal sealed class CallProbe(ConsulClient client, JsonElement explained, Time
             string step = error.TlsReason is null ? "cannot connect to" : "the handshake fails with";
             return new(isOfTls ? TroubleCause.Tls : hop, $"{step} {instance.Address}: {error.Message}");
         }
+
+        return await proxy.SendAsync(request, instance, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Without an endpoint, any of the instances counts.</summary>

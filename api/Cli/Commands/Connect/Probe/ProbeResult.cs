@@ -11,6 +11,9 @@ internal sealed record ProbeResult(string Hop, string Text)
     public const string Gateway = "gateway";
     public const string Sidecar = "sidecar";
 
+    /// <summary>True if a rate limit has refused it. Other calls then pass.</summary>
+    public bool IsLimited { get; init; }
+
     public bool HasFailed => Hop.Length > 0;
 
     public string Line => Hop switch

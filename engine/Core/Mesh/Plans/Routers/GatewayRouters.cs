@@ -52,7 +52,6 @@ internal sealed class GatewayRouters(Action<string> report)
                 Settings = SettingsOf(outer.Settings!, router),
                 RequestTimeoutNs = router.RequestTimeoutNs,
                 IdleTimeoutNs = router.IdleTimeoutNs,
-                RouterMatch = inner.Match,
             };
         }
 

@@ -1,0 +1,59 @@
+using System.Runtime.CompilerServices;
+using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Cluster;
+
+namespace Praetor.Api.Http.Mesh.Troubles;
+
+/// <summary>What is known about whether a registered proxy runs.</summary>
+internal enum Life
+{
+    /// <summary>It reports, or is a connected Envoy.</summary>
+    Reports,
+
+    /// <summary>It does not report, but the check of its port passes.</summary>
+    Listens,
+    Unknown,
+
+    /// <summary>It does not report, and the check of its port fails.</summary>
+    Closed,
+
+    /// <summary>It was a part of an agent that has failed.</summary>
+    Gone,
+}
+
+/// <summary>Judges by reports and checks whether proxies run (mesh 14). Thread-safe.</summary>
+internal sealed class ProxyLives
+{
+    /// <summary>A failed check may be older than the start of a proxy. It counts once the next report is overdue.</summary>
+    private static readonly TimeSpan s_overdue = TimeSpan.FromSeconds(15);
+
+    /// <summary>The registrations whose proxy last ran inside its agent. That outlasts the reports, and ends with the record.</summary>
+    private readonly ConditionalWeakTable<ServiceRecord, object?> _inAgent = [];
+
+    /// <summary>Takes what a report says about the place of a proxy.</summary>
+    public void Note(ServiceRecord proxy, bool isInAgent)
+    {
+        if (isInAgent)
+            _inAgent.TryAdd(proxy, null);
+        else
+            _inAgent.Remove(proxy);
+    }
+
+    /// <param name="catalog">Has its checks.</param>
+    /// <param name="proxy">Its registration there.</param>
+    /// <param name="report">Its last report, if that still counts.</param>
+    /// <param name="now">The time.</param>
+    public Life Of(CatalogTables catalog, ServiceRecord proxy, ProxyReport? report, DateTimeOffset now)
+    {
+        // A proxy outside the agent goes on without it. Its report and its checks are then out of date.
+        if (catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical })
+            return _inAgent.TryGetValue(proxy, out _) ? Life.Gone : Life.Unknown;
+        if (report is not null && (report.IsOfEnvoy || now - report.Arrived < s_overdue))
+            return Life.Reports;
+        // A check that has not run yet has no output.
+        List<CheckRecord> ports = [.. catalog.ChecksOfInstance(proxy.Node, proxy.Id)
+            .Where(static check => check is { Type: "tcp", ServiceId.Length: > 0, Output.Length: > 0 })];
+        return ports.Count > 0 && ports.TrueForAll(static check => check.Status == CheckStatus.Critical) ? Life.Closed
+            : report is not null ? Life.Reports : ports.Count > 0 ? Life.Listens : Life.Unknown;
+    }
+}
