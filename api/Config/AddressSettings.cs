@@ -109,7 +109,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
     {
         const int DefaultPort = 53;
         foreach (var own in Recursors.Where(IsOwnListener))
-            reader.Warn($"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
+            reader.Warnings.Ignore($"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
         Recursors = [.. Recursors.Where(recursor => !IsOwnListener(recursor))];
 
         bool IsOwnListener(string recursor) => GoAddress.TryParseEndPoint(recursor, out var target) && Dns.Any(listener =>
@@ -152,7 +152,7 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
         }
 
         if (addresses.Count == 0 && keys.Errors.Count == 0)
-            keys.Warn("client_addr is empty, client services (DNS, HTTP, HTTPS, GRPC) will not be listening for connections");
+            keys.Advise("client_addr is empty, client services (DNS, HTTP, HTTPS, GRPC) will not be listening for connections");
         return addresses;
     }
 

@@ -26,12 +26,12 @@ public sealed class AuditSettings
             if (Read(sink, out string problem) is { } file)
                 sinks.Add(file);
             else
-                keys.Warn($"audit.sink[{name}] is ignored: {problem}");
+                keys.Warnings.Ignore($"audit.sink[{name}] is ignored: {problem}");
         }
 
         (Sinks, Enabled) = (sinks, keys.Flag("audit.enabled") && sinks.Count > 0);
         if (keys.Flag("audit.enabled") && !Enabled)
-            keys.Warn("audit.enabled has no effect: without a usable audit.sink no audit log is written");
+            keys.Warnings.NoEffect("audit.enabled", "audit.enabled has no effect: without a usable audit.sink no audit log is written");
     }
 
     /// <summary>Requests are logged.</summary>

@@ -77,17 +77,17 @@ public sealed class BackupSettings
         {
             // Alone, that key tells a server where to find the command's check.
             if (!keys.Flag("server") || stanza.Members is not [{ Value.Members: [{ Key: "service" }] }])
-                keys.Warn($"{Stanza} has no effect: {idle}");
+                keys.Warnings.NoEffect(Stanza, $"{Stanza} has no effect: {idle}");
             return settings;
         }
 
         foreach (string warning in settings.Faults.Concat(settings.Needless()))
-            keys.Warn(warning);
+            keys.Warnings.Ignore(warning);
         foreach (string key in ("http_addr token datacenter ca_file ca_path cert_file key_file tls_server_name log"
             + " snapshot.deregister_after snapshot.lock_key snapshot.max_failures").Split(' '))
         {
             if (settings._keys.FindPath(key)?.ToString() is { Length: > 0 })
-                keys.Warn($"{Stanza}.{key} has no effect: only the command `snapshot agent` reads it");
+                keys.Warnings.NoEffect($"{Stanza}.{key}", $"{Stanza}.{key} has no effect: only the command `snapshot agent` reads it");
         }
 
         string data = keys.Text("data_dir");

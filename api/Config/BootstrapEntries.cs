@@ -27,7 +27,7 @@ internal static class BootstrapEntries
                 continue;
             if (!Array.Exists(s_enterprise, part => reason.Contains(part, StringComparison.OrdinalIgnoreCase)))
                 return $"{Key}[{i}]: {reason}";
-            keys.Warn($"{Key}[{i}] is not written: {reason.ReplaceLineEndings(" ").Trim()}");
+            keys.Warnings.Ignore($"{Key}[{i}] is not written: {reason.ReplaceLineEndings(" ").Trim()}");
         }
 
         return null;

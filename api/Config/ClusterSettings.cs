@@ -49,11 +49,11 @@ public sealed class ClusterSettings(ConfigReader keys)
             if (CloudJoinLine.TryParse(entry, out var line, out var error))
                 lines.Add(line);
             else
-                keys.Warn($"{path}: an entry is ignored: {error}");
+                keys.Warnings.Ignore($"{path}: an entry is ignored: {error}");
             if (line?.Warning() is { } warning)
-                keys.Warn($"{path}: {warning}");
+                keys.Warnings.Ignore($"{path}: {warning}");
             if (line?.MissingKeys() is { } missing)
-                keys.Warn($"{path}: {missing}");
+                keys.Warnings.Ignore($"{path}: {missing}");
         }
 
         return lines;

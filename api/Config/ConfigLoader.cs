@@ -18,10 +18,10 @@ public static class ConfigLoader
     /// <summary>Reads all sources, merges and validates them. No file stays open.</summary>
     public static ConfigLoad Load(ConfigInput input, HostFacts host)
     {
-        var warnings = new List<string>(input.FlagWarnings);
+        var warnings = new ConfigWarnings();
         AgentConfig? config = null;
         var error = ConfigSources.Merge(input, warnings, out var merged) ?? Read(new ConfigReader(merged, input.DevMode, host, warnings), out config);
-        return new ConfigLoad(error is null ? config : null, error, warnings);
+        return new ConfigLoad(error is null ? config : null, error, [.. input.FlagWarnings, .. warnings.Texts]);
     }
 
     /// <summary>Reads only the settings of the listeners for clients (cli 7.5). Other keys cannot make it fail.</summary>

@@ -12,7 +12,7 @@ namespace Praetor.Api.Config;
 /// <param name="devMode">The agent runs with -dev.</param>
 /// <param name="host">The machine, for address templates and defaults.</param>
 /// <param name="warnings">Receives what is unwise and yet allowed.</param>
-public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host, List<string> warnings)
+public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host, ConfigWarnings warnings)
 {
     /// <summary>Begins the path of a unix socket where an address may stand.</summary>
     public const string UnixPrefix = "unix://";
@@ -130,7 +130,7 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
     /// <summary>Evaluates the address templates in a text, and splits it at white space (config 3.1).</summary>
     public string[] Expand(string path, string text)
     {
-        if (AddressTemplate.Expand(text, host, warning => Warn($"{path}: {warning}"), out var parts) is { } error)
+        if (AddressTemplate.Expand(text, host, warning => warnings.Ignore($"{path}: {warning}"), out var parts) is { } error)
             Report($"{path}: {error}");
         return parts;
     }
@@ -145,10 +145,10 @@ public sealed class ConfigReader(ConfigValue root, bool devMode, HostFacts host,
     public void Report(string error) => _errors.Add(error);
 
     /// <summary>All warnings of this configuration.</summary>
-    public IReadOnlyList<string> Warnings => warnings;
+    public ConfigWarnings Warnings => warnings;
 
-    /// <summary>Adds a warning.</summary>
-    public void Warn(string warning) => warnings.Add(warning);
+    /// <summary>Warns of a setting that works. For one that does not, see <see cref="Warnings"/>.</summary>
+    public void Advise(string warning) => warnings.Advise(warning);
 
     /// <summary>Parses an address, with or without brackets.</summary>
     public static IPAddress? ParseAddress(string text) => GoAddress.TryParse(text.Trim('[', ']'), out var address) ? address : null;

@@ -109,12 +109,12 @@ internal sealed class ConfigRules(AgentConfig config)
     private void WarnOfNames()
     {
         if (!config.NodeName.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
-            _keys.Warn($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use only letters, digits and dashes");
+            _keys.Advise($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use only letters, digits and dashes");
         else if (config.NodeName.Length > MaxLabelLength)
-            _keys.Warn($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use at most {MaxLabelLength} bytes");
+            _keys.Advise($"Node name {Quoted(config.NodeName)} cannot be looked up in DNS: use at most {MaxLabelLength} bytes");
         if (config.Datacenter.Length > MaxLabelLength || config.Datacenter.Contains('_') || config.Datacenter is not ([not '-', .., not '-'] or [not '-']))
         {
-            _keys.Warn($"Datacenter {Quoted(config.Datacenter)} is not a DNS label, which the names in certificates need: "
+            _keys.Advise($"Datacenter {Quoted(config.Datacenter)} is not a DNS label, which the names in certificates need: "
                 + $"use at most {MaxLabelLength} lower-case letters, digits and inner dashes");
         }
     }
@@ -142,7 +142,7 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         var expect = config.BootstrapExpect;
         if (_keys.Integer("bootstrap_expect") == 1)
-            _keys.Warn("BootstrapExpect is set to 1; this is the same as Bootstrap mode.");
+            _keys.Advise("BootstrapExpect is set to 1; this is the same as Bootstrap mode.");
         if (config is { Bootstrap: true, Server: false })
             yield return "'bootstrap = true' requires 'server = true'";
         if (expect < 0)
@@ -308,29 +308,29 @@ internal sealed class ConfigRules(AgentConfig config)
     {
         var expect = config.BootstrapExpect;
         if (config.Server && expect == 2)
-            _keys.Warn("bootstrap_expect = 2: the cluster stops when either server fails. Run 3 servers");
+            _keys.Advise("bootstrap_expect = 2: the cluster stops when either server fails. Run 3 servers");
         if (config.Server && expect > 2 && expect % 2 == 0)
-            _keys.Warn($"bootstrap_expect is even number: {expect} servers survive no more failures than {expect - 1}");
+            _keys.Advise($"bootstrap_expect is even number: {expect} servers survive no more failures than {expect - 1}");
         if (config is { Server: true, Bootstrap: true })
-            _keys.Warn("bootstrap = true: do not enable unless necessary");
+            _keys.Advise("bootstrap = true: do not enable unless necessary");
         if (config.Server && expect > 1)
-            _keys.Warn($"bootstrap_expect > 0: expecting {expect} servers");
+            _keys.Advise($"bootstrap_expect > 0: expecting {expect} servers");
         if (AuthoritySettings.ClusterIdOf(config.Mesh.CaSettings) is null)
-            _keys.Warn("connect.ca_config.cluster_id is not a UUID and is ignored");
+            _keys.Warnings.Ignore("connect.ca_config.cluster_id is not a UUID and is ignored");
         // A blocking query may wait a sixteenth longer than it asks for.
         if (config.Http.Timeouts is { Write.Ticks: > 0 } timeouts && timeouts.Write <= config.MaxQueryTime * (17.0 / 16))
-            _keys.Warn("http_config.write_timeout leaves no room for max_query_time: blocking queries that wait longer are cut off");
+            _keys.Advise("http_config.write_timeout leaves no room for max_query_time: blocking queries that wait longer are cut off");
         if (!config.Server && _keys.Flag("rpc.enable_streaming"))
-            _keys.Warn("rpc.enable_streaming = true has no effect when not running in server mode");
+            _keys.Warnings.NoEffect("rpc.enable_streaming", "rpc.enable_streaming = true has no effect when not running in server mode");
         if (config is { Checks.ScriptsFromRemote: true, Acl.Enabled: false, Http.AllowWriteFrom.Count: 0 })
         {
-            _keys.Warn("enable_script_checks is DANGEROUS here: anyone who reaches the HTTP API can run commands on this machine. "
+            _keys.Advise("enable_script_checks is DANGEROUS here: anyone who reaches the HTTP API can run commands on this machine. "
                 + "Use enable_local_script_checks, or restrict callers with ACLs or http_config.allow_write_http_from");
         }
 
         if (config is { Server: true, Acl.Enabled: true } && !IPAddress.IsLoopback(config.Addresses.Bind) && !(config.Tls.InternalRpc.VerifyIncoming && config.Tls.VerifyServerHostname))
         {
-            _keys.Warn("acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and tls.internal_rpc.verify_server_hostname: "
+            _keys.Advise("acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and tls.internal_rpc.verify_server_hostname: "
                 + "without them, any program that can connect to it can act as a server, and needs no token");
         }
 
@@ -338,9 +338,9 @@ internal sealed class ConfigRules(AgentConfig config)
         foreach (var rule in _keys.List("telemetry.prefix_filter"))
         {
             if (rule.Length == 0)
-                _keys.Warn("Cannot have empty filter rule in prefix_filter");
+                _keys.Warnings.Ignore("Cannot have empty filter rule in prefix_filter");
             else if (rule[0] is not ('+' or '-'))
-                _keys.Warn($"Filter rule must begin with either '+' or '-': {Quoted(rule)}");
+                _keys.Warnings.Ignore($"Filter rule must begin with either '+' or '-': {Quoted(rule)}");
         }
     }
 
@@ -354,7 +354,7 @@ internal sealed class ConfigRules(AgentConfig config)
             {
                 var address = text[(text.IndexOf('/') + 1)..];
                 if (GoAddress.Ambiguity(address) is { } reason)
-                    _keys.Warn($"{key}: an address is not used: {reason}");
+                    _keys.Warnings.Ignore($"{key}: an address is not used: {reason}");
                 else
                     WarnOf(key, address);
             }
@@ -375,7 +375,7 @@ internal sealed class ConfigRules(AgentConfig config)
         void WarnOf(string place, params string[] texts)
         {
             foreach (var doubt in texts.Select(static text => GoAddress.Doubt(text)).OfType<string>())
-                _keys.Warn($"{place}: {doubt}");
+                _keys.Advise($"{place}: {doubt}");
         }
     }
 

@@ -71,7 +71,7 @@ public sealed class EnrollmentSettings(ConfigReader keys)
             if (ConfigReader.ParseAddress(text) is { } address)
                 addresses.Add(address);
             else
-                keys.Warn($"Cannot parse ip {GoQuote.Quote(text)} from {path}");
+                keys.Warnings.Ignore($"Cannot parse ip {GoQuote.Quote(text)} from {path}");
         }
 
         return addresses;

@@ -50,7 +50,7 @@ public sealed class HttpSettings(ConfigReader keys)
         foreach (var (name, value) in keys.Map("http_config.response_headers"))
         {
             if (ProblemOf(name, value) is { } problem)
-                keys.Warn($"http_config.response_headers: {GoQuote.Quote(name)} is ignored: {problem}");
+                keys.Warnings.Ignore($"http_config.response_headers: {GoQuote.Quote(name)} is ignored: {problem}");
             else
                 headers.Add(name, value);
         }
@@ -85,7 +85,7 @@ public sealed record HttpTimeouts(TimeSpan ReadHeader, TimeSpan Read, TimeSpan W
         {
             TimeSpan limit = keys.Duration(key);
             if (limit < TimeSpan.Zero)
-                keys.Warn($"{key} is negative, so there is no such time-out. Set a positive time, or \"0s\" for none");
+                keys.Advise($"{key} is negative, so there is no such time-out. Set a positive time, or \"0s\" for none");
             return limit;
         }
     }

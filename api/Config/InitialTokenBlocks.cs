@@ -33,7 +33,8 @@ internal static class InitialTokenBlocks
         string primary = keys.Text("primary_datacenter");
         bool isPrimary = primary.Length == 0 || primary.Equals(keys.Text("datacenter", "dc1"), StringComparison.OrdinalIgnoreCase);
         if (!keys.Flag("server") || !keys.Flag("acl.enabled") || !isPrimary)
-            keys.Warn($"{Key} has no effect: only servers of the primary datacenter with acl.enabled create these tokens");
+            keys.Warnings.NoEffect(Key,
+                $"{Key} has no effect: only servers of the primary datacenter with acl.enabled create these tokens");
         return tokens;
     }
 

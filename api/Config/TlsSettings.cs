@@ -67,7 +67,7 @@ public sealed record TlsSettings(TlsInterfaceSettings InternalRpc, TlsInterfaceS
 
         if (curves.Length > 0)
         {
-            keys.Warn($"{path} has no effect: the system's TLS library chooses the curves. "
+            keys.Warnings.NoEffect(path, $"{path} has no effect: the system's TLS library chooses the curves. "
                 + "To limit them for the whole agent, set Groups in the file that OPENSSL_CONF names");
         }
     }

@@ -54,13 +54,13 @@ internal static class DeprecatedKeys
     ];
 
     /// <summary>Moves what is old in one canonical source.</summary>
-    public static void Apply(ConfigValue source, List<string> warnings)
+    public static void Apply(ConfigValue source, ConfigWarnings warnings)
     {
         foreach (var (old, replacement) in s_moves)
         {
             if (source.FindPath(old) is not { } value)
                 continue;
-            warnings.Add($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
+            warnings.Advise($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
             Remove(source, old);
             ApplySideEffects(source, old, ref value, warnings);
             if (source.FindPath(replacement) is null)
@@ -71,7 +71,7 @@ internal static class DeprecatedKeys
         {
             if (source.FindPath(old) is not { } value)
                 continue;
-            warnings.Add($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
+            warnings.Advise($"The '{old}' field is deprecated. Use the '{replacement}' field instead.");
             source.Remove(old);
             source.Set(replacement, ConfigValue.OfList([.. source.Find(replacement)?.Items ?? [], .. value.Items]));
         }
@@ -79,7 +79,7 @@ internal static class DeprecatedKeys
         WarnOfIgnored(source, warnings);
     }
 
-    private static void ApplySideEffects(ConfigValue source, string old, ref ConfigValue value, List<string> warnings)
+    private static void ApplySideEffects(ConfigValue source, string old, ref ConfigValue value, ConfigWarnings warnings)
     {
         switch (old)
         {
@@ -95,28 +95,30 @@ internal static class DeprecatedKeys
                 break;
             case "tls_min_version" when value.AsString is ['t', 'l', 's', '1', var minor] version:
                 var spelled = $"TLSv1_{minor}";
-                warnings.Add($"'tls_min_version' value '{version}' is deprecated, please specify '{spelled}' instead");
+                warnings.Advise($"'tls_min_version' value '{version}' is deprecated, please specify '{spelled}' instead");
                 value = ConfigValue.Of(spelled);
                 break;
         }
     }
 
-    private static void WarnOfIgnored(ConfigValue source, List<string> warnings)
+    private static void WarnOfIgnored(ConfigValue source, ConfigWarnings warnings)
     {
         if (source.Find("tls_prefer_server_cipher_suites") is not null)
-            warnings.Add("The 'tls_prefer_server_cipher_suites' field is deprecated and will be ignored.");
+            warnings.NoEffect("tls_prefer_server_cipher_suites",
+                "The 'tls_prefer_server_cipher_suites' field is deprecated and will be ignored.");
         if (source.Find("read_replica") is not null || source.Find("non_voting_server") is not null)
-            warnings.Add("\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect");
+            warnings.NoEffect(source.Find("read_replica") is null ? "non_voting_server" : "read_replica",
+                "\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect");
         foreach (var key in s_enterprise)
         {
             if (source.FindPath(key) is not null)
-                warnings.Add($"\"{key}\" is a Consul Enterprise configuration and will have no effect");
+                warnings.NoEffect(key, $"\"{key}\" is a Consul Enterprise configuration and will have no effect");
         }
 
         foreach (var (key, reason) in s_withoutEffect)
         {
             if (source.FindPath(key) is not null)
-                warnings.Add($"{key} has no effect: {reason}");
+                warnings.NoEffect(key, $"{key} has no effect: {reason}");
         }
     }
 

@@ -1,3 +1,5 @@
+using Praetor.Api.Config.Schema;
+
 namespace Praetor.Api.Config.Sources;
 
 /// <summary>Finds and reads configuration files (config 1).</summary>
@@ -5,7 +7,7 @@ internal static class ConfigFiles
 {
     /// <summary>Reads all sources the paths stand for, in order.</summary>
     /// <returns>Null, or the error that ends the start.</returns>
-    public static string? Read(IReadOnlyList<string> paths, string? format, List<ConfigSource> sources, List<string> warnings)
+    public static string? Read(IReadOnlyList<string> paths, string? format, List<ConfigSource> sources, ConfigWarnings warnings)
     {
         if (format is not (null or ConfigSource.Hcl or ConfigSource.Json))
             return "config: -config-format must be either 'hcl' or 'json'";
@@ -18,7 +20,7 @@ internal static class ConfigFiles
         return null;
     }
 
-    private static string? ReadPath(string path, string? format, List<ConfigSource> sources, List<string> warnings)
+    private static string? ReadPath(string path, string? format, List<ConfigSource> sources, ConfigWarnings warnings)
     {
         if (Directory.Exists(path))
             return ReadDirectory(path, format, sources, warnings);
@@ -29,7 +31,7 @@ internal static class ConfigFiles
             : $"file {path} has unknown extension; must be .hcl or .json, or config format must be set";
     }
 
-    private static string? ReadDirectory(string directory, string? format, List<ConfigSource> sources, List<string> warnings)
+    private static string? ReadDirectory(string directory, string? format, List<ConfigSource> sources, ConfigWarnings warnings)
     {
         string[] entries;
         try
@@ -47,7 +49,7 @@ internal static class ConfigFiles
         {
             var path = Path.Join(directory, entry);
             if (FormatOf(path, format) is not { } known)
-                warnings.Add($"skipping file {path}, extension must be .hcl or .json, or config format must be set");
+                warnings.Advise($"skipping file {path}, extension must be .hcl or .json, or config format must be set");
             else if (ReadFile(path, known, sources) is { } error)
                 return error;
         }

@@ -11,7 +11,7 @@ internal static class ConfigSources
 
     /// <summary>Reads and merges.</summary>
     /// <returns>Null with the merged object, or the error that ends the start.</returns>
-    public static string? Merge(ConfigInput input, List<string> warnings, out ConfigValue merged)
+    public static string? Merge(ConfigInput input, ConfigWarnings warnings, out ConfigValue merged)
     {
         merged = input.DevMode ? DevDefaults() : ConfigValue.NewObject();
         var files = new List<ConfigSource>();
@@ -43,7 +43,7 @@ internal static class ConfigSources
         return savedError;
     }
 
-    private static string? Add(ConfigSource source, ConfigInput input, List<string> warnings, ref ConfigValue merged)
+    private static string? Add(ConfigSource source, ConfigInput input, ConfigWarnings warnings, ref ConfigValue merged)
     {
         if (source.Parse(out var raw) is { } syntaxError)
             return $"failed to parse {source.Name}: {syntaxError}";
@@ -63,11 +63,11 @@ internal static class ConfigSources
         return null;
     }
 
-    private static string? CheckUnknown(IReadOnlyList<string> keys, List<string> warnings)
+    private static string? CheckUnknown(IReadOnlyList<string> keys, ConfigWarnings warnings)
     {
         const string tolerated = "acl_enforce_version_8";
         if (keys.Contains(tolerated))
-            warnings.Add($"config key \"{tolerated}\" is deprecated and should be removed");
+            warnings.NoEffect(tolerated, $"config key \"{tolerated}\" is deprecated and should be removed");
         List<string> errors = [.. keys.Where(key => key != tolerated).Select(key => $"invalid config key {key}")];
         return errors.Count == 0 ? null : ServiceRules.Combine(errors);
     }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
+using Praetor.Api.Config.Schema;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Acl;
@@ -25,9 +26,11 @@ internal sealed class OwnFacts(
         (long heapBytes, long heapLimit) = gauges.Heap();
         int percent = config.Server && current.Limits.State.MemoryPercent is > 0 and var given ? given : 100;
         Transport.Tls.TlsSettings rpc = certificates.Rpc.Settings;
-        string[] idle = [.. current.Keys.Warnings.Where(IsAboutIdleSetting).Concat(UnsupportedSettings.Warnings(current))];
+        ConfigWarnings warnings = current.Keys.Warnings;
+        string[] idle = [.. warnings.Where(static each => each.Kind != WarningKind.Advice).Select(static each => each.Text)
+            .Concat(UnsupportedSettings.Warnings(current))];
         // No restart gives those an effect.
-        string[] pending = [.. reload.PendingKeys.Where(key => !idle.Any(text => text.Contains(key, StringComparison.Ordinal)))];
+        string[] pending = [.. reload.PendingKeys.Where(key => !warnings.Exists(each => each.Voids(key)))];
         return new AgentFacts
         {
             Now = gauges.Now(context.Time),
@@ -47,11 +50,6 @@ internal sealed class OwnFacts(
             PendingKeys = mayRead || pending.Length == 0 ? pending : [NotShown],
         };
     }
-
-    /// <summary>Other warnings of the configuration are advice, or about old names that still work.</summary>
-    private static bool IsAboutIdleSetting(string warning) =>
-        warning.Contains("no effect", StringComparison.Ordinal) || warning.Contains(" ignored", StringComparison.Ordinal)
-        || warning.Contains("is not written", StringComparison.Ordinal);
 
     /// <summary>Of the trusted CAs, the last to end among those that have signed the agent's certificate, or else among all.</summary>
     private static X509Certificate2? AuthorityOf(TlsContext tls)

@@ -1,4 +1,5 @@
 using Praetor.Api.Config;
+using Praetor.Api.Config.Schema;
 
 namespace Praetor.Tests.Config;
 
@@ -63,9 +64,31 @@ public class IgnoredSettingsTests
             $"retry_join: cloud auto-join with provider={provider} will find no address: it needs a value for {missing}")
             .Cluster.RetryJoinCloud);
 
+    [Theory]
+    [InlineData("""{"telemetry":{"prefix_filter":["consul.raft"]}}""", "Filter rule must begin with")]
+    [InlineData("""{"telemetry":{"prefix_filter":[""]}}""", "empty filter rule")]
+    [InlineData("""{"auto_encrypt":{"ip_san":["x"]}}""", "Cannot parse ip")]
+    [InlineData("""{"acl_enforce_version_8":true}""", "should be removed")]
+    public void A_setting_counts_as_ignored_whatever_its_warning_says(string json, string warning) => Warned(json, warning);
+
+    [Fact]
+    public void An_old_name_that_works_gets_only_advice() =>
+        Assert.Equal(WarningKind.Advice, Assert.Single(ConfigHarness.Good("""{"ui":true}""").Keys.Warnings).Kind);
+
+    [Theory]
+    [InlineData("""{"license_path":"a"}""", "license_path", true)]
+    [InlineData("""{"snapshot_agent":{"token":"a"}}""", "snapshot_agent.token", true)]
+    [InlineData("""{"snapshot_agent":{"token":"a"}}""", "server", false)]
+    [InlineData("""{"retry_join":["provider=linode a=b"]}""", "retry_join", false)]
+    public void Only_a_key_without_any_effect_needs_no_restart(string json, string key, bool isVoid) =>
+        Assert.Equal(isVoid, ConfigHarness.Good(json).Keys.Warnings.Exists(each => each.Voids(key)));
+
     private static AgentConfig Warned(string json, string warning)
     {
+        AgentConfig config = ConfigHarness.Good(json);
         Assert.Contains(warning, ConfigHarness.Warnings(json), StringComparison.Ordinal);
-        return ConfigHarness.Good(json);
+        Assert.Contains(
+            config.Keys.Warnings, each => each.Kind != WarningKind.Advice && each.Text.Contains(warning, StringComparison.Ordinal));
+        return config;
     }
 }

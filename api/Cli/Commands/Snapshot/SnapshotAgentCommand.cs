@@ -149,7 +149,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
     private string? Load(CliCall call, out Setup setup)
     {
         setup = null!;
-        List<string> warnings = [];
+        ConfigWarnings warnings = [];
         ConfigValue stanza = ConfigValue.NewObject();
         if (ReadFiles(call, warnings, ref stanza) is { } unread)
             return unread;
@@ -163,7 +163,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         agent = agent with { Datacenter = agent.Datacenter ?? settings.Text("datacenter") };
         if (ConsulClient.Create(agent, out ConsulClient client) is { } unusable)
             return ConnectErrorPrefix + unusable;
-        setup = new Setup(settings, level, client, agent.Datacenter, warnings);
+        setup = new Setup(settings, level, client, agent.Datacenter, warnings.Texts);
         return null;
     }
 
@@ -207,7 +207,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
     }
 
     /// <summary>Other keys of the files are not read, so that an agent's directory will do.</summary>
-    private string? ReadFiles(CliCall call, List<string> warnings, ref ConfigValue stanza)
+    private string? ReadFiles(CliCall call, ConfigWarnings warnings, ref ConfigValue stanza)
     {
         string[] paths = Array.ConvertAll([.. _directories.Get(call.Flags), .. _files.Get(call.Flags)], call.Io.PathOf);
         List<ConfigSource> sources = [];
