@@ -125,6 +125,9 @@ public sealed partial class ApiRequest
         await RespondJsonAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Gives a sender within this process the result or the exception itself, so that it need not read the answer.</summary>
+    internal void ShareValue(object value) => (_exchange as ForwardedCall)?.TakeValue?.Invoke(value);
+
     /// <summary>Answers <c>true</c>.</summary>
     public ValueTask RespondTrueAsync() => RespondBoolAsync(true);
 

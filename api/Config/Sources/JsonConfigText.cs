@@ -26,7 +26,7 @@ internal static class JsonConfigText
         catch (GoJsonException e)
         {
             // A file is decoded whole, a request body as a stream: Go names the missing end differently.
-            return e.Message is "EOF" or "unexpected EOF" ? "unexpected end of JSON input" : e.Message;
+            return e.FileText;
         }
     }
 

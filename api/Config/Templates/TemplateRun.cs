@@ -154,7 +154,7 @@ internal sealed class TemplateRun
         {
             return (_functions(name) ?? throw new TemplateException($"function {GoQuote.Quote(name)} not defined"))(arguments);
         }
-        catch (TemplateException wrong) when (!wrong.Message.StartsWith("error calling ", StringComparison.Ordinal))
+        catch (TemplateException wrong)
         {
             throw new TemplateException($"error calling {name}: {wrong.Message}");
         }

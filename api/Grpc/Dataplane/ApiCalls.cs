@@ -96,9 +96,10 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         HeaderList sent = ForwardedCodec.HeadersOf(request.Token.Length > 0 ? request.Token : AclBuiltIn.AnonymousSecret);
         var encoded = new ArrayBufferWriter<byte>();
         ForwardedCodec.Write(encoded, _listener.NodeName, ClientOf(call), request.Method, request.Target, sent, request.Body.Span);
+        object? value = null;
         ReadOnlyMemory<byte> answer = await new ForwardedHttp(new ApiApplication(services, table, _listener))
-            .AnswerAsync(encoded.WrittenMemory, call.CancellationToken).ConfigureAwait(false);
+            .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, given => value = given).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
-        return (new DatacenterAnswer(status, 0, answer[body..]), headers);
+        return (new DatacenterAnswer(status, 0, answer[body..]) { Value = value }, headers);
     }
 }

@@ -1,13 +1,12 @@
 using System.Text;
-using System.Text.Json;
 using Grpc.Core;
-using Praetor.Api.Client;
 using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Server;
 
@@ -34,15 +33,14 @@ internal sealed class Certificates(ApiCalls api, WatchStreams streams, ServerRun
         byte[] csr = Encoding.UTF8.GetBytes(request.Csr);
         var sign = new DatacenterRequest("PUT", LeafRequests.Target) { Token = GrpcCaller.TokenOf(context), Body = csr };
         (DatacenterAnswer answer, _) = await api.SendAsync(context, sign).ConfigureAwait(false);
-        if (answer.Status != 200)
-            throw IsAboutRequest(answer) ? GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text) : GrpcStatus.Of(answer);
-        using JsonDocument issued = JsonDocument.Parse(answer.Body);
-        return new SignResponse { CertPem = issued.RootElement.Text("CertPEM") };
+        return answer.Value switch
+        {
+            IssuedCertificate issued => new SignResponse { CertPem = issued.Chain },
+            // HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.
+            SigningRefusedException { HasWrongNames: true } refused => throw GrpcStatus.Of(StatusCode.InvalidArgument, refused.Message),
+            _ => throw GrpcStatus.Of(answer),
+        };
     }
-
-    /// <summary>HTTP has one status for wrong names and for an authority that fails. Only the latter is worth a retry.</summary>
-    private static bool IsAboutRequest(DatacenterAnswer answer) => answer.Status == 500
-        && (answer.Text.StartsWith("CSR ", StringComparison.Ordinal) || answer.Text.StartsWith("SPIFFE ID ", StringComparison.Ordinal));
 
     private static WatchRootsResponse? RootsOf(CertificateAuthority authority)
     {

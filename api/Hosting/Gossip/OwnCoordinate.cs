@@ -1,5 +1,4 @@
 using Praetor.Api.Shapes;
-using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State.Coordinates;
 using Praetor.Runtime;
@@ -32,24 +31,21 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
     /// <summary>Sends one report. After a failure the next one follows soon.</summary>
     private async Task ReportAsync(NodeCoordinate place, CancellationToken cancellation)
     {
-        string? refusal;
+        DatacenterAnswer answer;
         try
         {
             byte[] body = CompactJson.BytesOf(json => CoordinateJson.OfNode(json, place));
             var request = new DatacenterRequest("PUT", "/v1/coordinate/update") { Token = context.Tokens.OfAgent, Body = body };
-            DatacenterAnswer answer = await datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
-            refusal = answer.Status == 200 ? null : answer.Text;
+            answer = await datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is IOException or OverloadedException)
         {
-            refusal = failed.Message;
+            answer = DatacenterAnswer.Failed(failed.Message);
         }
 
-        if (refusal is null)
-            return;
-        if (PermissionDeniedException.IsDenial(refusal))
-            HostLog.CoordinateBlocked(context.Log, refusal);
-        else
-            HostLog.CoordinateNotTaken(context.Log, refusal);
+        if (answer.IsOfToken)
+            HostLog.CoordinateBlocked(context.Log, answer.Text);
+        else if (answer.Status != 200)
+            HostLog.CoordinateNotTaken(context.Log, answer.Text);
     }
 }

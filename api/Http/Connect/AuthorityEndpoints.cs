@@ -100,10 +100,12 @@ internal static class AuthorityEndpoints
         {
             byte[] csr = await ReadCsrAsync(request).ConfigureAwait(false);
             IssuedCertificate issued = await request.Services.Issuer.SignAsync(csr, request.Caller, request.ClientGone).ConfigureAwait(false);
+            request.ShareValue(issued);
             await request.RespondJsonAsync(json => AuthorityJson.Write(json, issued)).ConfigureAwait(false);
         }
         catch (SigningRefusedException refused)
         {
+            request.ShareValue(refused);
             await request.RespondErrorAsync(refused.IsRateLimit ? 429 : refused.IsMalformed ? 400 : 500, refused.Message).ConfigureAwait(false);
         }
     }

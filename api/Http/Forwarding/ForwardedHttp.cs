@@ -2,6 +2,7 @@ using System.Globalization;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Cluster;
+using Praetor.Runtime.Datacenters;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Forwarding;
@@ -16,10 +17,10 @@ internal sealed class ForwardedHttp(ApiApplication application)
     /// <summary>The same for a sender that can ask another server, if <paramref name="loss"/> is given.</summary>
     /// <exception cref="ServerErrorException">The request has found no leader, and has changed nothing.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
-        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation)
+        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation, Action<object>? takeValue = null)
     {
         long mark = loss?.WriteMark ?? 0;
-        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation);
+        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue };
         var request = new ApiRequest(application.Services);
         try
         {
@@ -37,6 +38,17 @@ internal sealed class ForwardedHttp(ApiApplication application)
             ? call.Encode(request.Answer)
             : throw new ServerErrorException(
                 $"the answer has {call.Length} bytes, more than {ForwardedCall.MaxBytes}: ask a server directly");
+    }
+
+    /// <summary>Answers a request of this server itself.</summary>
+    public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    {
+        object? value = null;
+        var own = new OwnRequests(
+            (bytes, _, _, ended) => AnswerAsync(bytes, null, ended, given => value = given), application.Services.Options.NodeName);
+        DatacenterAnswer answer = await own.SendAsync(request, cancellation).ConfigureAwait(false);
+        answer.Value = value;
+        return answer;
     }
 
     /// <summary>Answers one request whose body or answer has any length.</summary>

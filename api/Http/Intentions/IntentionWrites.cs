@@ -68,7 +68,7 @@ internal static class IntentionWrites
     {
         var reader = new DocumentReader(DocumentSource.StrictBody);
         Intention body = Intention.Read(json.ReadAny(), reader);
-        return reader.Problems is [var first, ..] ? throw new GoJsonException(first) : body;
+        return reader.Fields is [var first, ..] ? throw new GoJsonException(first.Text) { UnknownField = first.UnknownKey } : body;
     }
 
     private static async ValueTask<(string Source, string Destination)?> NamesAsync(ApiRequest request)

@@ -129,7 +129,8 @@ internal sealed class VaultAuthority(
     {
         // Vault takes the identity from the request.
         if (!request.IsUnchanged)
-            throw new SigningRefusedException("SPIFFE ID in CSR from a different trust domain, which the provider vault cannot replace");
+            throw SigningRefusedException.OfNames(
+                "SPIFFE ID in CSR from a different trust domain, which the provider vault cannot replace");
         AuthoritySettings settings = current.Configuration!.Values;
         try
         {

@@ -152,18 +152,19 @@ internal sealed class EntryImport(ImportContext context)
         // Read as a file, the document reveals the fields that the state ignores.
         var strict = new DocumentReader(DocumentSource.File);
         kind.Read(from.Document(keepsZeros: false), strict);
-        foreach (string problem in strict.Problems)
+        foreach (FieldProblem problem in strict.Fields)
         {
             if (ChangesMeaning(problem))
-                context.Report.MeaningLost.Add("fields of config entries that select or protect calls: left out", $"{name}: {problem}");
+                context.Report.MeaningLost.Add(
+                    "fields of config entries that select or protect calls: left out", $"{name}: {problem.Text}");
             else
-                context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"{name}: {problem}");
+                context.Report.LeftOut.Add(ConsulImport.UnknownFields, $"{name}: {problem.Text}");
         }
     }
 
     /// <summary>True for a field without which a route would take other requests, or calls would lose a check or their TLS.</summary>
-    private static bool ChangesMeaning(string problem) => problem.EndsWith(DocumentReader.EnterpriseOnly, StringComparison.Ordinal)
-        || problem.Split('"', '.', '[').Any(static part => part is "Match" or "Matches" or "Permissions" or "TLS");
+    private static bool ChangesMeaning(FieldProblem problem) => problem.NeedsEnterprise
+        || problem.Path.Split('.', '[').Any(static part => part is "Match" or "Matches" or "Permissions" or "TLS");
 
     private void Store(EntryRecord record)
     {

@@ -57,7 +57,8 @@ public ref partial struct GoJsonReader
     }
 
     /// <summary>Refuses the field just entered: <c>json: unknown field "Bogus"</c>.</summary>
-    public readonly void UnknownField() => throw new GoJsonException($"json: unknown field {GoQuote.Quote(FieldName)}");
+    public readonly void UnknownField() =>
+        throw new GoJsonException($"json: unknown field {GoQuote.Quote(FieldName)}") { UnknownField = FieldName };
 
     /// <summary>Enters an array; false if the value was <c>null</c>. Then call <see cref="NextElement"/> until it answers false.</summary>
     /// <param name="goType">How the refusal of another type names the target.</param>

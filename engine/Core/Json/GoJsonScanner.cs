@@ -25,7 +25,7 @@ public static class GoJsonScanner
         var depth = 0;
         var position = SkipWhiteSpace(json, 0);
         if (position == json.Length)
-            throw new GoJsonException("EOF");
+            throw new GoJsonException("EOF") { IsTruncated = true };
         while (true)
         {
             // A value starts here.
@@ -207,7 +207,7 @@ public static class GoJsonScanner
     private static byte At(ReadOnlySpan<byte> json, int position) =>
         position < json.Length ? json[position] : throw UnexpectedEnd();
 
-    private static GoJsonException UnexpectedEnd() => new("unexpected EOF");
+    private static GoJsonException UnexpectedEnd() => new("unexpected EOF") { IsTruncated = true };
 
     /// <summary>The text of Go, and in a document of several lines the place and what is missing there.</summary>
     private static GoJsonException Invalid(ReadOnlySpan<byte> json, int position, string context, string expected)

@@ -50,7 +50,8 @@ public enum FailureKind
 /// <param name="body">JSON if the status is 200, otherwise the text of the error.</param>
 public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte> body)
 {
-    private object? _value;
+    /// <summary>The result or the exception, if this process has made the answer. Otherwise what <see cref="Read"/> has kept.</summary>
+    public object? Value { get; set; }
 
     /// <summary>HTTP status.</summary>
     public int Status { get; } = status;
@@ -73,8 +74,8 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>The answer to a request that no server has answered.</summary>
     public static DatacenterAnswer Failed(string error) => new(500, 0, Encoding.UTF8.GetBytes(error));
 
-    /// <summary>Reads the body, and keeps the result for later calls. All callers must use the same type.</summary>
-    public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(_value ??= read(Body));
+    /// <summary>Returns the value, and reads the body only if there is none. All callers must use the same type.</summary>
+    public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(Value ??= read(Body));
 
     private static FailureKind KindOf(string error) => error.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
         : PermissionDeniedException.IsDenial(error) ? FailureKind.Denied

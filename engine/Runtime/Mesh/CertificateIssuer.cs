@@ -33,7 +33,7 @@ public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, 
             throw new SigningRefusedException("CA is uninitialized and unable to sign certificates yet: provider is nil");
         SigningRequest request = SigningRequest.Parse(csr);
         if (!SpiffeId.TryParse(request.Uri, out SpiffeId? identity, out string error))
-            throw new SigningRefusedException(error);
+            throw SigningRefusedException.OfNames(error);
         Authorize(identity, caller);
         identity = Checked(identity, authority.TrustDomain);
         CheckNames(request.Names, identity);
@@ -54,7 +54,7 @@ public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, 
             IdentityKind.Service => new AclRight(AclResource.Service, AclLevel.Write, identity.Name),
             IdentityKind.Agent => new AclRight(AclResource.Node, AclLevel.Write, identity.Name),
             IdentityKind.MeshGateway => new AclRight(AclResource.Mesh, AclLevel.Write),
-            _ => throw new SigningRefusedException("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID"),
+            _ => throw SigningRefusedException.OfNames("SPIFFE ID in CSR must be a service, mesh-gateway, or agent ID"),
         };
         caller.RefuseIfMissing(caller.Authorizer.Missing(right));
     }
@@ -63,12 +63,14 @@ public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, 
     private SpiffeId Checked(SpiffeId identity, string trustDomain)
     {
         if (!string.Equals(identity.Datacenter, datacenter, StringComparison.OrdinalIgnoreCase))
-            throw new SigningRefusedException($"SPIFFE ID in CSR from a different datacenter: {identity.Datacenter}, we are {datacenter}");
+            throw SigningRefusedException.OfNames(
+                $"SPIFFE ID in CSR from a different datacenter: {identity.Datacenter}, we are {datacenter}");
         if (identity.TrustDomain != trustDomain && identity.Kind != IdentityKind.Agent)
-            throw new SigningRefusedException($"SPIFFE ID in CSR from a different trust domain: {identity.TrustDomain}, we are {trustDomain}");
+            throw SigningRefusedException.OfNames(
+                $"SPIFFE ID in CSR from a different trust domain: {identity.TrustDomain}, we are {trustDomain}");
         // No intention names such an identity, so under default allow it would pass every deny.
         if (identity is not { Namespace: SpiffeId.Default, Partition: SpiffeId.Default })
-            throw new SigningRefusedException("SPIFFE ID in CSR must be of the default namespace and partition");
+            throw SigningRefusedException.OfNames("SPIFFE ID in CSR must be of the default namespace and partition");
         return identity with { TrustDomain = trustDomain };
     }
 
@@ -76,6 +78,6 @@ public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, 
     private static void CheckNames(IReadOnlyList<string> names, SpiffeId identity)
     {
         if (identity.Kind != IdentityKind.Server && names.Any(name => name.TrimEnd('.').EndsWith(identity.TrustDomain, StringComparison.OrdinalIgnoreCase)))
-            throw new SigningRefusedException("CSR SAN contains a DNS name of the servers");
+            throw SigningRefusedException.OfNames("CSR SAN contains a DNS name of the servers");
     }
 }

@@ -38,4 +38,10 @@ public sealed class SigningRefusedException(string message) : Exception(message)
 
     /// <summary>True if the request is not a certificate signing request that can be read; clients get status 400.</summary>
     public bool IsMalformed { get; init; }
+
+    /// <summary>True if the request asks for names that this authority never signs.</summary>
+    public bool HasWrongNames { get; private init; }
+
+    /// <summary>A refusal with <see cref="HasWrongNames"/>.</summary>
+    public static SigningRefusedException OfNames(string message) => new(message) { HasWrongNames = true };
 }

@@ -103,9 +103,9 @@ public sealed record SigningRequest(PublicKey Key, string Uri, IReadOnlyList<str
         }
 
         if (uris.Count != 1)
-            throw new SigningRefusedException($"CSR SAN contains an invalid number of URIs: {uris.Count}");
+            throw SigningRefusedException.OfNames($"CSR SAN contains an invalid number of URIs: {uris.Count}");
         if (hasEmail)
-            throw new SigningRefusedException("CSR SAN does not allow specifying email addresses");
+            throw SigningRefusedException.OfNames("CSR SAN does not allow specifying email addresses");
         // Some programs end a name at a zero byte, and so take it for another one.
         if (names.Any(static name => name.AsSpan().ContainsAnyExcept(s_ofNames)))
             throw new SigningRefusedException("CSR SAN contains a DNS name with other characters than letters, digits, and -_.*") { IsMalformed = true };

@@ -115,7 +115,7 @@ internal sealed class KvImportCommand : ClientCommand
         }
         catch (GoJsonException malformed)
         {
-            return malformed.Message is "EOF" or "unexpected EOF" ? "unexpected end of JSON input" : malformed.Message;
+            return malformed.FileText;
         }
     }
 }

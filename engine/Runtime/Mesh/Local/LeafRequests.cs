@@ -35,7 +35,8 @@ public sealed class LeafRequests(DatacenterCall ask)
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var request = new DatacenterRequest("PUT", Target) { Token = token, Body = Encoding.ASCII.GetBytes(RequestOf(key, identity, hosts)) };
             DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
-            return answer.Status == 200 ? new LeafResult(Read(answer.Body, key, previousIndex), null) : new LeafResult(null, answer);
+            return answer.Status != 200 ? new LeafResult(null, answer)
+                : new LeafResult(LeafOf(answer.Read(body => Read(body, identity)), key, previousIndex), null);
         }
 #pragma warning disable CA1031 // Readers wait for the result: every failure must reach them.
         catch (Exception failure)
@@ -52,23 +53,28 @@ public sealed class LeafRequests(DatacenterCall ask)
         return request.CreateSigningRequestPem();
     }
 
-    private static LeafCertificate Read(ReadOnlyMemory<byte> answer, ECDsa key, long previousIndex)
+    private static IssuedCertificate Read(ReadOnlyMemory<byte> answer, SpiffeId identity)
     {
         using JsonDocument json = JsonDocument.Parse(answer);
-        string chain = Text(json, "CertPEM");
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(chain);
+        return new(identity, Text(json, "SerialNumber"), Text(json, "CertPEM"), Time(json, "ValidAfter"), Time(json, "ValidBefore"),
+            json.RootElement.GetProperty("ModifyIndex").GetInt64());
+    }
+
+    private static LeafCertificate LeafOf(IssuedCertificate issued, ECDsa key, long previousIndex)
+    {
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(issued.Chain);
         return new LeafCertificate
         {
-            Service = Text(json, "Service"),
-            Uri = Text(json, "ServiceURI"),
-            SerialNumber = Text(json, "SerialNumber"),
-            Chain = chain,
+            Service = issued.Identity.Name,
+            Uri = issued.Identity.ToString(),
+            SerialNumber = issued.SerialNumber,
+            Chain = issued.Chain,
             PrivateKey = key.ExportECPrivateKeyPem() + "\n",
-            ValidAfter = Time(json, "ValidAfter"),
-            ValidBefore = Time(json, "ValidBefore"),
+            ValidAfter = issued.ValidAfter,
+            ValidBefore = issued.ValidBefore,
             SigningKeyId = CertificateForm.SigningKeyId(certificate),
             // Two certificates can be signed at the same index of the state, but blocking reads need a higher one.
-            Index = Math.Max(previousIndex + 1, json.RootElement.GetProperty("ModifyIndex").GetInt64()),
+            Index = Math.Max(previousIndex + 1, issued.Index),
         };
     }
 

@@ -65,9 +65,9 @@ internal sealed class Dialer(TimeProvider time)
         catch (Exception error) when (error is SocketException or OperationCanceledException)
         {
             socket.Dispose();
-            throw new DialException(error is SocketException socketError
-                ? SocketErrors.Dial("tcp", target.ToString(), socketError)
-                : $"dial tcp {target}: i/o timeout");
+            throw error is not SocketException failed ? new DialException($"dial tcp {target}: i/o timeout")
+                : new DialException(SocketErrors.Dial("tcp", target.ToString(), failed),
+                    failed.SocketErrorCode == SocketError.ConnectionRefused ? DialFailure.Refused : DialFailure.Other);
         }
     }
 

@@ -12,7 +12,7 @@ namespace Praetor.Runtime.Agent.Checks.Dialing;
 /// </summary>
 internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, TimeProvider time)
 {
-    public const string NotTls = "tls: first record does not look like a TLS handshake";
+    private const string NotTls = "tls: first record does not look like a TLS handshake";
 
     /// <summary>Handshakes over a connected socket; takes ownership of it, also when it fails.</summary>
     public async Task<SslStream> HandshakeAsync(Socket socket, string host, SslApplicationProtocol? protocol, CancellationToken deadline)
@@ -32,9 +32,9 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
         }
         catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException or SocketException)
         {
-            var text = refusal ?? Describe(error, socket);
+            DialException failure = refusal is null ? Describe(error, socket) : new(refusal, DialFailure.Handshake);
             await tls.DisposeAsync().ConfigureAwait(false);
-            throw new DialException(text);
+            throw failure;
         }
     }
 
@@ -61,19 +61,21 @@ internal sealed class TlsDialer(CheckSpec spec, CheckRunnerOptions options, Time
         return settings;
     }
 
-    private static string Describe(Exception error, Socket socket)
+    private static DialException Describe(Exception error, Socket socket)
     {
         if (error is OperationCanceledException)
-            return SocketErrors.DeadlineExceeded;
+            return new(SocketErrors.DeadlineExceeded);
         if (SocketErrors.Find(error) is { } socketError)
-            return SocketErrors.Io("read", "tcp", EndPointOf(socket, local: true), EndPointOf(socket, local: false), socketError);
+            return new(SocketErrors.Io("read", "tcp", EndPointOf(socket, local: true), EndPointOf(socket, local: false), socketError));
         if (CertificateFault.AlertIn(error) is { } alert)
-            return alert;
+            return new(alert);
         if (error is IOException)
-            return "EOF";
+            return new("EOF");
         // A frame that is no TLS record fails in SslStream itself; other failed handshakes carry the library's error.
         string? cause = error.InnerException?.GetBaseException().Message;
-        return cause is null || cause.Contains("wrong version number", StringComparison.Ordinal) ? NotTls : $"tls: {cause}";
+        return cause is null || cause.Contains("wrong version number", StringComparison.Ordinal)
+            ? new(NotTls, DialFailure.NotTls)
+            : new($"tls: {cause}", DialFailure.Handshake);
     }
 
     private static System.Net.EndPoint? EndPointOf(Socket socket, bool local)

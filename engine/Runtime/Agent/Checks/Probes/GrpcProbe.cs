@@ -53,7 +53,7 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         }
         catch (DialException error)
         {
-            return Failed("Unavailable", NotConnected(error.Message));
+            return Failed("Unavailable", NotConnected(error));
         }
         catch (Exception error) when (error is HttpRequestException or IOException)
         {
@@ -165,16 +165,16 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         for (var inner = error; inner is not null; inner = inner.InnerException)
         {
             if (inner is DialException dial)
-                return NotConnected(dial.Message);
+                return NotConnected(dial);
         }
 
         return SocketErrors.Find(error) is { } socketError ? $"error reading from server: {SocketErrors.Reason(socketError)}" : "error reading server preface: EOF";
     }
 
-    private static string NotConnected(string reason)
+    private static string NotConnected(DialException dial)
     {
-        var stage = reason.StartsWith("tls:", StringComparison.Ordinal) ? "authentication handshake failed" : "Error while dialing";
-        return $"connection error: desc = \"transport: {stage}: {reason}\"";
+        var stage = dial.Kind is DialFailure.Handshake or DialFailure.NotTls ? "authentication handshake failed" : "Error while dialing";
+        return $"connection error: desc = \"transport: {stage}: {dial.Message}\"";
     }
 
     private static CheckResult Failed(string code, string description) => CheckResult.Critical($"rpc error: code = {code} desc = {description}");

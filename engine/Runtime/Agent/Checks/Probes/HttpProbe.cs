@@ -157,7 +157,7 @@ internal sealed class HttpProbe : ICheckProbe
         for (Exception? inner = error; inner is not null; inner = inner.InnerException)
         {
             if (inner is DialException dial)
-                return dial.Message == TlsDialer.NotTls ? "http: server gave HTTP response to HTTPS client" : dial.Message;
+                return dial.Kind == DialFailure.NotTls ? "http: server gave HTTP response to HTTPS client" : dial.Message;
         }
 
         if (_certificateRefusal is { } refusal)

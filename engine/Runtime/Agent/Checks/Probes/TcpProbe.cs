@@ -30,8 +30,7 @@ internal sealed class TcpProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) : I
         }
         catch (DialException error)
         {
-            bool hasNoProxy = ExplainsSidecars && Sidecar.IsListeningCheck(spec)
-                && error.Message.EndsWith("connection refused", StringComparison.Ordinal);
+            bool hasNoProxy = ExplainsSidecars && Sidecar.IsListeningCheck(spec) && error.Kind == DialFailure.Refused;
             return CheckResult.Critical(hasNoProxy ? error.Message + NoProxy : error.Message);
         }
     }
