@@ -109,7 +109,8 @@ public sealed class AddressSettings(ConfigReader keys, PortSettings ports, IPAdd
     {
         const int DefaultPort = 53;
         foreach (var own in Recursors.Where(IsOwnListener))
-            reader.Warnings.Ignore($"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
+            reader.Warnings.Ignore(
+                $"DNS recursor {own} is ignored: it is this agent itself. Name the DNS server that knows all other names");
         Recursors = [.. Recursors.Where(recursor => !IsOwnListener(recursor))];
 
         bool IsOwnListener(string recursor) => GoAddress.TryParseEndPoint(recursor, out var target) && Dns.Any(listener =>

@@ -49,7 +49,7 @@ internal static class AgentEndpoints
     {
         AgentConfig config = context.Config;
         var mesh = new LocalMesh(datacenter.AskAsync, config.Datacenter, config.DefaultIntention, context.Time, Random.Shared.Next(),
-            context.LogOf("agent.connect"));
+            context.LogOf("agent.connect"), datacenter.Topics);
         mesh.Leaves.Gauges = context.Leaves;
         return mesh;
     }

@@ -66,7 +66,9 @@ internal sealed class ClientEnrollment : IEnrolledAgent
     public void StartRenewal(IDatacenter datacenter)
     {
         _servers = datacenter.Pools.Servers;
-        _context.RunInBackground("agent certificate", new AgentRenewal(this, datacenter.AskAsync, _context.Time, RandomNumberGenerator.GetInt32(int.MaxValue), _log).RunAsync);
+        int seed = RandomNumberGenerator.GetInt32(int.MaxValue);
+        var renewal = new AgentRenewal(this, datacenter.AskAsync, _context.Time, seed, _log) { Topics = datacenter.Topics };
+        _context.RunInBackground("agent certificate", renewal.RunAsync);
     }
 
     public void Use(AgentCertificate certificate) => Keep(_credentials! with { Certificate = certificate });

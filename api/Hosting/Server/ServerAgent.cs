@@ -51,7 +51,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly ServerDirectory _directory;
     private readonly MoveControl _move;
     private Func<CancellationToken, Task> _bind = null!;
-    private OwnRequests? _own;
+    private ForwardedHttp? _own;
     private Peerings? _peerings;
 
     private ServerAgent(AgentContext context, ServerRuntime server, ServerTokens tokens, ServerDirectory directory, IRpcClient calls, ServerRpcHandler callee, GossipPools pools)
@@ -209,9 +209,9 @@ internal sealed class ServerAgent : IDatacenter
         var ofAgents = new ForwardedHttp(new ApiApplication(ServicesOf(forwarded, budgets, _tokens.Callers, static () => ""), reachable));
         _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
-        _own = new OwnRequests((request, _, _, cancelled) => ofAgents.AnswerAsync(request, cancelled), options.NodeName);
+        _own = ofAgents;
         _forwarder.All = new AllDatacenters(_federation.Datacenters.ByDistance, (request, datacenter, target, cancelled) => datacenter == options.Datacenter
-            ? _own.SendAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
+            ? _own.AskAsync(new DatacenterRequest("GET", target) { Token = request.Token }, cancelled)
             : _forwarder.AskAsync(request, datacenter, "GET", target, default, cancelled), _context.Time);
         AgentCallers? local = _tokens.Callers is { } callers ? new AgentCallers(callers, _context.Tokens, options.NodeName) : null;
         return ServicesOf(options, budgets, local, () => _context.Tokens[AgentTokens.Default]);
@@ -227,7 +227,7 @@ internal sealed class ServerAgent : IDatacenter
     public IDnsListener ListenDns(DnsServerOptions options) => DnsServer.Start(options, StateForDns(), _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
-        _own?.SendAsync(request, cancellation) ?? throw new IOException("agent is starting");
+        _own?.AskAsync(request, cancellation) ?? throw new IOException("agent is starting");
 
     public Task BeforeLeaveAsync(CancellationToken cancellation) => _departure.TransferLeadershipAsync(cancellation);
 

@@ -3,6 +3,8 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.Views;
 using Praetor.Runtime.Agent;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -18,9 +20,7 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     /// <summary>With more upstreams than this, the request for their settings would be too long.</summary>
     private const int MaxNames = 50;
 
-    private const string AllServices = "/v1/config/proxy-defaults";
-    private const string SingleServices = "/v1/config/service-defaults";
-
+    private static readonly WatchedQuestion s_ofAll = QuestionOf(ProxyDefaults.Description, null);
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a service. With a hash, waits until its content has another one, or the time is up. Null if the service is not registered here.</summary>
@@ -39,10 +39,11 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
             if (service is null || mesh is null || !CentralConfig.Concerns(service.Record))
                 return hash.Length == 0 ? service : await agent.WaitForServiceAsync(id, hash, left, cancellation).ConfigureAwait(false);
 
-            string[] targets = [AllServices, TargetOf(service.Record)];
-            DatacenterAnswer[] answers = [await AskAsync(mesh, targets[0], token, cancellation).ConfigureAwait(false), await AskAsync(mesh, targets[1], token, cancellation).ConfigureAwait(false)];
+            WatchedQuestion[] targets = [s_ofAll, QuestionOf(service.Record)];
+            DatacenterAnswer[] answers =
+                await Task.WhenAll(targets.Select(target => AskAsync(mesh, target, token, cancellation))).ConfigureAwait(false);
             LocalService merged = Merge(service, answers);
-            if (TargetOf(merged.Record) is var all && all != targets[1])
+            if (QuestionOf(merged.Record) is var all && all.Target != targets[1].Target)
             {
                 // The entries have added upstreams, which have settings of their own.
                 targets[1] = all;
@@ -68,18 +69,33 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
         }
     }
 
-    private static async Task<DatacenterAnswer> AskAsync(LocalMesh mesh, string target, string token, CancellationToken cancellation) =>
+    private static async Task<DatacenterAnswer> AskAsync(
+        LocalMesh mesh, WatchedQuestion target, string token, CancellationToken cancellation) =>
         (await mesh.Answers.ReadAsync(target, token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false)).Answer;
 
     private static LocalService Merge(LocalService service, DatacenterAnswer[] answers) => service with { Record = CentralConfig.Merge(service.Record, new ReceivedEntries(answers)) };
 
-    /// <summary>The path to the settings of the service behind a proxy, and of its upstreams.</summary>
-    private static string TargetOf(ServiceRecord service)
+    /// <summary>Asks for the settings of the service behind a proxy, and of its upstreams.</summary>
+    private static WatchedQuestion QuestionOf(ServiceRecord service)
     {
         string[] names = [.. (service.Proxy?.Upstreams ?? []).Select(static upstream => upstream.DestinationName)
             .Prepend(service.Proxy?.DestinationServiceName ?? "").Prepend(service.Name)
             .Where(static name => name.Length > 0 && !name.Contains('"', StringComparison.Ordinal)).Distinct(StringComparer.Ordinal)];
-        return names.Length > MaxNames ? SingleServices : $"{SingleServices}?filter={Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")))}";
+        return QuestionOf(ServiceDefaults.Description, names.Length > MaxNames ? null : names);
+    }
+
+    /// <summary>Asks for the entries of a kind with these names, or with any.</summary>
+    private static WatchedQuestion QuestionOf(EntryKind kind, string[]? names)
+    {
+        string filter = names is null ? ""
+            : "?filter=" + Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")));
+        return new($"/v1/config/{kind.Name}{filter}", new(ViewKind.ConfigEntries, kind.Name), (root, rights) =>
+        {
+            EntryTable table = root.ConfigEntries;
+            ConfigEntry[] found = [.. (names?.Select(name => table.FindAny(kind, name)).OfType<ConfigEntry>() ?? table.AllOf(kind))
+                .Where(entry => EntryAccess.MissingRead(rights, kind.Name, entry.Name) is null)];
+            return new(200, Math.Max(1, table.IndexOf(kind.Name)), default) { Value = found, Bytes = found.Length * IntPtr.Size };
+        });
     }
 
     /// <summary>The config entries of some answers. Without an answer there are none, and the proxy is shown as it was registered.</summary>

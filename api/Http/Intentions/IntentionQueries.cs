@@ -7,6 +7,7 @@ using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.State;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Core.Views.Topics;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Intentions;
@@ -88,7 +89,7 @@ internal sealed class IntentionMatchQuery(SortedList<string, string> services, b
         if (withPeerDomains)
         {
             json.Name(ConnectionDecisions.PeerDomainsMember);
-            json.StringList([.. root.Peerings.All().Select(static peering => peering.Remote.TrustDomain).Where(domain => domain.Length > 0 && domain != root.CertificateAuthority.TrustDomain)]);
+            json.StringList(InboundIntentions.PeerDomainsOf(root));
         }
 
         foreach ((string given, string service) in services)

@@ -58,6 +58,9 @@ public enum ViewKind : byte
 
     /// <summary>The discovery chain of a service.</summary>
     Chain = 18,
+
+    /// <summary>The intentions for calls to a service.</summary>
+    Intentions = 19,
 }
 
 /// <summary>The subject of a view.</summary>

@@ -62,6 +62,9 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>The body.</summary>
     public ReadOnlyMemory<byte> Body { get; } = body;
 
+    /// <summary>About the memory that it holds.</summary>
+    public int Bytes { get; init; } = body.Length;
+
     /// <summary>The body as text, for errors.</summary>
     public string Text => Encoding.UTF8.GetString(Body.Span);
 

@@ -1,5 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Runtime.Views;
 using Praetor.Runtime.Watches;
 
 namespace Praetor.Runtime.Datacenters;
@@ -10,9 +14,15 @@ namespace Praetor.Runtime.Datacenters;
 /// <param name="Age">Time since the servers could not be reached any more; zero while they can.</param>
 public readonly record struct WatchedRead(DatacenterAnswer Answer, bool IsCached, TimeSpan Age);
 
+/// <summary>A read of the datacenter, in both ways of asking.</summary>
+/// <param name="Target">Escaped path with the query, without index and wait. It identifies the question.</param>
+/// <param name="Topic">The topic that has the answer; null if only the HTTP API has.</param>
+/// <param name="Answer">Makes an answer with a value from the topic's state and the token's rights; null to ask the HTTP API.</param>
+public sealed record WatchedQuestion(string Target, ViewTopic? Topic = null, Func<StateRoot, Authorizer, DatacenterAnswer?>? Answer = null);
+
 /// <summary>
-/// Answers to reads of the datacenter. The first read starts a blocking query in the background, which keeps the answer current for later reads (http-core 3).
-/// Thread-safe.
+/// The cache of the agent (http-core 3). The first read starts to follow a topic, which keeps the answer current for later reads. While
+/// there is no current watch, blocking queries do that, and tell refusals from outages. The last answer outlasts an outage. Thread-safe.
 /// </summary>
 /// <param name="ask">Sends the queries.</param>
 /// <param name="time">Clock.</param>
@@ -39,6 +49,9 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// <summary>Memory of all answers with their targets and tokens. Those without readers make room.</summary>
     public long MaxBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>Null on an agent without views.</summary>
+    public ITopicSource? Topics { get; init; }
+
     /// <summary>Number of answers.</summary>
     public int Count
     {
@@ -53,15 +66,16 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
     /// Returns the current answer. With an index, waits for an answer with a higher one, at most for the given time. An error is returned as the answer; the next
     /// read then asks again.
     /// </summary>
-    /// <param name="target">Escaped path with the query, without index and wait.</param>
+    /// <param name="question">What is asked.</param>
     /// <param name="token">The token whose rights apply. Answers are never shared between tokens.</param>
     /// <param name="index">The index that the reader knows; 0 for none.</param>
     /// <param name="wait">Maximum wait.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TooManyWaitersException">All answers that may be kept have readers.</exception>
-    public async ValueTask<WatchedRead> ReadAsync(string target, string token, long index, TimeSpan wait, CancellationToken cancellation)
+    public async ValueTask<WatchedRead> ReadAsync(
+        WatchedQuestion question, string token, long index, TimeSpan wait, CancellationToken cancellation)
     {
-        WatchedQuery query = Begin((target, token));
+        WatchedQuery query = Begin((question.Target, token), question);
         try
         {
             bool isCached = query.Answer is not null;
@@ -88,7 +102,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         await Task.WhenAll(running).ConfigureAwait(false);
     }
 
-    private WatchedQuery Begin((string Target, string Token) key)
+    private WatchedQuery Begin((string Target, string Token) key, WatchedQuestion question)
     {
         lock (_gate)
         {
@@ -100,7 +114,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 _queries[key] = query = new WatchedQuery(time, CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token));
                 query.Running = BackgroundLoop.Run("watched answer", async () =>
                 {
-                    await RunAsync(key, query).ConfigureAwait(false);
+                    await RunAsync(key, query, question).ConfigureAwait(false);
                     query.Stopping.Dispose();
                 }, time, log, null, query.Stopping.Token);
             }
@@ -142,22 +156,26 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
             if (_queries.GetValueOrDefault(key) != query)
                 return;
             // The request under way has a copy of target and token.
-            long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Body.Length;
+            long bytes = (2L * sizeof(char) * (key.Target.Length + key.Token.Length)) + answer.Bytes;
             (_bytes, query.Bytes) = (_bytes + bytes - query.Bytes, bytes);
             Trim();
         }
     }
 
     /// <summary>Asks until the answer has no readers for a long time, or is an error. Never throws.</summary>
-    private async Task RunAsync((string Target, string Token) key, WatchedQuery query)
+    private async Task RunAsync((string Target, string Token) key, WatchedQuery query, WatchedQuestion question)
     {
         CancellationTokenSource stopping = query.Stopping;
         int attempt = 1;
         while (!TryDrop(key, query))
         {
+            long begun = time.GetTimestamp();
+            // After a watch or a failure, a query must not wait: its answer tells whether a new watch is worth trying.
+            bool isProbe = Topics is not null && question.Topic is not null
+                && (attempt > 1 || await FollowAsync(key, query, question).ConfigureAwait(false));
             long asked = time.GetTimestamp();
             long index = query.Answer?.Index ?? 0;
-            DatacenterAnswer answer = await AskAsync(key, index, stopping.Token).ConfigureAwait(false);
+            DatacenterAnswer answer = await AskAsync(key, isProbe ? 0 : index, stopping.Token).ConfigureAwait(false);
             if (stopping.IsCancellationRequested)
             {
                 query.End(DatacenterAnswer.Failed("agent is shutting down"));
@@ -170,7 +188,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 query.Publish(answer);
                 attempt = 1;
                 // Queries must not follow each other at once if the server does not wait.
-                if (answer.Index > index || time.GetElapsedTime(asked) > s_backoff.First)
+                if (answer.Index > index || time.GetElapsedTime(begun) > s_backoff.First)
                     continue;
             }
             else if (query.Answer is null || answer.Status is >= 400 and < 500 and not 429)
@@ -190,11 +208,54 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         }
     }
 
+    /// <summary>Publishes the answers of one watch, for as long as it is current. False if there is none.</summary>
+    private async Task<bool> FollowAsync((string Target, string Token) key, WatchedQuery query, WatchedQuestion question)
+    {
+        CancellationToken stopping = query.Stopping.Token;
+        try
+        {
+            using ITopicWatch? watch = await Topics!.OpenAsync(key.Token, question.Topic!.Value, "", stopping).ConfigureAwait(false);
+            while (watch is { IsCurrent: true } && TryPublish(watch))
+            {
+                Task<bool> change = watch.ChangeAsync(stopping).AsTask();
+                while (!change.IsCompleted)
+                {
+                    await ((Task)change).WaitAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (TryDrop(key, query))
+                        await query.Stopping.CancelAsync().ConfigureAwait(false);
+                }
+
+                if (!await change.ConfigureAwait(false))
+                    break;
+            }
+
+            return watch is not null;
+        }
+        catch (Exception failure)
+        {
+            // Readers wait, so the query that follows must give them an answer.
+            if (!stopping.IsCancellationRequested)
+                DatacenterLog.NotRefreshed(log, key.Target, 500, failure.Message);
+            return true;
+        }
+
+        // A method of its own, so that the wait holds no state.
+        bool TryPublish(ITopicWatch watch)
+        {
+            if (watch.Read() is not { } root || question.Answer!(root, watch.Caller.Authorizer) is not { } answer)
+                return false;
+            Weigh(key, query, answer);
+            query.Publish(answer);
+            return true;
+        }
+    }
+
     private async ValueTask<DatacenterAnswer> AskAsync((string Target, string Token) key, long index, CancellationToken stopping)
     {
         string target = index == 0 ? key.Target : $"{key.Target}{(key.Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}index={index}&wait={MaxWait.TotalSeconds}s";
         try
         {
+            stopping.ThrowIfCancellationRequested();
             return await ask(new DatacenterRequest("GET", target) { Token = key.Token, Wait = index == 0 ? TimeSpan.Zero : MaxWait }, stopping).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Readers wait for this: every failure must reach them.

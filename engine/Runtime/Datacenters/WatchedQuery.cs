@@ -42,7 +42,8 @@ internal sealed class WatchedQuery(TimeProvider time, CancellationTokenSource st
     public void Publish(DatacenterAnswer answer)
     {
         Volatile.Write(ref _lostAt, -1);
-        if (_answer is { } current && current.Index == answer.Index && current.Body.Span.SequenceEqual(answer.Body.Span))
+        if (_answer is { Body.IsEmpty: false } current && current.Index == answer.Index
+            && current.Body.Span.SequenceEqual(answer.Body.Span))
             return;
         _answer = answer;
         _changed.Raise();

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Praetor.Core;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Enrollment;
 
@@ -53,10 +53,13 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>UTC ticks of the first refusal since the last answer; 0 for none. The query in the background writes it.</summary>
     private long _refusedSince;
 
+    /// <summary>Null on an agent without views.</summary>
+    public ITopicSource? Topics { get; init; }
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var answers = new WatchedAnswers(AskAsync, time, new Random(seed + 1), log);
+        var answers = new WatchedAnswers(AskAsync, time, new Random(seed + 1), log) { Topics = Topics };
         await using (answers.ConfigureAwait(false))
         {
             while (true)
@@ -75,7 +78,17 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
 
     private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
-        DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
+        DatacenterAnswer answer;
+        try
+        {
+            answer = await ask(request, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        {
+            // A refused certificate fails the connection.
+            answer = DatacenterAnswer.Failed(failure.Message);
+        }
+
         if (answer.Status == 200)
             Volatile.Write(ref _refusedSince, 0);
         else if (answer.Kind == FailureKind.AgentRefused)
@@ -120,7 +133,11 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     /// <summary>Waits until the roots change, at most for the given time.</summary>
     private async Task FollowRootsAsync(WatchedAnswers answers, TimeSpan wait, CancellationToken cancellation)
     {
-        DatacenterAnswer answer = (await answers.ReadAsync(TrustedRoots.Path, "", _rootsIndex, wait, cancellation).ConfigureAwait(false)).Answer;
+        DatacenterAnswer answer =
+            (await answers.ReadAsync(TrustedRoots.Question, "", _rootsIndex, wait, cancellation).ConfigureAwait(false)).Answer;
+        // The first roots may come from a view, after queries that were refused.
+        if (answer.Status == 200 && answer.Index != _rootsIndex)
+            Volatile.Write(ref _refusedSince, 0);
         if (answer.Status == 200)
             (_roots, _rootsIndex) = (answer.Read(TrustedRoots.Read), answer.Index);
         else

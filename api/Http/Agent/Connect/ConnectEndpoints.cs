@@ -1,4 +1,5 @@
 using System.Globalization;
+using Praetor.Api.Http.Connect;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
@@ -23,7 +24,8 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
     private async ValueTask RootsAsync(ApiRequest request)
     {
-        WatchedRead read = await mesh.Answers.ReadAsync(TrustedRoots.Path, "", request.ReadOptions.Index, WaitOf(request), request.Aborted).ConfigureAwait(false);
+        WatchedRead read = await mesh.Answers.ReadAsync(TrustedRoots.Question, "", request.ReadOptions.Index, WaitOf(request),
+            request.Aborted).ConfigureAwait(false);
         if (read.Answer.Status != 200)
         {
             await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);
@@ -32,7 +34,9 @@ internal sealed class ConnectEndpoints(LocalMesh mesh)
 
         request.SetMetadata(read.Answer.Index, default, effectiveConsistency: false);
         SetCacheHeaders(request, read.IsCached, read.Age);
-        await request.RespondJsonAsync(json => json.Raw(read.Answer.Body.Span)).ConfigureAwait(false);
+        await request.RespondJsonAsync(read.Answer.Value is TrustedRoots { Authority: { } authority }
+            ? json => AuthorityJson.Write(json, authority, authority.ActiveRoot!)
+            : json => json.Raw(read.Answer.Body.Span)).ConfigureAwait(false);
     }
 
     private async ValueTask LeafAsync(ApiRequest request)

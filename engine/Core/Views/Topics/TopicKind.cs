@@ -32,6 +32,7 @@ internal abstract class TopicKind
         ViewKind.Plan => PlanTopic.Instance,
         ViewKind.EndpointSet => EndpointSetTopic.Instance,
         ViewKind.Chain => ChainTopic.Instance,
+        ViewKind.Intentions => IntentionsTopic.Instance,
         _ => null,
     };
 

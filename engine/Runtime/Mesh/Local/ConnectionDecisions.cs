@@ -1,6 +1,10 @@
+using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Core.Views.Topics;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Runtime.Mesh.Local;
@@ -21,6 +25,8 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
     /// <summary>Their name in the answer. No service has it.</summary>
     public const string PeerDomainsMember = "";
 
+    private const int BytesPerIntention = 256;
+
     private static readonly IntentionDecision s_fromPeer = new(false, "The client belongs to a cluster peer");
 
     /// <summary>Decides about a connection. The service of a peer never counts as the local one of that name.</summary>
@@ -31,17 +37,22 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
     public async ValueTask<ConnectionDecision> DecideAsync(SpiffeId source, string target, string token, CancellationToken cancellation)
     {
         string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}&{PeerDomainsParameter}";
-        WatchedRead read = await answers.ReadAsync(path, token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        // Only the HTTP API knows names with a namespace or a peer.
+        ViewTopic? topic = target.AsSpan().ContainsAny('/', ':') ? null : new ViewTopic(ViewKind.Intentions, target);
+        WatchedRead read = await answers.ReadAsync(new(path, topic, AnswerOf), token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         if (read.Answer.Status != 200)
             return new ConnectionDecision(null, read);
-        Matches matches = read.Answer.Read(ReadMatches);
+        InboundIntentions matches = read.Answer.Read(ReadMatches);
         return new ConnectionDecision(matches.PeerDomains.Contains(source.TrustDomain) ? s_fromPeer : IntentionMatches.Decide(matches.Intentions, source.Name, otherwise), read);
     }
 
     /// <summary>The intentions are named after the service, and so come last. Older servers send nothing else.</summary>
-    private static Matches ReadMatches(ReadOnlyMemory<byte> answer) => new GoJsonReader(answer.Span).ReadAny() is SortedList<string, object?> { Count: > 0 } byName
-        ? new(Intention.ReadAll(byName.Values[^1]), byName.GetValueOrDefault(PeerDomainsMember) as IEnumerable<object?> ?? [])
-        : new([], []);
+    private static InboundIntentions ReadMatches(ReadOnlyMemory<byte> answer) =>
+        new GoJsonReader(answer.Span).ReadAny() is SortedList<string, object?> { Count: > 0 } byName
+            ? new(Intention.ReadAll(byName.Values[^1]),
+                [.. (byName.GetValueOrDefault(PeerDomainsMember) as List<object?> ?? []).OfType<string>()])
+            : new([], []);
 
-    private sealed record Matches(IReadOnlyList<Intention> Intentions, IEnumerable<object?> PeerDomains);
+    private static DatacenterAnswer AnswerOf(StateRoot root, Authorizer rights) =>
+        new(200, 0, default) { Value = root.Computed, Bytes = ((InboundIntentions)root.Computed!).Intentions.Count * BytesPerIntention };
 }

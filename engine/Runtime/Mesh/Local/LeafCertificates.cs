@@ -78,7 +78,7 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <exception cref="TooManyWaitersException">All certificates that may be kept have readers.</exception>
     public async ValueTask<LeafRead> ReadAsync(string service, string token, long index, TimeSpan wait, CancellationToken cancellation)
     {
-        WatchedRead roots = await _answers.ReadAsync(TrustedRoots.Path, "", 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        WatchedRead roots = await RootsAsync(0, cancellation).ConfigureAwait(false);
         if (roots.Answer.Status != 200)
             return new LeafRead(new LeafResult(null, roots.Answer), false, TimeSpan.Zero);
         ManagedLeaf leaf = BeginRead(service, token);
@@ -114,6 +114,9 @@ public sealed class LeafCertificates : IAsyncDisposable
 
         await Task.WhenAll(running).ConfigureAwait(false);
     }
+
+    private ValueTask<WatchedRead> RootsAsync(long index, CancellationToken cancellation) =>
+        _answers.ReadAsync(TrustedRoots.Question, "", index, WatchedAnswers.MaxWait, cancellation);
 
     private ManagedLeaf BeginRead(string service, string token)
     {
@@ -253,7 +256,7 @@ public sealed class LeafCertificates : IAsyncDisposable
 
     private async Task<LeafResult> RequestInTurnAsync(ManagedLeaf leaf)
     {
-        DatacenterAnswer roots = (await _answers.ReadAsync(TrustedRoots.Path, "", 0, TimeSpan.Zero, _stopping.Token).ConfigureAwait(false)).Answer;
+        DatacenterAnswer roots = (await RootsAsync(0, _stopping.Token).ConfigureAwait(false)).Answer;
         if (roots.Status != 200)
             return new LeafResult(null, roots);
         string token;
@@ -298,7 +301,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         long index = 0;
         while (!_stopping.IsCancellationRequested)
         {
-            DatacenterAnswer answer = (await _answers.ReadAsync(TrustedRoots.Path, "", index, WatchedAnswers.MaxWait, _stopping.Token).ConfigureAwait(false)).Answer;
+            DatacenterAnswer answer = (await RootsAsync(index, _stopping.Token).ConfigureAwait(false)).Answer;
             index = answer.Status == 200 ? answer.Index : 0;
             if (index > 0)
                 RenewOthers(answer.Read(TrustedRoots.Read).SigningKeyId);

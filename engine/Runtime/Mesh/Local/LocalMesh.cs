@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Views;
 
 namespace Praetor.Runtime.Mesh.Local;
 
@@ -14,9 +15,11 @@ public sealed class LocalMesh : IAsyncDisposable
     /// <param name="time">Clock.</param>
     /// <param name="seed">Seed of the random numbers that spread requests of many agents.</param>
     /// <param name="log">Log.</param>
-    public LocalMesh(DatacenterCall ask, string datacenter, IntentionDecision withoutIntention, TimeProvider time, int seed, ILogger log)
+    /// <param name="topics">Null on an agent without views.</param>
+    public LocalMesh(DatacenterCall ask, string datacenter, IntentionDecision withoutIntention, TimeProvider time, int seed, ILogger log,
+        ITopicSource? topics = null)
     {
-        Answers = new WatchedAnswers(ask, time, new Random(seed), log);
+        Answers = new WatchedAnswers(ask, time, new Random(seed), log) { Topics = topics };
         Leaves = new LeafCertificates(ask, Answers, datacenter, time, new Random(seed + 1), log);
         Decisions = new ConnectionDecisions(Answers, withoutIntention);
     }

@@ -25,6 +25,38 @@ public sealed class ConnectAgentTests
     }
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task Decisions_follow_the_intentions_and_outlast_the_leader_with_their_age(int number)
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(2, 1, """{"performance": {"rpc_hold_timeout": "2s"}}""");
+        HostedAgent agent = cluster.Agents[number];
+        Task<Reply> AskAsync() => agent.SendAsync("POST", "/v1/agent/connect/authorize", Authorize);
+        await agent.UntilBodyAsync("/v1/agent/connect/ca/leaf/web", "CertPEM");
+        string roots = (await agent.UntilBodyAsync("/v1/connect/ca/roots", "RootCert")).Body;
+        await agent.UntilAsync(async () => (await AskAsync()).Body.Contains(":true", StringComparison.Ordinal), "the default");
+        const string Deny = """{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"db","Action":"deny"}]}""";
+        await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/config", Deny)).Body == "true", "the intention");
+        await agent.UntilAsync(async () => (await AskAsync()).Body.Contains(":false", StringComparison.Ordinal), "the denial");
+
+        await cluster.Agents[1].StopAsync();
+
+        await agent.UntilAsync(async () => (await AskAsync()).Header("Age") != "0", "an age");
+        Assert.StartsWith("{\"Authorized\":false", (await AskAsync()).Body, StringComparison.Ordinal);
+        Assert.Equal(roots, (await agent.GetAsync("/v1/agent/connect/ca/roots")).Body);
+        Assert.Equal(200, (await agent.GetAsync("/v1/agent/connect/ca/leaf/web")).Status);
+    }
+
+    [Fact]
+    public async Task A_client_agent_has_the_intentions_in_a_view()
+    {
+        await using Views.ViewCluster cluster = await Views.ViewCluster.StartAsync();
+        string token = (await cluster.TokenAsync("""service "web" { policy = "write" }""")).Secret;
+        Assert.Equal(200, (await cluster.Client.SendAsync("POST", $"/v1/agent/connect/authorize?token={token}", Authorize)).Status);
+        await cluster.UntilViewAsync();
+    }
+
+    [Theory]
     [InlineData("GET", "/v1/agent/connect/ca/roots")]
     [InlineData("GET", "/v1/agent/connect/ca/leaf/web")]
     [InlineData("POST", "/v1/agent/connect/authorize")]

@@ -217,7 +217,7 @@ public sealed class ViewWatchTests
 
         Reply after = await cluster.Client.GetAsync($"/v1/agent/connect/ca/roots?index={before.Index}");
         Assert.Equal((200, true), (after.Status, after.Index > before.Index));
-        Assert.NotEqual(0, await cluster.MetricAsync("views_hits"));
+        Assert.Equal((await cluster.Server.GetAsync("/v1/connect/ca/roots")).Body, after.Body);
     }
 
     private static (string Kind, string Value) Value(WatchEvent seen) =>

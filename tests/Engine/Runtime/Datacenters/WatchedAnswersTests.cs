@@ -140,7 +140,7 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
 
         await using var answers = new WatchedAnswers(AskAsync, _time, new Random(1), NullLogger.Instance) { MaxBytes = 1_000_000 };
         for (int i = 0; i < 10; i++)
-            await answers.ReadAsync($"/v1/{i}", new string('t', tokenLength), 0, TimeSpan.Zero, TestContext.Current.CancellationToken);
+            await answers.ReadAsync(new($"/v1/{i}"), new string('t', tokenLength), 0, TimeSpan.Zero, TestContext.Current.CancellationToken);
 
         Assert.Equal(3, answers.Count);
     }
@@ -158,20 +158,20 @@ public sealed class WatchedAnswersTests : IAsyncDisposable
         }, _time, new Random(1), NullLogger.Instance);
         for (int number = 0; number <= WatchedAnswers.MaxAnswers; number++)
         {
-            await answers.ReadAsync($"/v1/{number}", "", 0, default, default);
+            await answers.ReadAsync(new($"/v1/{number}"), "", 0, default, default);
             _time.Advance(TimeSpan.FromMilliseconds(1));
         }
 
         Assert.Equal(WatchedAnswers.MaxAnswers, answers.Count);
-        Assert.True((await answers.ReadAsync("/v1/1", "", 0, default, default)).IsCached);
-        Assert.False((await answers.ReadAsync("/v1/0", "", 0, default, default)).IsCached);
+        Assert.True((await answers.ReadAsync(new("/v1/1"), "", 0, default, default)).IsCached);
+        Assert.False((await answers.ReadAsync(new("/v1/0"), "", 0, default, default)).IsCached);
         Assert.Equal(WatchedAnswers.MaxAnswers + 2, asked);
     }
 
     private static (string Body, long Index, bool IsCached, TimeSpan Age) Shown(WatchedRead read) => (read.Answer.Text, read.Answer.Index, read.IsCached, read.Age);
 
     private Task<WatchedRead> ReadAsync(long index = 0, string token = "t") =>
-        _answers.ReadAsync("/v1/x?a=b", token, index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).AsTask();
+        _answers.ReadAsync(new("/v1/x?a=b"), token, index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken).AsTask();
 
     private async Task StoreAsync(long index, string body)
     {

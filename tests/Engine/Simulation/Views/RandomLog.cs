@@ -25,7 +25,8 @@ internal sealed class RandomLog
     private static readonly string[] s_doors = ["door0", "door1"];
     private static readonly string[] s_links = ["web", "db", "*"];
     private static readonly string[] s_protocols = ["http", "http", "grpc"];
-    private static readonly string[] s_entryKinds = ["service-defaults", "terminating-gateway", "ingress-gateway", "proxy-defaults"];
+    private static readonly string[] s_entryKinds =
+        ["service-defaults", "service-intentions", "terminating-gateway", "ingress-gateway", "proxy-defaults"];
     private static readonly string[] s_checks = ["c0", "c1", "c2", "c3"];
     private static readonly string[] s_keys = ["a", "a/1", "a/2", "a/b/1", "a/b/2", "b/1", "c"];
     private static readonly string[] s_prefixes = ["", "a", "a/", "a/b/", "b/", "many/"];
@@ -136,7 +137,7 @@ internal sealed class RandomLog
     {
         ViewKind.Key => Pick(s_keys),
         ViewKind.Prefix => Pick(s_prefixes),
-        ViewKind.Service or ViewKind.Endpoints or ViewKind.Ingress or ViewKind.Chain => Pick(s_services),
+        ViewKind.Service or ViewKind.Endpoints or ViewKind.Ingress or ViewKind.Chain or ViewKind.Intentions => Pick(s_services),
         ViewKind.Plan => ViewTopic.OfPlan(Pick(s_nodes), Pick(s_meshInstances), isForEnvoy: _random.Next(2) == 0).Name,
         ViewKind.EndpointSet when Pick(s_services) is var service => Pick<EndpointSource>(
             [new ServiceEndpoints(service, null), new PlainEndpoints(service, new() { OnlyPassing = true })]).Name,
@@ -176,6 +177,7 @@ internal sealed class RandomLog
         {
             "service-defaults" => $"'Protocol':'{protocol}'",
             "proxy-defaults" => $"'Config':{{'protocol':'{protocol}'}}",
+            "service-intentions" => $"'Sources':[{{'Name':'{link}','Action':'{Pick(["allow", "deny"])}'}}]",
             "terminating-gateway" => $"'Services':[{{'Name':'{link}'}}]",
             _ => $"'Listeners':[{{'Port':80,'Protocol':'{protocol}','Services':[{{'Name':'{link}'}}]}}]",
         };
@@ -186,6 +188,7 @@ internal sealed class RandomLog
     private string AnyEntryName(string kind) => kind switch
     {
         "service-defaults" => Pick(s_services),
+        "service-intentions" => Pick([.. s_services, "*"]),
         "proxy-defaults" => "global",
         _ => Pick(kind == "terminating-gateway" ? s_exits : s_doors),
     };

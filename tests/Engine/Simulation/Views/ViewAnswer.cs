@@ -75,6 +75,7 @@ internal sealed record ViewAnswer(string Rows, bool HasHidden, long Index, long 
         PlanLayout { Plan: { } plan } layout => MeshState.Json(plan) + string.Join(' ', layout.Sets),
         PlanLayout refused => $"no plan for {refused.Service}",
         EndpointSet set => string.Join("; ", set),
+        InboundIntentions inbound => string.Join("; ", inbound.Intentions.Select(static each => Core.Json.CompactJson.Of(each.Write))),
         DiscoveryChain chain => $"{chain.Protocol} {string.Join(' ', chain.Targets.Values.Select(static target => target.Sni))}",
         _ => (string)computed,
     };

@@ -99,6 +99,7 @@ internal sealed class ViewInvariants(ViewScenario world, Follower follower, long
         ViewKind.Plan => row is not PlanLayout { Plan: { } plan } || rights.Allows(ProxyRights.Needed(plan.Service)),
         ViewKind.EndpointSet => root.Catalog.Services().Any(each => MayRead(rights, each)
             && key.EndsWith(Encoding.Latin1.GetString(CatalogKey.Of(each.Node, each.Id)), StringComparison.Ordinal)),
+        ViewKind.Intentions => rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, topic.Name)),
         ViewKind.Chain => rights.ServiceRead(topic.Name),
         _ => throw new NotSupportedException($"the simulation has no rights for the kind {topic.Kind}"),
     };

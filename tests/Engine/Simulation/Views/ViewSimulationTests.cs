@@ -35,7 +35,7 @@ public sealed class ViewSimulationTests
     [InlineData(ViewSabotage.RightsKept, "wrong rights|hidden row")]
     [InlineData(ViewSabotage.RowsUnfiltered, "hidden row")]
     [InlineData(ViewSabotage.ChangeNotReported, "unreported change")]
-    [InlineData(ViewSabotage.WritesWakeNobody, "no convergence")]
+    [InlineData(ViewSabotage.WritesWakeNobody, "no convergence|old answer")]
     [InlineData(ViewSabotage.CutServerKept, "old answer")]
     [InlineData(ViewSabotage.SilenceIgnored, "moved in an election")]
     public void Every_sabotage_is_found(ViewSabotage sabotage, string violation)

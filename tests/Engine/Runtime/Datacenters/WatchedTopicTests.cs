@@ -1,0 +1,101 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core.Acl;
+using Praetor.Core.State;
+using Praetor.Core.Views;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Views;
+using Praetor.Tests.Support;
+
+namespace Praetor.Tests.Runtime.Datacenters;
+
+/// <summary>Answers that the agent keeps current by following a topic.</summary>
+public sealed class WatchedTopicTests : IAsyncDisposable
+{
+    private static readonly WatchedQuestion s_question =
+        new("/v1/x", new(ViewKind.Roots, ""), static (root, _) => new(200, (long)root.Computed!, default) { Value = "of the topic" });
+
+    private readonly ManualTime _time = new();
+    private readonly AskedDatacenter _datacenter = new();
+    private readonly Topic _topic = new();
+    private readonly WatchedAnswers _answers;
+
+    public WatchedTopicTests() => _answers = new(_datacenter.AskAsync, _time, new Random(1), NullLogger.Instance) { Topics = _topic };
+
+    public ValueTask DisposeAsync() => _answers.DisposeAsync();
+
+    [Fact]
+    public async Task Changes_reach_readers_without_a_query()
+    {
+        Assert.Equal("of the topic", (await ReadAsync()).Value);
+        _topic.Change(8);
+        Assert.Equal(8, (await ReadAsync(index: 7)).Index);
+    }
+
+    [Fact]
+    public async Task Without_a_leader_the_last_answer_stays_while_a_query_looks_for_one()
+    {
+        await ReadAsync();
+        _topic.IsCurrent = false;
+        _topic.Change(7);
+        AskedRequest asked = await _datacenter.NextAsync();
+        asked.Reply(500, 0, "No cluster leader");
+        Assert.Equal(("/v1/x", "of the topic"), (asked.Target, (await ReadAsync()).Value as string));
+    }
+
+    [Fact]
+    public async Task A_token_that_loses_its_rights_gets_the_refusal_of_a_server()
+    {
+        await ReadAsync();
+        Task<DatacenterAnswer> waiting = ReadAsync(index: 7);
+        _topic.IsOpen = false;
+        _topic.Change(7);
+        (await _datacenter.NextAsync()).Reply(403, 0, "ACL not found");
+        Assert.Equal(FailureKind.UnknownToken, (await waiting).Kind);
+    }
+
+    [Fact]
+    public async Task Blocking_queries_answer_until_there_is_a_view()
+    {
+        _topic.IsOpen = false;
+        Task<DatacenterAnswer> first = ReadAsync();
+        (await _datacenter.NextAsync()).Reply(200, 5, "five");
+        AskedRequest blocking = await _datacenter.NextAsync();
+        Assert.Equal(("five", WatchedAnswers.MaxWait), ((await first).Text, blocking.Wait));
+        _topic.IsOpen = true;
+        blocking.Reply(200, 6, "six");
+        Assert.Equal("of the topic", (await ReadAsync(index: 6)).Value);
+    }
+
+    private async Task<DatacenterAnswer> ReadAsync(long index = 0) =>
+        (await _answers.ReadAsync(s_question, "t", index, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)).Answer;
+
+    private sealed class Topic : ITopicSource, ITopicWatch
+    {
+        private readonly Channel<long> _changes = Channel.CreateUnbounded<long>();
+        private long _index = 7;
+
+        public Caller Caller => Caller.Unrestricted;
+
+        public bool IsOpen { get; set; } = true;
+
+        public bool IsCurrent { get; set; } = true;
+
+        public void Change(long index) => _changes.Writer.TryWrite(index);
+
+        public ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation) =>
+            new(IsOpen ? this : null);
+
+        public StateRoot? Read() => StateRoot.Empty with { Computed = _index };
+
+        public async ValueTask<bool> ChangeAsync(CancellationToken cancellation)
+        {
+            _index = await _changes.Reader.ReadAsync(cancellation);
+            return IsOpen;
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+}
