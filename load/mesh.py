@@ -4,6 +4,7 @@
 Each product runs as two sidecars with the same certificates: plain in and mutual TLS out, then mutual TLS in and plain out.
 Both share the last core. The client and the service, an nginx, share the first, so that the proxies are the limit.
 Needs Debian's haproxy, nginx-light, libnginx-mod-stream and wrk, and `dotnet build load -c Release`.
+With 0 CONNECTIONS to hold, it measures only HTTP under load, and needs no build.
 """
 import contextlib
 import json
@@ -113,13 +114,22 @@ def latency(port, rate):
     return step["p50Ms"], step["p99Ms"]
 
 
+def resident(sidecars):
+    """KB of memory that each sidecar shares with no other process."""
+    return [int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{each.pid}/status").read_text())[1]) for each in sidecars]
+
+
+def loaded_memory(port, sidecars):
+    """MB of the larger sidecar at the end of a run with 64 busy connections."""
+    wrk(port, sidecars, connections=64)
+    return max(resident(sidecars)) / 1024
+
+
 def memory(port, sidecars, count):
     """KB that each sidecar grows by for each open connection that has carried one request."""
-    def resident():
-        return [int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{each.pid}/status").read_text())[1]) for each in sidecars]
     # The handshakes take most of the run's time, and this step measures no speed.
     subprocess.check_output(["taskset", "-apc", str(CLIENT_CORE), str(sidecars[0].pid)])
-    before = resident()
+    before = resident(sidecars)
     with contextlib.ExitStack() as held:
         for _ in range(count // 20):
             batch = [held.enter_context(socket.create_connection(("127.0.0.1", port), 30)) for _ in range(20)]
@@ -127,7 +137,7 @@ def memory(port, sidecars, count):
                 connection.sendall(b"GET / HTTP/1.1\r\nHost: db\r\n\r\n")
             if not all(connection.recv(4096).startswith(b"HTTP/1.1 200") for connection in batch):
                 sys.exit("a held connection failed")
-        return [(now - then) / count for now, then in zip(resident(), before)]
+        return [(now - then) / count for now, then in zip(resident(sidecars), before)]
 
 
 def row(title, values, best, digits=0):
@@ -150,6 +160,10 @@ def compare(mode):
             speeds, costs = zip(*(wrk(port, pair, "/megabyte", 8) for port, pair in zip(ports, sidecars)))
             row("tcp: MB/s", speeds, max)
             row("tcp: CPU for a MB, us", costs, min)
+        else:
+            row("http: own MB of a sidecar under 64 connections", list(map(loaded_memory, ports, sidecars)), min, 1)
+        if not HELD:
+            return
         half = min(rates) / 2
         direct, *through = (latency(port, half) for port in [SERVICE, *ports])
         for at, name in enumerate(("p50", "p99")):
@@ -176,5 +190,6 @@ with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:
     write("megabyte", "x" * 1_000_000)
     run_nginx(running, CLIENT_CORE, "service", f"http {{ server {{ listen 127.0.0.1:{SERVICE}; location / {{ return 200 {'x' * 128}; }} location /megabyte {{ root .; sendfile on; }} }} }}")
     print("| two hops | Praetor | HAProxy | nginx | Praetor / the better one |\n|---|---|---|---|---|")
-    compare("tcp")
+    if HELD:
+        compare("tcp")
     compare("http")

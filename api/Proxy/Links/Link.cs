@@ -49,10 +49,17 @@ internal sealed class Link(Socket socket) : IDisposable
             (_start, _end) = (0, _end - _start);
         }
 
-        int count = await _stream.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
-        _end += count;
-        ReleaseIfEmpty();
-        return count > 0;
+        try
+        {
+            int count = await _stream.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
+            _end += count;
+            return count > 0;
+        }
+        finally
+        {
+            // Also after a reset, or each one would cost the pool a buffer.
+            ReleaseIfEmpty();
+        }
     }
 
     /// <summary>Doubles the buffer if the unused bytes fill it. The caller limits how many it leaves unused.</summary>

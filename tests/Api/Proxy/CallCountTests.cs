@@ -114,7 +114,11 @@ public sealed class CallCountTests : ProxyTest
     public async Task A_call_that_a_retry_saves_is_no_failure_for_its_caller()
     {
         int tries = 0;
-        await StartAsync("http", await ServeAsync(context => Task.FromResult(context.Response.StatusCode = ++tries == 1 ? 500 : 200)));
+        await StartAsync("http", await ServeAsync(context =>
+        {
+            context.Response.StatusCode = ++tries == 1 ? 500 : 200;
+            return Task.CompletedTask;
+        }));
         await RouteAsync("'RetryOn':['5xx']");
         await AskAsync();
         await UntilEndedAsync();
