@@ -8,7 +8,8 @@ import { sortAnew } from './table.js';
 
 /**
  * @typedef {{ signal: AbortSignal, redraw: () => void, subscribe: () => void }} Place
- * @typedef {{ Service: string, Kind: string, Harm: string, Text: string, Affected: number, Total: number, Callers?: string[] }} Trouble
+ * @typedef {{ Service: string, Kind: string, Cause: string, Harm: string, Text: string, Affected: number, Total: number,
+ *   Callers?: string[] }} Trouble
  * @typedef {{ Troubles?: Trouble[], More?: number, error?: string }} Answer
  * @typedef {Record<string, any>} Row A row of the topic `services`.
  */
@@ -40,7 +41,7 @@ async function follow({ signal, redraw }) {
         .catch(failure => failure.status === 404 || /Connect must be enabled/.test(failure.message) ? {} : { error: failure.message });
       if (signal.aborted) return;
       // A proxy that does not run is known from its checks, which are shown anyway.
-      answer.Troubles &&= answer.Troubles.filter(each => each.Cause !== 'proxy' || each.Callers.length);
+      answer.Troubles &&= answer.Troubles.filter((/** @type {Trouble} */ each) => each.Cause !== 'proxy' || each.Callers?.length);
       if (JSON.stringify(answer) === JSON.stringify(answers.get(dc))) continue;
       answers.set(dc, answer);
       // The first answer belongs to the opening of the page, although its rows are there already.
