@@ -43,8 +43,8 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan that had all its endpoints; null before the first.</summary>
     private string? _access;
 
-    /// <summary>Completes when other intentions have waited long enough for endpoints.</summary>
-    private Task? _patience;
+    /// <summary>Cancelled when other intentions have waited long enough for endpoints.</summary>
+    private CancellationTokenSource? _patience;
     private bool _isWoken;
 
     /// <param name="source">Of a proxy in an agent.</param>
@@ -96,7 +96,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
         {
             Interlocked.Exchange(ref _isWoken, false);
             bool isSame = _asking is null && ReferenceEquals(_layouts.Latest, _seen) && _seen.Value is Edition { Watch.IsOpen: true };
-            if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCompleted: true })))
+            if (isSame && !LacksView && (_isFromSets || (AwaitsSet && _patience is not { IsCancellationRequested: true })))
                 return _isFromSets ? ChangedSets() : [];
             (Followed before, Followed after) = (_last, Whole());
             return after == Followed.Pending || before.IsSameAs(after) ? []
@@ -111,6 +111,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
         await _layouts.DisposeAsync().ConfigureAwait(false);
         // Without a watch, it leaves all sets.
         Whole();
+        _patience?.Dispose();
     }
 
     /// <summary>Many writes to an instance leave its endpoint as it is.</summary>
@@ -156,13 +157,14 @@ internal sealed class FollowedPlan : IAsyncDisposable
         ProxyPlan Filled() => layout.Plan! with { Clusters = [.. layout.Plan!.Clusters.Select(WithEndpoints)] };
         if (_isFromSets || asked is (not null, null))
         {
+            _patience?.Dispose();
             (_access, _patience) = (layout.AccessHash, null);
             return _isFromSets ? _seen with { Value = Filled() } : asked;
         }
 
         if (_patience is null && _access is not null && _access != layout.AccessHash)
-            (_patience = Task.Delay(FollowedInputs.Patience, _time)).GetAwaiter().OnCompleted(() => _wake(Followed.Pending));
-        return _patience is { IsCompleted: true } ? new(Filled(), asked.Failure ?? s_late) : asked;
+            (_patience = new(FollowedInputs.Patience, _time)).Token.Register(() => _wake(Followed.Pending));
+        return _patience is { IsCancellationRequested: true } ? new(Filled(), asked.Failure ?? s_late) : asked;
     }
 
     private PlanCluster WithEndpoints(PlanCluster cluster, int at)

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Praetor.Tests.Executable;
 using Praetor.Tests.Host;
 
-namespace Praetor.Tests;
+namespace Praetor.Tests.Upgrade;
 
 /// <summary>A program at c1 that holds a lock, and keeps calling a service at c2 through the built-in proxies of both.</summary>
 internal sealed class MeshAndLock(ClusterOfProcesses cluster) : IAsyncDisposable
