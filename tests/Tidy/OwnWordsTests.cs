@@ -14,7 +14,7 @@ public partial class OwnWordsTests
     [
         ("agents of older releases", "ProblemJson Examination ServerWrites"),
         ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls DatacenterForwarder AgentRenewal"),
-        ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents FarEnd CallProbe"),
+        ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents"),
         ("Consul, in a move", "ConsulApi LockDelays SingleServer FileComparison FrontHost PassedTokens"),
         ("clients and Envoy", "StartLine GrpcTls ForeignBytes MetricsProxy AuthorityEndpoints XdsStatus"),
         (".NET and OpenSSL", "ConsulClient CertificateFault TlsDialer BoundedHttp HclJson"),
@@ -35,6 +35,7 @@ public partial class OwnWordsTests
         ("a record becomes a document by way of its only writer", "Documents EntryStatuses StateObject"),
         ("a rehearsal compares the answers that clients would get", "Sampler DnsComparison"),
         ("fairness knows a route only by its label", "RouteUsage"),
+        ("a probe reads what a caller would get from a proxy, also from the one in its own process", "CallProbe ProbeProxy"),
         ("the log takes the names of fields from the template of a message", "LogTemplate"),
         ("a command prints its own result with the code that prints a server's",
             "MigrateCommand SnapshotInspectCommand ConnectExplainCommand LiveObstacles"),
