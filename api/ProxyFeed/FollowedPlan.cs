@@ -43,6 +43,9 @@ internal sealed class FollowedPlan : IAsyncDisposable
     /// <summary>The <see cref="PlanLayout.AccessHash"/> of the last plan that had all its endpoints; null before the first.</summary>
     private string? _access;
 
+    /// <summary>The last one that the layout had, too. While the layout keeps it, a plan with another is newer.</summary>
+    private string? _matched;
+
     /// <summary>Cancelled when other intentions have waited long enough for endpoints.</summary>
     private CancellationTokenSource? _patience;
     private bool _isWoken;
@@ -155,16 +158,16 @@ internal sealed class FollowedPlan : IAsyncDisposable
     {
         Followed asked = _asking?.Latest ?? Followed.Pending;
         ProxyPlan Filled() => layout.Plan! with { Clusters = [.. layout.Plan!.Clusters.Select(WithEndpoints)] };
-        if (_isFromSets || asked is (not null, null))
-        {
-            _patience?.Dispose();
-            (_access, _patience) = (layout.AccessHash, null);
-            return _isFromSets ? _seen with { Value = Filled() } : asked;
-        }
-
-        if (_patience is null && _access is not null && _access != layout.AccessHash)
+        if (_isFromSets || asked.Value is not null)
+            _access = (_isFromSets ? layout : new PlanLayout(null, (ProxyPlan?)asked.Value, [])).AccessHash;
+        if (_access is null || _access == layout.AccessHash)
+            Interlocked.Exchange(ref _patience, null)?.Dispose();
+        else if (_patience is null && _matched != layout.AccessHash)
             (_patience = new(FollowedInputs.Patience, _time)).Token.Register(() => _wake(Followed.Pending));
-        return _patience is { IsCancellationRequested: true } ? new(Filled(), asked.Failure ?? s_late) : asked;
+        _matched = _access == layout.AccessHash ? _access : _matched;
+        return _isFromSets ? _seen with { Value = Filled() }
+            : _patience is { IsCancellationRequested: true } ? new(Filled(), asked.Failure ?? s_late)
+            : asked;
     }
 
     private PlanCluster WithEndpoints(PlanCluster cluster, int at)

@@ -68,10 +68,10 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
 
     private static bool IsInUse(InstanceStatus instance) => instance is { Healthy: true, EjectedUntil: null };
 
-    /// <summary>Changes when the leader should learn of a cluster at once.</summary>
+    /// <summary>Changes when the leader should learn of a cluster at once. It knows the health of instances itself.</summary>
     private string NewsOf(ClusterStatus cluster) =>
-        $"{cluster.Calls > 0} {CauseOf(cluster)} {_trends[cluster.Name].Failing} {cluster.Instances.Count(IsInUse)}"
-        + $" {_trends[cluster.Name].Forbidden}";
+        $"{cluster.Calls > 0} {CauseOf(cluster)} {_trends[cluster.Name].Failing} {cluster.Instances.Any(IsInUse)}"
+        + $" {cluster.Instances.Count(static each => each.EjectedUntil is not null)} {_trends[cluster.Name].Forbidden}";
 
     private void Follow(ProxyStatus status, ProxyPlan? plan)
     {

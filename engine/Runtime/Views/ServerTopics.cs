@@ -23,16 +23,18 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
     private volatile bool _hasCaughtUp;
 
     /// <inheritdoc/>
-    /// <remarks>A server that has caught up once goes on with its own state while it has no leader.</remarks>
+    /// <remarks>Without a leader, a server that has caught up once returns a watch that is not current.</remarks>
     public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
     {
         if (datacenter.Length > 0)
             return null;
-        if (server.IsFresh || ((!_hasCaughtUp || server.LeaderId is not null) && await CatchUpAsync(cancellation).ConfigureAwait(false)))
+        bool isCurrent = server.IsFresh
+            || ((!_hasCaughtUp || server.LeaderId is not null) && await CatchUpAsync(cancellation).ConfigureAwait(false));
+        if (isCurrent)
             _hasCaughtUp = true;
         return _hasCaughtUp && await CallerOfAsync(token, cancellation).ConfigureAwait(false) is { } caller
             && StateTopic.Open(topic, caller, settings) is { } state
-                ? new Watch(this, server, token, caller, state)
+                ? new Watch(this, server, token, caller, state) { IsCurrent = isCurrent }
                 : null;
     }
 
@@ -73,7 +75,7 @@ public sealed class ServerTopics(ServerRuntime server, ICallerResolver? callers,
 
         public bool IsOpen { get; private set; } = true;
 
-        public bool IsCurrent { get; private set; } = true;
+        public bool IsCurrent { get; set; }
 
         public StateRoot? Read()
         {

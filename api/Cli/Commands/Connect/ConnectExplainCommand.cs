@@ -96,11 +96,13 @@ internal sealed class ConnectExplainCommand : ClientCommand
             string Chosen(string name, string given) => explained.Field("Way").Text(name) is { Length: > 0 } chosen ? chosen : given;
             RequestHead request = ExampleHead.Of(Chosen("Method", _method.Get(call.Flags).ToUpperInvariant()),
                 Chosen("Path", _path.Get(call.Flags)), Chosen("Host", destination.Split('/')[^1]), headers);
-            probed = await probe.RunAsync(request, cancellation).ConfigureAwait(false);
+            bool isUnasked = !_method.IsSet(call.Flags) && request.Method is not ("GET" or "HEAD" or "OPTIONS");
+            probed = isUnasked ? null : await probe.RunAsync(request, cancellation).ConfigureAwait(false);
             if (probed is null)
             {
                 Print(call, format, explained, proxies, null);
-                return call.Io.Fail(Plain($"Error making the probe: {probe.Error}"));
+                string? why = isUnasked ? $"the gateway's rule is for {request.Method}; name it with -method and -path" : probe.Error;
+                return call.Io.Fail(Plain($"Error making the probe: {why}"));
             }
         }
 

@@ -97,6 +97,8 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     /// <summary>Returns the service whose callers a trouble hurts; empty if it hurts only calls that a service makes.</summary>
     private static string Target(Trouble trouble) => trouble.Proxy.Kind switch
     {
+        // Callers avoid the proxies that have stopped.
+        _ when trouble is { Fault.Cause: TroubleCause.Proxy, Harm: Harm.Partial } => "",
         ServiceKinds.TerminatingGateway => trouble.Fault.Called,
         ServiceKinds.ConnectProxy when trouble.Fault is { IsInbound: true } or { Called: "", Listener: "" } => trouble.Proxy.Service,
         _ => "",
@@ -132,11 +134,19 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         return all;
     }
 
-    private IEnumerable<Trouble> Stopped() => reports.Root.Catalog.Services()
-        .Where(each => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
-            && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node))
-        .GroupBy(ProxyRights.ServiceOf, StringComparer.OrdinalIgnoreCase)
-        .Select(proxies => reports.Stopped([.. proxies])).OfType<Trouble>();
+    /// <summary>A stopped proxy has a failed check, or its node has.</summary>
+    private IEnumerable<Trouble> Stopped()
+    {
+        CatalogTables catalog = reports.Root.Catalog;
+        bool IsShown(ServiceRecord each) => (each.Kind == ServiceKinds.ConnectProxy || ServiceKinds.IsGateway(each.Kind))
+            && reports.Rights.ServiceRead(ProxyRights.ServiceOf(each)) && reports.Rights.NodeRead(each.Node);
+        ServiceRecord[] ProxiesOf(string name) => [.. catalog.EndpointsOf(name).Instances.Select(static each => each.Service)
+            .Concat(catalog.Service(name).Instances.Select(static each => each.Service).Where(static each => each.MeshDestination is null))
+            .Where(IsShown)];
+        return catalog.Checks().Where(static check => check.Status != CheckStatus.Passing).Select(static check => check.Node).Distinct()
+            .SelectMany(catalog.ServicesOfNode).Where(IsShown).Select(ProxyRights.ServiceOf).Distinct(StringComparer.OrdinalIgnoreCase)
+            .Select(name => reports.Stopped(ProxiesOf(name))).OfType<Trouble>();
+    }
 
     private bool IsHere(string cluster) => cluster.EndsWith(_localEnd, StringComparison.Ordinal);
 

@@ -58,7 +58,7 @@ internal sealed class VisibleReports
         List<ServiceRecord> stopped = [.. proxies.Where(proxy => LifeOf(proxy) >= Life.Closed)];
         bool areAll = stopped.Count == proxies.Count;
         // Failed nodes stay in the catalog for days, and their services have usually failed with them.
-        ServiceRecord? closed = stopped.Find(proxy => LifeOf(proxy) == Life.Closed);
+        ServiceRecord? closed = stopped.Find(proxy => LifeOf(proxy) == Life.Closed && (areAll || !HasFailedService(proxy)));
         if ((closed ?? (areAll ? stopped.FirstOrDefault() : null)) is not { } first)
             return null;
         string why = closed is null ? "it is a part of its agent, which has failed" : "it sends no report, and the check of its port fails";
@@ -86,6 +86,9 @@ internal sealed class VisibleReports
         Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, called))
         && IntentionMatches.Decide(Root.ConfigEntries, source, called, IntentionDecision.Default("", aclAllows: true)).Intention
             is { Permissions: not null } or { Jwt: not null };
+
+    private bool HasFailedService(ServiceRecord proxy) => proxy.Proxy is { DestinationServiceId: { Length: > 0 } id }
+        && Root.Catalog.ChecksOfInstance(proxy.Node, id).Any(static check => check.Status == CheckStatus.Critical);
 
     private bool IsRunning(ProxyReport report) =>
         !report.IsOfEnvoy || (report.Facts.IsConnected && EnvoyReportRules.IsRecent(report, _now));

@@ -181,8 +181,8 @@ internal sealed class AgentStreams(IFeedSource source)
     private void WriteSnapshot(FieldWriter writer, Subscriber subscriber, FollowRequest follow, int maxBytes, ref long work)
     {
         Drop(subscriber, follow.Id);
-        // Proxies can name hundreds of sets each, and must leave room for DNS and the HTTP API.
-        double share = follow.Topic.Kind == ViewKind.EndpointSet ? 0.75 : 1;
+        // The mesh can hold thousands of these, and must leave room for DNS and the HTTP API.
+        double share = follow.Topic.Kind is ViewKind.EndpointSet or ViewKind.Intentions ? 0.75 : 1;
         bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent || Subscriptions.Count >= share * MaxViews;
         ViewEnd refusal = isFull ? ViewEnd.TooMany : work > DeliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
         if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)

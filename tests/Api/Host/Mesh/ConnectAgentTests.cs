@@ -48,6 +48,19 @@ public sealed class ConnectAgentTests
     }
 
     [Fact]
+    public async Task A_server_without_a_leader_makes_no_new_decision()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(2, 0, """{"performance": {"rpc_hold_timeout": "2s"}}""");
+        HostedAgent server = cluster.Agents[0];
+        await server.UntilBodyAsync("/v1/agent/connect/ca/leaf/web", "CertPEM");
+
+        await cluster.Agents[1].StopAsync();
+        await server.UntilBodyAsync("/v1/status/leader", "\"\"");
+
+        Assert.Equal(500, (await server.SendAsync("POST", "/v1/agent/connect/authorize", Authorize)).Status);
+    }
+
+    [Fact]
     public async Task A_client_agent_has_the_intentions_in_a_view()
     {
         await using Views.ViewCluster cluster = await Views.ViewCluster.StartAsync();

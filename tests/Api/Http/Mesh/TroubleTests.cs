@@ -98,6 +98,23 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     }
 
     [Fact]
+    public async Task A_probe_sends_no_DELETE_that_the_user_has_not_named()
+    {
+        string door = $"door-{_db}";
+        await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
+        await mesh.Server.WriteAsync("/v1/catalog/register",
+            $"{{'Node':'{_node}','SkipNodeUpdate':true,'Service':{{'Kind':'api-gateway','Service':'{door}','Port':1}} }}");
+        await mesh.Server.EntryAsync("api-gateway", door, "'Listeners':[{'Name':'l','Port':1,'Protocol':'http'}]");
+        await mesh.Server.EntryAsync("http-route", door, $"'Parents':[{{'Kind':'api-gateway','Name':'{door}'}}],"
+            + $"'Rules':[{{'Matches':[{{'Method':'DELETE'}}],'Services':[{{'Name':'{_db}'}}]}}]");
+        await mesh.Client.UntilBodyAsync($"/v1/internal/mesh/explain?source={door}&destination={_db}", "\"Method\":\"DELETE\"");
+
+        (int code, _, string error) = await mesh.Client.RunAsync("connect", "explain", "-probe", door, _db);
+
+        Assert.Equal((1, true), (code, error.Contains("the gateway's rule is for DELETE", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task The_first_line_admits_that_a_token_cannot_see_the_proxies()
     {
         string token = Guid.NewGuid().ToString();
