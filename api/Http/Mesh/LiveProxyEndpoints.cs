@@ -88,7 +88,8 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
             return;
         }
 
-        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true);
+        string? known = request.Services.Runtime.Root.Acl.FindToken(report.Sender)?.AccessorId;
+        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true, known);
         await request.RespondStatusAsync(keep(report) ? 200 : 429).ConfigureAwait(false);
     }
 

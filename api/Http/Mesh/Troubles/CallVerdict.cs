@@ -113,7 +113,9 @@ internal sealed class CallVerdict
         if (silent is not [var first, ..])
             return;
         bool areAll = silent.Count == proxies.Count && !silent.Exists(each => _reports.LifeOf(each) == Life.Listens);
-        Note(areAll ? ifAll : ifSome, $"{first.Node}/{first.Id} sends no report{(areAll ? ", and no check shows that it runs" : "")}"
+        string more = _reports.LifeOf(first) == Life.Refused ? " and learns of no change: its token is deleted or has expired"
+            : areAll ? ", and no check shows that it runs" : "";
+        Note(areAll ? ifAll : ifSome, $"{first.Node}/{first.Id} sends no report{more}"
             + (proxies.Count > 1 ? $" ({silent.Count} of {proxies.Count} proxies)" : ""));
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Cluster;
 
@@ -14,6 +15,9 @@ internal enum Life
     Listens,
     Unknown,
 
+    /// <summary>The token of its last report is gone. It can neither report nor follow changes.</summary>
+    Refused,
+
     /// <summary>It does not report, and the check of its port fails.</summary>
     Closed,
 
@@ -27,33 +31,32 @@ internal sealed class ProxyLives
     /// <summary>A failed check may be older than the start of a proxy. It counts once the next report is overdue.</summary>
     private static readonly TimeSpan s_overdue = TimeSpan.FromSeconds(15);
 
-    /// <summary>The registrations whose proxy last ran inside its agent. That outlasts the reports, and ends with the record.</summary>
-    private readonly ConditionalWeakTable<ServiceRecord, object?> _inAgent = [];
+    /// <summary>The sender of the last report for each registration. That outlasts the reports, and ends with the record.</summary>
+    private readonly ConditionalWeakTable<ServiceRecord, Sender> _senders = [];
 
-    /// <summary>Takes what a report says about the place of a proxy.</summary>
-    public void Note(ServiceRecord proxy, bool isInAgent)
-    {
-        if (isInAgent)
-            _inAgent.TryAdd(proxy, null);
-        else
-            _inAgent.Remove(proxy);
-    }
+    /// <summary>Takes what a report says about the place of a proxy, and its token if this datacenter's state has that.</summary>
+    public void Note(ServiceRecord proxy, bool isInAgent, string? accessorId) => _senders.AddOrUpdate(proxy, new(isInAgent, accessorId));
 
-    /// <param name="catalog">Has its checks.</param>
+    /// <param name="root">Has its checks and its token.</param>
     /// <param name="proxy">Its registration there.</param>
     /// <param name="report">Its last report, if that still counts.</param>
     /// <param name="now">The time.</param>
-    public Life Of(CatalogTables catalog, ServiceRecord proxy, ProxyReport? report, DateTimeOffset now)
+    public Life Of(StateRoot root, ServiceRecord proxy, ProxyReport? report, DateTimeOffset now)
     {
+        CatalogTables catalog = root.Catalog;
+        bool isRefused = _senders.TryGetValue(proxy, out Sender? sender) && sender.AccessorId is { } token
+            && root.Acl.FindToken(token)?.IsExpired(now) != false;
         // A proxy outside the agent goes on without it. Its report and its checks are then out of date.
         if (catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical })
-            return _inAgent.TryGetValue(proxy, out _) ? Life.Gone : Life.Unknown;
-        if (report is not null && (report.IsOfEnvoy || now - report.Arrived < s_overdue))
+            return sender is { IsInAgent: true } ? Life.Gone : Life.Unknown;
+        if (!isRefused && report is not null && (report.IsOfEnvoy || now - report.Arrived < s_overdue))
             return Life.Reports;
         // A check that has not run yet has no output.
         List<CheckRecord> ports = [.. catalog.ChecksOfInstance(proxy.Node, proxy.Id)
             .Where(static check => check is { Type: "tcp", ServiceId.Length: > 0, Output.Length: > 0 })];
         return ports.Count > 0 && ports.TrueForAll(static check => check.Status == CheckStatus.Critical) ? Life.Closed
-            : report is not null ? Life.Reports : ports.Count > 0 ? Life.Listens : Life.Unknown;
+            : isRefused ? Life.Refused : report is not null ? Life.Reports : ports.Count > 0 ? Life.Listens : Life.Unknown;
     }
+
+    private sealed record Sender(bool IsInAgent, string? AccessorId);
 }

@@ -37,7 +37,7 @@ internal sealed class VisibleReports
 
     /// <summary>Returns the reports of a service's running proxies, sorted by node and id.</summary>
     public List<ProxyReport> Of(string service) => Registered(service).FindAll(report =>
-        IsRunning(report) && _lives.Of(Root.Catalog, Root.Catalog.FindService(report.Node, report.Id)!, report, _now) == Life.Reports);
+        IsRunning(report) && _lives.Of(Root, Root.Catalog.FindService(report.Node, report.Id)!, report, _now) == Life.Reports);
 
     public Life LifeOf(ServiceRecord proxy)
     {
@@ -49,7 +49,7 @@ internal sealed class VisibleReports
                 running[report.Name] = report;
         }
 
-        return _lives.Of(Root.Catalog, proxy, running.GetValueOrDefault($"{proxy.Node}/{proxy.Id}"), _now);
+        return _lives.Of(Root, proxy, running.GetValueOrDefault($"{proxy.Node}/{proxy.Id}"), _now);
     }
 
     /// <summary>Returns the trouble of those of a service's proxies that do not run; null if it has none.</summary>

@@ -115,6 +115,19 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     }
 
     [Fact]
+    public async Task A_good_report_counts_no_longer_when_its_token_is_deleted()
+    {
+        (string secret, string accessor) = await Grpc.Ads.EnvoyMesh.TokenAsync(mesh.Server, _web);
+        await ReportAsync(null, null, "", "");
+        await mesh.Client.WriteAsync($"/v1/internal/mesh/report/a?node={_node}", "{}", secret);
+
+        await mesh.Server.WriteAsync($"/v1/acl/token/{accessor}", method: "DELETE");
+
+        (int code, string output, _) = await ExplainAsync();
+        Assert.Equal((3, true), (code, output.Contains("its token is deleted or has expired", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task The_first_line_admits_that_a_token_cannot_see_the_proxies()
     {
         string token = Guid.NewGuid().ToString();
