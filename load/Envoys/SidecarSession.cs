@@ -10,8 +10,8 @@ internal sealed class SidecarSession(string binary, string hosts, TextWriter out
     private const int Instances = 50;
     private const int Changes = 10;
 
-    /// <summary>Two periods of the proxies' regular reports, so that the stretches with and without changes have equally many.</summary>
-    private const int Seconds = 20;
+    /// <summary>One period of the proxies' regular reports, so that the stretches with and without changes have equally many.</summary>
+    private const int Seconds = 10;
 
     private readonly GoalTable _table = new(output);
     private readonly int _hosts = int.TryParse(hosts, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= 100
@@ -37,7 +37,8 @@ internal sealed class SidecarSession(string binary, string hosts, TextWriter out
         fleet.Connect(isBuiltIn ? 0 : layout.Proxies);
         fleet.Configure();
         await AwaitHealthyAsync(Instances);
-        fleet.ServeUntil(static () => false, TimeSpan.FromSeconds(Seconds));
+        // Both stretches must end before the reports about Envoys are first repeated, after 46 s or more.
+        fleet.ServeUntil(static () => false, TimeSpan.FromSeconds(1.5 * Seconds));
 
         var atRest = CostOf(cluster, fleet, static () => { });
         var changing = CostOf(cluster, fleet, () => fleet.Change((double)Changes / Seconds, Seconds));
