@@ -330,7 +330,8 @@ internal sealed class ConfigRules(AgentConfig config)
 
         if (config is { Server: true, Acl.Enabled: true } && !IPAddress.IsLoopback(config.Addresses.Bind) && !(config.Tls.InternalRpc.VerifyIncoming && config.Tls.VerifyServerHostname))
         {
-            _keys.Advise("acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and tls.internal_rpc.verify_server_hostname: "
+            _keys.Advise("acl.enabled protects the server port only with tls.internal_rpc.verify_incoming and "
+                + "tls.internal_rpc.verify_server_hostname: "
                 + "without them, any program that can connect to it can act as a server, and needs no token");
         }
 

@@ -75,7 +75,8 @@ internal abstract class Exchange
         }
         catch (Exception error) when (Link.IsBreak(error))
         {
-            Record.Flags = Watchdog.Reason switch { Expiry.Deadline => "UT", Expiry.Idle => "SI", Expiry.None when WasReading => "UC", _ => "DC" };
+            Record.Flags =
+                Watchdog.Reason switch { Expiry.Deadline => "UT", Expiry.Idle => "SI", Expiry.None when WasReading => "UC", _ => "DC" };
             throw;
         }
         finally

@@ -166,7 +166,8 @@ public sealed class SidecarPlanTests
 
         ProxyPlan plan = mesh.Plan("web-21000");
 
-        Assert.Equal("discovery chain \"pay\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior", Assert.Single(plan.Problems).Text);
+        Assert.Equal("discovery chain \"pay\" uses a protocol \"tcp\" that does not permit advanced routing or splitting behavior",
+            Assert.Single(plan.Problems).Text);
         Assert.Single(plan.Listeners);
     }
 }
