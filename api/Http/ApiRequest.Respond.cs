@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Ports;
@@ -126,7 +127,7 @@ public sealed partial class ApiRequest
     }
 
     /// <summary>Gives a sender within this process the result or the exception itself, so that it need not read the answer.</summary>
-    internal void ShareValue(object value) => (_exchange as ForwardedCall)?.TakeValue?.Invoke(value);
+    internal void ShareValue(object value) => (_exchange as ForwardedCall)?.Share(value);
 
     /// <summary>Answers <c>true</c>.</summary>
     public ValueTask RespondTrueAsync() => RespondBoolAsync(true);
@@ -150,6 +151,8 @@ public sealed partial class ApiRequest
         LogError(status, text, cause);
         if (cause is NoLeaderException && _exchange is ForwardedCall call)
             call.HasFoundNoLeader = true;
+        if (cause is not null)
+            ShareValue(cause.ToFailure().Kind);
         if (Rules.HasErrorMetadata && status == 500 && Method == "GET" && Answer.First(HeaderNames.Index) is null)
             Answer.Set(new ReadHeaders(Index: 1, KnowsLeader: false, ContactMs: 0, Consistency: null));
         return RespondTextAsync(status, text);
@@ -158,6 +161,7 @@ public sealed partial class ApiRequest
     /// <summary>Answers with plain text. Nothing is logged.</summary>
     internal ValueTask RespondTextAsync(int status, string text)
     {
+        ShareValue(status == 403 ? FailureKind.Denied : FailureKind.Unspecified);
         Rendering.Clear();
         EncodingExtensions.GetBytes(Encoding.UTF8, text, Rendering);
         return SendAsync(status, ContentTypes.Text, Rendering.Memory);

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using Praetor.Api.Http;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Gossip;
 using Praetor.Core.Move;
@@ -106,7 +107,7 @@ internal sealed class ConsulApi(ChildConnections connections)
         if (answer.Status == 200)
             return;
         string text = $"Consul answers {request} with {answer.Status}: {answer.Text.Trim()}";
-        throw answer.Status == 403 || PermissionDeniedException.IsDenial(text)
+        throw answer.Status == 403 || RequestFailure.OfWire(text).IsOfToken
             ? new PermissionDeniedException(text)
             : new IOException(text);
     }

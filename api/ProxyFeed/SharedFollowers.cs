@@ -106,7 +106,9 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
         {
             Followed state = group.Running!.Latest;
             // The refusal of one member's token says nothing about the others.
-            group.Latest = state.IsRefused ? state with { Failure = DatacenterAnswer.Failed(state.Failure!.Text) } : state;
+            group.Latest = state.IsRefused
+                ? state with { Failure = DatacenterAnswer.Failed(state.Failure!.Text, state.Failure.Kind) }
+                : state;
             foreach (Member member in group.Members)
                 member.Publish();
         }

@@ -1,4 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Core.Ports;
 
 namespace Praetor.Runtime;
 
@@ -27,3 +30,16 @@ public static class FailedWrite
 
 /// <summary>The server has stopped. The inner exception is the cause if a loop died.</summary>
 public sealed class ServerStoppedException(Exception? cause) : Exception("server is shutting down", cause);
+
+/// <summary>Gives exceptions their kinds.</summary>
+public static class ServerExceptions
+{
+    /// <summary>The kind comes from the type, unless the exception passes on what another server has answered.</summary>
+    public static RequestFailure ToFailure(this Exception cause) => new(cause.Message, cause switch
+    {
+        PermissionDeniedException denial => denial.Kind,
+        NoLeaderException or NotLeaderException or LeadershipLostException => FailureKind.NoLeader,
+        IOException { InnerException: ServerErrorException answered } => RequestFailure.OfWire(answered.Message).Kind,
+        _ => FailureKind.Unspecified,
+    });
+}

@@ -100,6 +100,6 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         ReadOnlyMemory<byte> answer = await new ForwardedHttp(new ApiApplication(services, table, _listener))
             .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, given => value = given).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
-        return (new DatacenterAnswer(status, 0, answer[body..]) { Value = value }, headers);
+        return (DatacenterAnswer.Received(status, 0, answer[body..], value), headers);
     }
 }

@@ -1,5 +1,6 @@
 using Praetor.Api.Grpc.Ads;
 using Praetor.Api.ProxyFeed;
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans.Direct;

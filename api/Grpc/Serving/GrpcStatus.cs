@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Ports;
 using Praetor.Runtime;

@@ -1,6 +1,7 @@
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Api.Shapes;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -32,7 +33,11 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
             return;
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
         if (tables.FindAuthMethod(body.AuthMethod) is not { } method)
-            throw new PermissionDeniedException($"ACL not found: auth method {GoQuote.Quote(body.AuthMethod)} not found");
+        {
+            string text = $"ACL not found: auth method {GoQuote.Quote(body.AuthMethod)} not found";
+            throw new PermissionDeniedException(text) { Kind = FailureKind.UnknownToken };
+        }
+
         LoginAnswer answer = await logins.LoginAsync(method.Type, method.ConfigJson, body.BearerToken, request.ClientGone).ConfigureAwait(false);
         string refusal = answer.Refusal;
         AclToken? granted = null;

@@ -53,7 +53,14 @@ internal sealed class ForwardedCall(ForwardedRequest request, CancellationToken 
     public bool HasFoundNoLeader { get; set; }
 
     /// <summary>Gets what the answer is made from, if the sender is a part of this process.</summary>
-    public Action<object>? TakeValue { get; init; }
+    public Action<object>? TakeValue { get; set; }
+
+    /// <summary>Passes on the first value only, which comes from the part that knows most.</summary>
+    public void Share(object value)
+    {
+        TakeValue?.Invoke(value);
+        TakeValue = null;
+    }
 
     public override long? ContentLength => _body.Length;
 

@@ -41,14 +41,12 @@ internal sealed class ForwardedHttp(ApiApplication application)
     }
 
     /// <summary>Answers a request of this server itself.</summary>
-    public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
         object? value = null;
-        var own = new OwnRequests(
-            (bytes, _, _, ended) => AnswerAsync(bytes, null, ended, given => value = given), application.Services.Options.NodeName);
-        DatacenterAnswer answer = await own.SendAsync(request, cancellation).ConfigureAwait(false);
-        answer.Value = value;
-        return answer;
+        var own = new OwnRequests((bytes, _, _, ended) => AnswerAsync(bytes, null, ended, given => value = given),
+            application.Services.Options.NodeName, () => value);
+        return own.SendAsync(request, cancellation);
     }
 
     /// <summary>Answers one request whose body or answer has any length.</summary>

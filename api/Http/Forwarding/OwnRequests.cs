@@ -9,7 +9,8 @@ namespace Praetor.Api.Http.Forwarding;
 /// <summary>Requests of the agent itself, in the form of those that it forwards: a <see cref="DatacenterCall"/>. Thread-safe.</summary>
 /// <param name="ask">Sends them to a server, or to the own state.</param>
 /// <param name="node">Node name of this agent.</param>
-internal sealed class OwnRequests(ForwardedAsk ask, string node)
+/// <param name="shared">Returns what the own state has shared of its answer. Optional.</param>
+internal sealed class OwnRequests(ForwardedAsk ask, string node, Func<object?>? shared = null)
 {
     /// <summary>Sends one request.</summary>
     public async ValueTask<DatacenterAnswer> SendAsync(DatacenterRequest request, CancellationToken cancellation)
@@ -23,6 +24,6 @@ internal sealed class OwnRequests(ForwardedAsk ask, string node)
         ReadOnlyMemory<byte> answer = await ask(encoded.WrittenMemory, isRead: true, RequestForwarder.LongestWait(request.Wait), cancellation).ConfigureAwait(false);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
         _ = long.TryParse(headers.First(HeaderNames.Index), NumberStyles.None, CultureInfo.InvariantCulture, out long index);
-        return new DatacenterAnswer(status, index, answer[body..]);
+        return DatacenterAnswer.Received(status, index, answer[body..], shared?.Invoke());
     }
 }

@@ -162,7 +162,7 @@ internal sealed class Sampler(DatacenterCall copy, IDnsListener? dns, RouteTable
             tally.Add(route, Outcome.Equal);
         else if (ours is { Status: 403, Kind: FailureKind.UnknownToken })
             tally.Add(route, Outcome.Newer);
-        else if (ours.Status is 429 or 503 || (ours.Status == 500 && ours.Text.Contains("leader", StringComparison.Ordinal)))
+        else if (ours is { Status: 429 or 503 } or { Status: 500, Kind: FailureKind.NoLeader })
             tally.Add(route, Outcome.Failed);
         else
             tally.Add(route, isDated ? Outcome.Different : Outcome.Undated, fields);

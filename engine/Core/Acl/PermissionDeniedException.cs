@@ -6,9 +6,6 @@ public sealed class UnknownTokenException(string message = "ACL not found") : Pe
 /// <summary>The caller lacks a right. Clients see the message (acl 4).</summary>
 public class PermissionDeniedException : Exception
 {
-    /// <summary>True if a text reports a denial. Clients search for the same words (acl 4).</summary>
-    public static bool IsDenial(string text) => text.Contains("Permission denied", StringComparison.Ordinal) || text.Contains("ACL not found", StringComparison.Ordinal);
-
     /// <summary>A refusal that does not name the right.</summary>
     public PermissionDeniedException()
         : base("Permission denied")
@@ -33,4 +30,11 @@ public class PermissionDeniedException : Exception
 
     /// <summary>The missing right, also if the message does not name it; null if the token is not valid.</summary>
     public AclRight? Right { get; init; }
+
+    /// <summary>Whether clients are told that something is not found, or that it is denied.</summary>
+    public FailureKind Kind
+    {
+        get => field != FailureKind.Unspecified ? field : this is UnknownTokenException ? FailureKind.UnknownToken : FailureKind.Denied;
+        init;
+    }
 }

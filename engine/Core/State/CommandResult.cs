@@ -23,6 +23,9 @@ public enum CommandOutcome : byte
 /// <param name="Payload">Additional result data. Optional.</param>
 public readonly record struct CommandResult(long Index, CommandOutcome Outcome, string? Refusal = null, byte[]? Payload = null)
 {
+    /// <summary>The kind of the refusal.</summary>
+    public FailureKind Kind { get; init; }
+
     /// <summary>True when the command was applied.</summary>
     public bool IsApplied => Outcome == CommandOutcome.Applied;
 }

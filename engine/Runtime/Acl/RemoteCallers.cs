@@ -197,7 +197,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
         /// <exception cref="UnknownTokenException">The token does not exist, or has expired.</exception>
         public Caller CallerAt(DateTimeOffset now) =>
-            Refusal.Length > 0 ? throw new UnknownTokenException(Refusal)
+            Refusal.Length > 0 ? throw new UnknownTokenException(Refusal) { Kind = RequestFailure.OfWire(Refusal).Kind }
             : IsExpiredAt(now) ? throw new UnknownTokenException()
             : caller;
     }

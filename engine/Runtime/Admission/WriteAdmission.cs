@@ -14,16 +14,11 @@ namespace Praetor.Runtime.Admission;
 /// <param name="meter">Counts refusals. Optional.</param>
 public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHeap heap, TimeProvider time, ILogger log, Meter? meter)
 {
-    private const string Prefix = "write refused: ";
-
     private static readonly string[] s_names = ["memory_percent", .. StateLimit.All.Select(static limit => limit.Name)];
 
     private readonly MemoryGuard _memory = new(heap, time);
     private readonly LogPace _pace = new(s_names.Length, pauseMs: 10_000);
     private readonly Counter<long>? _refused = meter?.CreateCounter<long>("state.write_refused");
-
-    /// <summary>True if a limit has refused the write.</summary>
-    internal static bool HasRefused(CommandResult result) => result.Refusal?.StartsWith(Prefix, StringComparison.Ordinal) == true;
 
     /// <summary>True if the server should let go of what it keeps only for convenience.</summary>
     internal bool IsMemoryHigh => _memory.IsHigh(limits().MemoryPercent);
@@ -67,6 +62,6 @@ public sealed partial class WriteAdmission(Func<StateLimits> limits, IManagedHea
         _refused?.Add(1, KeyValuePair.Create<string, object?>("limit", name));
         if (_pace.MayWrite(Array.IndexOf(s_names, name), (long)time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
             LogRefusal(log, reason, LogPace.More(leftOut));
-        return Prefix + reason;
+        return RequestFailure.LimitPrefix + reason;
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks;
 using Praetor.Runtime.Agent.Store;
@@ -45,10 +46,10 @@ public static class TrialRegistration
             string node, long afterIndex, TimeSpan limit, string token, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
-        public ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation) =>
+        public ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
-        public ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
+        public ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
             throw new NotSupportedException();
     }
 }

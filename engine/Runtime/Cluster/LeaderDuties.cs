@@ -235,7 +235,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (request is null)
             return true;
         if (await _parts.Catalog.RegisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            Refused(member, refusal);
+            Refused(member, refusal.Text);
         else
             tell(_logger, member.Name);
         return true;
@@ -249,7 +249,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         if (held is null)
             return true;
         if (await _parts.Catalog.DeregisterAsync(new DeregisterRequest(member.Name, "", ""), "", _stopping.Token).ConfigureAwait(false) is { } refusal)
-            Refused(member, refusal);
+            Refused(member, refusal.Text);
         else
             AgentLog.MemberLeft(_logger, member.Name);
         return true;

@@ -166,13 +166,13 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
     private async ValueTask<ReadOnlyMemory<byte>> WriteAsync(TokenCall call, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte> command = call.Request;
-        string? refusal = (command.IsEmpty ? default : (CommandKind)command.Span[0]) switch
+        var refusal = (command.IsEmpty ? default : (CommandKind)command.Span[0]) switch
         {
             CommandKind.CatalogRegister => await _catalog.RegisterAsync(Read<RegisterRequest>(command.Span), call.Token, cancellation).ConfigureAwait(false),
             CommandKind.CatalogDeregister => await _catalog.DeregisterAsync(Read<DeregisterRequest>(command.Span), call.Token, cancellation).ConfigureAwait(false),
             _ => throw new ServerErrorException((byte)ServerError.Other, "client agents write to the catalog only"),
         };
-        return ResultCodec.Encode(new CommandResult(0, refusal is null ? CommandOutcome.Applied : CommandOutcome.Refused, refusal));
+        return ResultCodec.Encode(new CommandResult(0, refusal is null ? CommandOutcome.Applied : CommandOutcome.Refused, refusal?.Text));
     }
 
     private static T Read<T>(ReadOnlySpan<byte> command) where T : ICommand<T>

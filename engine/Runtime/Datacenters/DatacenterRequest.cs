@@ -1,6 +1,5 @@
 using System.Text;
 using Praetor.Core;
-using Praetor.Core.Acl;
 
 namespace Praetor.Runtime.Datacenters;
 
@@ -28,22 +27,6 @@ public sealed record DatacenterRequest(string Method, string Target)
     public override string ToString() => $"{Method} {Target}";
 }
 
-/// <summary>Why a request has failed, where the HTTP status does not tell.</summary>
-public enum FailureKind
-{
-    /// <summary>The status says all that is known.</summary>
-    Unspecified,
-
-    /// <summary>The token does not exist.</summary>
-    UnknownToken,
-
-    /// <summary>The token lacks a permission.</summary>
-    Denied,
-
-    /// <summary>The servers refuse the certificate of this agent.</summary>
-    AgentRefused,
-}
-
 /// <summary>The answer to a <see cref="DatacenterRequest"/>. Thread-safe.</summary>
 /// <param name="status">HTTP status.</param>
 /// <param name="index">X-Consul-Index; 0 without one.</param>
@@ -68,20 +51,28 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>The body as text, for errors.</summary>
     public string Text => Encoding.UTF8.GetString(Body.Span);
 
-    /// <summary>Why it has failed. Unless it is given, it comes from the words that the HTTP API of all releases has for it.</summary>
-    public FailureKind Kind { get; init; } = status < 400 ? FailureKind.Unspecified : KindOf(Encoding.UTF8.GetString(body.Span));
+    /// <summary>Why it has failed, where the status does not tell.</summary>
+    public FailureKind Kind { get; init; }
 
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
     /// <summary>The answer to a request that no server has answered.</summary>
-    public static DatacenterAnswer Failed(string error) => new(500, 0, Encoding.UTF8.GetBytes(error));
+    public static DatacenterAnswer Failed(string error, FailureKind kind = FailureKind.Unspecified) =>
+        new(500, 0, Encoding.UTF8.GetBytes(error)) { Kind = kind };
+
+    /// <summary>
+    /// An answer of the HTTP API. If this process has made it, <paramref name="shared"/> is its result, exception or kind of failure.
+    /// </summary>
+    public static DatacenterAnswer Received(int status, long index, ReadOnlyMemory<byte> body, object? shared = null) =>
+        new(status, index, body)
+        {
+            Value = shared is FailureKind ? null : shared,
+            Kind = status >= 400 && shared is null
+                ? RequestFailure.OfWire(Encoding.UTF8.GetString(body.Span)).Kind
+                : shared as FailureKind? ?? FailureKind.Unspecified,
+        };
 
     /// <summary>Returns the value, and reads the body only if there is none. All callers must use the same type.</summary>
     public T Read<T>(Func<ReadOnlyMemory<byte>, T> read) where T : class => (T)(Value ??= read(Body));
-
-    private static FailureKind KindOf(string error) => error.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
-        : PermissionDeniedException.IsDenial(error) ? FailureKind.Denied
-        : error.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
-        : FailureKind.Unspecified;
 }

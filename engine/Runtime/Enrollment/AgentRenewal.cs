@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 using Praetor.Runtime.Views;
@@ -85,8 +86,8 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
         {
-            // A refused certificate fails the connection.
-            answer = DatacenterAnswer.Failed(failure.Message);
+            // A refused certificate fails the connection, with the words of the server.
+            answer = DatacenterAnswer.Failed(failure.Message, RequestFailure.OfWire(failure.Message).Kind);
         }
 
         if (answer.Status == 200)

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Codec;
 using Praetor.Core.State;
 
@@ -39,6 +40,8 @@ internal static class ResultCodec
     public static CommandResult Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        return new CommandResult(reader.Int(), (CommandOutcome)reader.Byte(), reader.OptionalText(), reader.AtEnd ? null : reader.Bytes().ToArray());
+        var result = new CommandResult(
+            reader.Int(), (CommandOutcome)reader.Byte(), reader.OptionalText(), reader.AtEnd ? null : reader.Bytes().ToArray());
+        return result.Refusal is null ? result : result with { Kind = RequestFailure.OfWire(result.Refusal).Kind };
     }
 }

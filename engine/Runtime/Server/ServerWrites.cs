@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Deduplication;
 using Praetor.Core.State.Move;
 using Praetor.Core.State.Uploads;
-using Praetor.Runtime.Admission;
 using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Telemetry;
 using Praetor.Runtime.Tracing;
@@ -98,23 +98,26 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
     {
         ValueTask<string?> refusal = RefusalAsync(command, 0);
         return !refusal.IsCompletedSuccessfully ? ProposeUnlessRefusedAsync(command, refusal)
-            : refusal.Result is { } text ? new ValueTask<CommandResult>(Refused(text))
+            : refusal.Result is { } text ? new ValueTask<CommandResult>(Refused(text, FailureKind.Limit))
             : ProposeHere(command);
     }
 
     private async ValueTask<CommandResult> ProposeUnlessRefusedAsync(CommandBuffer command, ValueTask<string?> refusal) =>
-        await refusal.ConfigureAwait(false) is { } text ? Refused(text) : await ProposeHere(command).ConfigureAwait(false);
+        await refusal.ConfigureAwait(false) is { } text
+            ? Refused(text, FailureKind.Limit)
+            : await ProposeHere(command).ConfigureAwait(false);
 
     /// <summary>The leader sees only the pieces of an upload, so the server that sends them checks the limits.</summary>
     private async ValueTask<CommandResult?> UploadRefusalAsync(CommandBuffer command, int valueBytes) =>
-        (await CopyRefusalAsync(command).ConfigureAwait(false) ?? await RefusalAsync(command, valueBytes).ConfigureAwait(false)) is { } text
-            ? Refused(text)
-            : null;
+        await CopyRefusalAsync(command).ConfigureAwait(false) is { } why ? Refused(why)
+        : await RefusalAsync(command, valueBytes).ConfigureAwait(false) is { } text ? Refused(text, FailureKind.Limit)
+        : null;
 
     private ValueTask<string?> RefusalAsync(CommandBuffer command, int valueBytes) =>
         options.Admission is { } admission ? admission.RefusalAsync(command.Span, consensus.Root, valueBytes) : default;
 
-    private CommandResult Refused(string text) => new(consensus.Root.ClientIndex, CommandOutcome.Refused, text);
+    private CommandResult Refused(string text, FailureKind kind = FailureKind.Unspecified) =>
+        new(consensus.Root.ClientIndex, CommandOutcome.Refused, text) { Kind = kind };
 
     /// <summary>Proposes a command on this server, which must lead. The command must stay unchanged until the result arrives.</summary>
     public ValueTask<CommandResult> ProposeHere(CommandBuffer command)
@@ -181,7 +184,7 @@ internal sealed class ServerWrites(ConsensusView consensus, LeaderClient leader,
                     else
                         continue;
                     // A limit is checked before the log, so its refusal says nothing about an earlier attempt.
-                    if (mayBeWritten && WriteAdmission.HasRefused(result))
+                    if (mayBeWritten && result.Kind == FailureKind.Limit)
                         break;
                     Interlocked.Increment(ref _results);
                     return result;

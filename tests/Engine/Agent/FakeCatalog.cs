@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime;
@@ -88,7 +89,7 @@ internal sealed class FakeCatalog : ICatalogAccess
         }
     }
 
-    public async ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         await PassAsync(cancellation);
         lock (_gate)
@@ -97,7 +98,7 @@ internal sealed class FakeCatalog : ICatalogAccess
             Registrations.Add(request);
             Tokens.Add($"register {request.Service?.Id}: {token}");
             if (Refusal is not null)
-                return Refusal;
+                return RequestFailure.OfWire(Refusal);
             if (Tables.IsUnchangedBy(request))
                 return null;
             Entries.Add("register " + string.Join(' ', new[] { request.Service?.Id }.Concat(request.Checks.Select(check => check.CheckId)).OfType<string>()));
@@ -108,7 +109,7 @@ internal sealed class FakeCatalog : ICatalogAccess
         return null;
     }
 
-    public async ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation)
+    public async ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation)
     {
         await PassAsync(cancellation);
         lock (_gate)

@@ -1,4 +1,3 @@
-using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.State.Catalog;
 
@@ -67,7 +66,7 @@ public static class ProblemJson
                 (ProblemKind.Certificate, head),
             _ => (ProblemKind.Configuration, ""),
         };
-        bool isOfToken = PermissionDeniedException.IsDenial(text) || text.Contains("lacks permission", StringComparison.Ordinal);
+        bool isOfToken = RequestFailure.OfWire(text).IsOfToken || text.Contains("lacks permission", StringComparison.Ordinal);
         return new(text, kind, subject) { IsOfToken = isOfToken };
     }
 

@@ -195,8 +195,8 @@ internal sealed class AntiEntropy : IAsyncDisposable
         {
             BackgroundLoop.CountFailure(_meter, Duty);
             // An election fails one sync. A full one follows every failure, and it is an error if that fails, too.
-            if (PermissionDeniedException.IsDenial(failure.Message))
-                _push.Refused(failure.Message);
+            if (failure.ToFailure() is { IsOfToken: true } denial)
+                _push.Refused(denial);
             else if (full)
                 AgentLog.FullSyncFailed(_logger, _hasFailed ? LogLevel.Error : LogLevel.Warning, failure.Message);
             else

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -15,7 +16,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
     private readonly SyncRefusals _refusals = new(parts.Logger, parts.Meter);
 
     /// <summary>Handles the refusal of a read of this agent's node.</summary>
-    public void Refused(string refusal) => _refusals.Handle("node", "registration", state.Node.Name, refusal);
+    public void Refused(RequestFailure refusal) => _refusals.Handle("node", "registration", state.Node.Name, refusal);
 
     /// <summary>False if a request failed in a way that may pass. Throws if there is no use in going on.</summary>
     public async Task<bool> PushAsync(CancellationToken cancellation)
@@ -50,7 +51,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
 
     private async Task<bool> PushNodeAsync(NodeRecord node, CancellationToken cancellation)
     {
-        string? refusal = await parts.Catalog.RegisterAsync(new RegisterRequest { Node = node }, parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        var refusal = await parts.Catalog.RegisterAsync(new RegisterRequest { Node = node }, parts.Tokens.OfAgent, cancellation)
+            .ConfigureAwait(false);
         if (refusal is null)
             AgentLog.NodeSynced(_logger);
         else if (!_refusals.Handle("node", "registration", node.Name, refusal))
@@ -69,7 +71,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
             Service = service.Record,
             Checks = [.. checks.Select(check => check.Record)],
         };
-        string? refusal = await parts.Catalog.RegisterAsync(request, TokenOf(service), cancellation).ConfigureAwait(false);
+        var refusal = await parts.Catalog.RegisterAsync(request, TokenOf(service), cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.ServiceSynced(_logger, service.Record.Id);
         else
@@ -82,7 +84,7 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
     private async Task PushCheckAsync(NodeRecord node, bool skipNode, LocalCheck check, CancellationToken cancellation)
     {
         var request = new RegisterRequest { Node = node, SkipNodeUpdate = skipNode, Checks = [check.Record] };
-        string? refusal = await parts.Catalog.RegisterAsync(request, TokenOf(check), cancellation).ConfigureAwait(false);
+        var refusal = await parts.Catalog.RegisterAsync(request, TokenOf(check), cancellation).ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckSynced(_logger, check.Record.CheckId);
         else
@@ -92,7 +94,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
 
     private async Task DropServiceAsync(string node, string id, CancellationToken cancellation)
     {
-        string? refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, id, ""), parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        var refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, id, ""), parts.Tokens.OfAgent, cancellation)
+            .ConfigureAwait(false);
         if (refusal is null)
             AgentLog.ServiceDeregistered(_logger, id);
         else
@@ -102,7 +105,8 @@ internal sealed class CatalogPush(LocalState state, AgentParts parts)
 
     private async Task DropCheckAsync(string node, string id, CancellationToken cancellation)
     {
-        string? refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, "", id), parts.Tokens.OfAgent, cancellation).ConfigureAwait(false);
+        var refusal = await parts.Catalog.DeregisterAsync(new DeregisterRequest(node, "", id), parts.Tokens.OfAgent, cancellation)
+            .ConfigureAwait(false);
         if (refusal is null)
             AgentLog.CheckDeregistered(_logger, id);
         else

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -10,7 +11,7 @@ public readonly record struct NodeReading(long Index, NodeView? View);
 /// <summary>
 /// The agent's narrow way to the catalog: direct on a server, by RPC on a client. Thread-safe. A call that would change nothing makes
 /// no log entry. A call that cannot be made now (no leader, a stopped server, a lost connection) is an exception, and a later attempt may succeed;
-/// a request that the catalog does not accept, or that the token does not allow, is a text.
+/// a request that the catalog does not accept, or that the token does not allow, is a result.
 /// </summary>
 public interface ICatalogAccess
 {
@@ -29,8 +30,8 @@ public interface ICatalogAccess
         ReadNodeAsync(node, afterIndex, limit, token, cancellation);
 
     /// <summary>Registers; null, or why not.</summary>
-    ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation);
+    ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation);
 
     /// <summary>Deregisters; null, or why not.</summary>
-    ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation);
+    ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation);
 }

@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -34,14 +35,14 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
         ReadAsync(NodeReadingCodec.EncodeRequest(node, afterIndex, limit, ReadsInstances ? serviceId : null), limit, token, cancellation);
 
     /// <inheritdoc/>
-    public async ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
         // An older server would store the record, and plan its proxies without the ports.
         if (request.Service is { UsesNamedPorts: true }
             && Directory?.All.FirstOrDefault(
                 static server => server is { Status: not MemberStatus.Left, FeatureLevel: < FeatureLevel.Consul2 }) is { } older)
         {
-            return FeatureLevel.Refusal(FeatureLevel.Consul2, older.FeatureLevel);
+            return new(FeatureLevel.Refusal(FeatureLevel.Consul2, older.FeatureLevel));
         }
 
         using CommandBuffer command = request.Encode();
@@ -49,7 +50,7 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
     }
 
     /// <inheritdoc/>
-    public async ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation)
+    public async ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation)
     {
         using CommandBuffer command = request.Encode();
         return await WriteAsync(command, token, cancellation).ConfigureAwait(false);
@@ -59,11 +60,11 @@ public sealed class RemoteCatalogAccess(ServerRouter servers, Func<TimeSpan> cal
         NodeReadingCodec.Decode((await AskAsync(ServerMethod.ReadNode, request, limit, token, cancellation).ConfigureAwait(false)).Span);
 
     /// <summary>Registering or deregistering twice is the same as once: it may be sent again whatever became of it.</summary>
-    private async ValueTask<string?> WriteAsync(CommandBuffer command, string token, CancellationToken cancellation)
+    private async ValueTask<RequestFailure?> WriteAsync(CommandBuffer command, string token, CancellationToken cancellation)
     {
         ReadOnlyMemory<byte> answer = await AskAsync(ServerMethod.Write, command.Span.ToArray(), wait: TimeSpan.Zero, token, cancellation).ConfigureAwait(false);
         OnWritten?.Invoke();
-        return ResultCodec.Decode(answer.Span).Refusal;
+        return ResultCodec.Decode(answer.Span) is { Refusal: { } text } result ? new(text, result.Kind) : null;
     }
 
     private ValueTask<ReadOnlyMemory<byte>> AskAsync(ServerMethod method, byte[] request, TimeSpan wait, string token, CancellationToken cancellation) => hasTokens

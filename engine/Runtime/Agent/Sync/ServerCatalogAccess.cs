@@ -1,3 +1,4 @@
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -59,19 +60,19 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
     /// An agent may have a proxy with patches from its files, or from a release that asked for no mesh:write. Without that right the proxy
     /// is registered without them, so that its service stays reachable. The agent logs the refusal, which says so.
     /// </remarks>
-    public async ValueTask<string?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
+    public async ValueTask<RequestFailure?> RegisterAsync(RegisterRequest request, string token, CancellationToken cancellation)
     {
-        string? refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
-        if (refusal is null || !PermissionDeniedException.IsDenial(refusal) || request.Service is not { } service
+        var refusal = await WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation).ConfigureAwait(false);
+        if (refusal is not { IsOfToken: true } || request.Service is not { } service
             || ProxyPatch.WithoutAdded(service, server.Root.Catalog.FindService(request.Node.Name, service.Id)) is not { } permitted)
             return refusal;
         RegisterRequest plain = request with { Service = permitted };
         return await WriteAsync(plain, catalog => catalog.IsUnchangedBy(plain), token, cancellation).ConfigureAwait(false)
-            ?? $"registered without its Envoy overrides, Lua and Wasm: {refusal}";
+            ?? refusal with { Text = $"registered without its Envoy overrides, Lua and Wasm: {refusal.Text}" };
     }
 
     /// <inheritdoc/>
-    public ValueTask<string?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
+    public ValueTask<RequestFailure?> DeregisterAsync(DeregisterRequest request, string token, CancellationToken cancellation) =>
         WriteAsync(request, catalog => catalog.IsUnchangedBy(request), token, cancellation);
 
     /// <summary>Checks the rights of a caller and writes a command, unless it would change nothing. Returns null or the refusal of the state.</summary>
@@ -95,21 +96,29 @@ public sealed class ServerCatalogAccess(ServerRuntime server, ICallerResolver? c
         return isUnchanged(root.Catalog) ? null : (await server.ProposeAsync(root.Encode(command, caller.AccessorId), cancellation).ConfigureAwait(false)).Refusal;
     }
 
-    private async ValueTask<string?> WriteAsync<T>(T command, Func<CatalogTables, bool> isUnchanged, string token, CancellationToken cancellation) where T : IClientCommand<T>
+    private async ValueTask<RequestFailure?> WriteAsync<T>(
+        T command, Func<CatalogTables, bool> isUnchanged, string token, CancellationToken cancellation) where T : IClientCommand<T>
     {
         if (WritesAsLeader)
-            return isUnchanged(server.Root.Catalog) ? null : (await server.Writes.ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal;
+        {
+            return isUnchanged(server.Root.Catalog) ? null : FailureOf((await server.Writes
+                .ProposeAsLeaderAsync(server.Root.Encode(command, Caller.Unrestricted.AccessorId)).ConfigureAwait(false)).Refusal);
+        }
+
         // The token or its rights may be new, so the state must be.
         StateRoot root = await server.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
         try
         {
-            return await WriteAsync(server, root, await CallerAsync(token, cancellation).ConfigureAwait(false), command, isUnchanged, cancellation).ConfigureAwait(false);
+            Caller caller = await CallerAsync(token, cancellation).ConfigureAwait(false);
+            return FailureOf(await WriteAsync(server, root, caller, command, isUnchanged, cancellation).ConfigureAwait(false));
         }
         catch (PermissionDeniedException denied)
         {
-            return denied.Message;
+            return denied.ToFailure();
         }
     }
+
+    private static RequestFailure? FailureOf(string? refusal) => refusal is null ? null : new(refusal);
 
     private ValueTask<Caller> CallerAsync(string token, CancellationToken cancellation) =>
         callers is null ? new ValueTask<Caller>(Caller.Unrestricted) : callers.ResolveAsync(token, cancellation);

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
-using Praetor.Core.Acl;
+using Praetor.Core;
 using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Agent.Sync;
@@ -20,20 +20,20 @@ internal sealed class SyncRefusals(ILogger logger, Meter? meter)
     /// <param name="kind">node, service or check.</param>
     /// <param name="action">registration or deregistration.</param>
     /// <param name="id">Id of the node, service or check.</param>
-    /// <param name="refusal">Text of the catalog.</param>
-    public bool Handle(string kind, string action, string id, string refusal)
+    /// <param name="refusal">Answer of the catalog.</param>
+    public bool Handle(string kind, string action, string id, RequestFailure refusal)
     {
-        if (!PermissionDeniedException.IsDenial(refusal))
+        if (!refusal.IsOfToken)
         {
-            AgentLog.SyncRefused(logger, kind, id, GoQuote.Quote(refusal));
+            AgentLog.SyncRefused(logger, kind, id, GoQuote.Quote(refusal.Text));
             return false;
         }
 
         _blocked[(kind, action)]?.Add(1);
         if (kind == "node")
-            AgentLog.NodeBlocked(logger, id, refusal, TokenAdvice);
+            AgentLog.NodeBlocked(logger, id, refusal.Text, TokenAdvice);
         else
-            AgentLog.SyncBlocked(logger, $"{char.ToUpperInvariant(kind[0])}{kind[1..]} {action}", kind, id, GoQuote.Quote(refusal));
+            AgentLog.SyncBlocked(logger, $"{char.ToUpperInvariant(kind[0])}{kind[1..]} {action}", kind, id, GoQuote.Quote(refusal.Text));
         return true;
     }
 }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.Views;

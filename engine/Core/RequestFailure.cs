@@ -1,0 +1,41 @@
+namespace Praetor.Core;
+
+/// <summary>Why a request has failed. It is set where the failure is made, and is no part of any wire format.</summary>
+public enum FailureKind : byte
+{
+    /// <summary>No code tells it from other failures.</summary>
+    Unspecified,
+
+    /// <summary>The token does not exist.</summary>
+    UnknownToken,
+
+    /// <summary>The token lacks a permission.</summary>
+    Denied,
+
+    /// <summary>The servers refuse the certificate of this agent.</summary>
+    AgentRefused,
+
+    /// <summary>A limit of the state has refused a write before it reached the log.</summary>
+    Limit,
+
+    /// <summary>There is no leader, or it has changed.</summary>
+    NoLeader,
+}
+
+/// <summary>A failure, with a text for people and a kind for code.</summary>
+public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.Unspecified)
+{
+    /// <summary>Begins the text of <see cref="FailureKind.Limit"/>.</summary>
+    public const string LimitPrefix = "write refused: ";
+
+    /// <summary>True if the token is unknown or lacks a permission.</summary>
+    public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
+
+    /// <summary>Classifies a text from another process, by the words that all releases and Consul use (acl 4).</summary>
+    public static RequestFailure OfWire(string text) => new(text, text.StartsWith(LimitPrefix, StringComparison.Ordinal) ? FailureKind.Limit
+        : text.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
+        : text.Contains("Permission denied", StringComparison.Ordinal) ? FailureKind.Denied
+        : text.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
+        : text.Contains("leader", StringComparison.Ordinal) ? FailureKind.NoLeader
+        : FailureKind.Unspecified);
+}
