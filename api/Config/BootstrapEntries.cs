@@ -9,13 +9,9 @@ internal static class BootstrapEntries
 {
     private const string Key = "config_entries.bootstrap";
 
-    /// <summary>Parts of the refusals of kinds and fields that only Consul Enterprise has.</summary>
-    private static readonly string[] s_enterprise =
-        ["consul enterprise", "enterprise-only", "partition\"", "invalid config entry kind: control-plane-request-limit"];
-
     /// <summary>The entries that a new leader writes where they do not exist yet.</summary>
     public static IReadOnlyList<ConfigEntry> Of(ConfigReader keys) =>
-        [.. keys.Items(Key).Select(static item => Read(item, out _)).OfType<ConfigEntry>()];
+        [.. keys.Items(Key).Select(static item => Read(item, out _, out _)).OfType<ConfigEntry>()];
 
     /// <summary>The first entry that is wrong, with the reason. An entry that needs Consul Enterprise is only a warning.</summary>
     public static string? FindError(ConfigReader keys)
@@ -23,9 +19,9 @@ internal static class BootstrapEntries
         IReadOnlyList<ConfigValue> items = keys.Items(Key);
         for (int i = 0; i < items.Count; i++)
         {
-            if (Read(items[i], out string reason) is not null)
+            if (Read(items[i], out string reason, out bool needsEnterprise) is not null)
                 continue;
-            if (!Array.Exists(s_enterprise, part => reason.Contains(part, StringComparison.OrdinalIgnoreCase)))
+            if (!needsEnterprise)
                 return $"{Key}[{i}]: {reason}";
             keys.Warnings.Ignore($"{Key}[{i}] is not written: {reason.ReplaceLineEndings(" ").Trim()}");
         }
@@ -34,11 +30,14 @@ internal static class BootstrapEntries
     }
 
     /// <summary>Reads one entry. Returns null with the reason if it cannot be written.</summary>
-    private static ConfigEntry? Read(ConfigValue document, out string refusal)
+    private static ConfigEntry? Read(ConfigValue document, out string refusal, out bool needsEnterprise)
     {
-        if (EntryKinds.Read(ConfigBlockValues.ToJson(document), DocumentSource.File, out refusal) is not { } entry)
-            return null;
-        refusal = EntryKinds.Refusal(entry) ?? "";
+        var reader = new DocumentReader(DocumentSource.File);
+        var problems = new EntryProblems();
+        ConfigEntry? entry = EntryKinds.Read(ConfigBlockValues.ToJson(document), reader, out refusal);
+        if (entry is not null)
+            refusal = EntryKinds.Refusal(entry, problems) ?? "";
+        needsEnterprise = reader.NeedsEnterprise || problems.NeedsEnterprise;
         return refusal.Length == 0 ? entry : null;
     }
 }

@@ -24,7 +24,7 @@ public partial class TreeTests
             .Select(match => Path.GetFileNameWithoutExtension(match.Groups[1].Value)).Order()];
 
     [Theory]
-    [InlineData("engine/Core/Praetor.Core.csproj", "")]
+    [InlineData("engine/Core/Praetor.Core.csproj", "Praetor.Generators")]
     [InlineData("engine/Storage/Praetor.Storage.csproj", "Praetor.Core")]
     [InlineData("engine/Runtime/Praetor.Runtime.csproj", "Praetor.Core")]
     [InlineData("transport/Praetor.Transport.csproj", "Praetor.Core")]
@@ -136,6 +136,7 @@ public partial class TreeTests
         var roots = new Dictionary<string, string>
         {
             ["engine/Core"] = "Praetor.Core",
+            ["engine/Generators"] = "Praetor.Generators",
             ["engine/Storage"] = "Praetor.Storage",
             ["engine/Runtime"] = "Praetor.Runtime",
             ["transport"] = "Praetor.Transport",

@@ -1,6 +1,6 @@
 using Praetor.Core.Acl;
-using Praetor.Core.Mesh.Binding;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Entries.Gateways;
 using Praetor.Core.Mesh.Graph;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
@@ -118,8 +118,8 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         EntryRecord? stored = root.ConfigEntries.Find(kind.Name, change.Name);
         if (caller is not null && change.Entry?.NewlyUnusable(stored?.Entry) is { } unusable)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = unusable });
-        if (caller is not null && change.Entry is not null)
-            EntryStatuses.Keep(change.Entry, stored?.Entry);
+        if (caller is not null && change.Entry is JudgedEntry judged)
+            judged.KeepStatusOf(stored?.Entry);
         if (change.Entry is null ? stored is null : IsSame(change.Entry, stored?.Entry, hasStatus: caller is null))
             return (null, done);
         if (change.Expected is { } expected && expected != (stored?.ModifyIndex ?? 0))

@@ -6,16 +6,16 @@ namespace Praetor.Tests.Filtering;
 /// <summary>The selectors that follow from an <see cref="ObjectFields{T}"/>.</summary>
 public sealed class FieldSelectorsTests
 {
-    private static readonly ObjectFields<Part> s_part = new ObjectFields<Part>()
-        .String("Name", static p => p.Name, static (p, v) => p.Name = v)
-        .Int("Port", static p => p.Port, static (p, v) => p.Port = v);
+    private static readonly ObjectFields<Part> s_part = new(new FieldTable([])
+        .Add("Name", FieldTypes.Text, static p => ((Part)p).Name, NeverSet)
+        .Add("Port", FieldTypes.Number, static p => ((Part)p).Port, NeverSet));
 
-    private static readonly SelectorSchema<Whole> s_selectors = new ObjectFields<Whole>()
-        .Object("Given", s_part, static w => w.Given, static (w, v) => w.Given = v)
-        .Object("Absent", s_part, static w => w.Absent, static (w, v) => w.Absent = v)
-        .ObjectList("List", s_part, static w => w.List, static (w, v) => w.List = v)
-        .ObjectMap("Map", s_part, static w => w.Map, static (w, v) => w.Map = v)
-        .StringList("Tags", static w => w.Tags, static (w, v) => w.Tags = v)
+    private static readonly SelectorSchema<Whole> s_selectors = new ObjectFields<Whole>(new FieldTable([])
+        .Add("Given", s_part, static w => ((Whole)w).Given, NeverSet)
+        .Add("Absent", s_part, static w => ((Whole)w).Absent, NeverSet)
+        .Add("List", new ListType<Part>(s_part!), static w => ((Whole)w).List, NeverSet)
+        .Add("Map", new MapType<Part>(s_part!), static w => ((Whole)w).Map, NeverSet)
+        .Add("Tags", new ListType<string>(FieldTypes.Text), static w => ((Whole)w).Tags, NeverSet))
         .CreateSelectors<Whole>()
         .Int("Added", static w => w.Tags!.Count);
 
@@ -48,6 +48,8 @@ public sealed class FieldSelectorsTests
         Assert.False(Filter.TryCompile("Map.k.Foo == 1", s_selectors, out _, out FilterRefusal? refusal));
         Assert.Equal("Selector \"Map.k.Foo\" is not valid", refusal.Detail);
     }
+
+    private static void NeverSet<T>(object owner, T value) => Assert.Fail("a filter only reads");
 
     private sealed class Part
     {

@@ -6,34 +6,26 @@ using Praetor.Core.Mesh.Entries.Gateways;
 namespace Praetor.Core.Mesh.Binding;
 
 /// <summary>An HTTP or TCP route, and whether its services can be called.</summary>
-internal sealed class BoundRoute
+internal sealed class BoundRoute(JudgedEntry entry, IReadOnlyList<EntryReference>? parents)
 {
     private const string Tcp = "tcp";
     private const string Http = "http";
 
-    private BoundRoute(ConfigEntry entry, string protocol, IReadOnlyList<EntryReference>? parents, IReadOnlyList<string>? hostnames, IEnumerable<string> services)
-    {
-        Entry = entry;
-        Protocol = protocol;
-        Parents = parents ?? [];
-        Hostnames = hostnames ?? [];
-        Services = [.. services.Distinct(StringComparer.OrdinalIgnoreCase)];
-    }
-
     /// <summary>The entry.</summary>
-    public ConfigEntry Entry { get; }
+    public JudgedEntry Entry => entry;
 
     /// <summary>http or tcp.</summary>
-    public string Protocol { get; }
+    public string Protocol => entry is HttpRoute ? Http : Tcp;
 
     /// <summary>The gateways or listeners that it belongs to.</summary>
-    public IReadOnlyList<EntryReference> Parents { get; }
+    public IReadOnlyList<EntryReference> Parents => parents ?? [];
 
     /// <summary>Hosts of its requests; empty for those of the listener.</summary>
-    public IReadOnlyList<string> Hostnames { get; }
+    public IReadOnlyList<string> Hostnames => (entry as HttpRoute)?.Hostnames ?? [];
 
     /// <summary>The services that it leads to.</summary>
-    public IReadOnlyList<string> Services { get; }
+    public IReadOnlyList<string> Services { get; } =
+        [.. RouteService.Of(entry).Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase)];
 
     /// <summary>Reason and message if the route cannot be used; null if it can.</summary>
     public (string Reason, string Message)? Refusal { get; private set; }
@@ -46,9 +38,8 @@ internal sealed class BoundRoute
     {
         BoundRoute[] routes =
         [
-            .. entries.All(HttpRoute.Description).Select(static route => new BoundRoute(route, Http, route.Parents, route.Hostnames,
-                (route.Rules ?? []).SelectMany(static rule => rule.Services ?? []).Select(static service => service.Name))),
-            .. entries.All(TcpRoute.Description).Select(static route => new BoundRoute(route, Tcp, route.Parents, null, (route.Services ?? []).Select(static service => service.Name))),
+            .. entries.All(HttpRoute.Description).Select(static route => new BoundRoute(route, route.Parents)),
+            .. entries.All(TcpRoute.Description).Select(static route => new BoundRoute(route, route.Parents)),
         ];
         foreach (BoundRoute route in routes)
             route.Refusal = route.Judge(entries, datacenter);

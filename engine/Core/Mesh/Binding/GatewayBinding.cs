@@ -19,7 +19,7 @@ public sealed class GatewayBinding
     private readonly IConfigEntries _entries;
     private readonly string _now;
     private readonly IReadOnlyList<BoundRoute> _routes;
-    private readonly Dictionary<string, List<BoundRoute>> _routesByGateway = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ILookup<string, BoundRoute> _routesByGateway;
 
     // Which gateways have taken a route: the names of their listeners.
     private readonly HashSet<(BoundRoute Route, string Gateway, string Listener)> _bound = [];
@@ -29,16 +29,8 @@ public sealed class GatewayBinding
         _entries = entries;
         _now = GoTime.Format(now);
         _routes = BoundRoute.All(entries, datacenter);
-        foreach (BoundRoute route in _routes)
-        {
-            foreach (EntryReference parent in route.Parents)
-            {
-                if (!_routesByGateway.TryGetValue(parent.Name, out List<BoundRoute>? routes))
-                    _routesByGateway.Add(parent.Name, routes = []);
-                if (routes.Count == 0 || routes[^1] != route)
-                    routes.Add(route);
-            }
-        }
+        _routesByGateway = _routes.SelectMany(static route => route.Parents.Select(parent => Tuple.Create(parent.Name, route)))
+            .ToLookup(static pair => pair.Item1, static pair => pair.Item2, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>
@@ -77,8 +69,8 @@ public sealed class GatewayBinding
         }
     }
 
-    private static WantedEntry? StatusChange(ConfigEntry entry, IReadOnlyList<EntryCondition> conditions) =>
-        EntryStatuses.Has(entry, conditions) ? null : new WantedEntry(entry.Kind, entry.Name, EntryStatuses.With(entry, conditions));
+    private static WantedEntry? StatusChange(JudgedEntry entry, IReadOnlyList<EntryCondition> conditions) =>
+        entry.Has(conditions) ? null : new WantedEntry(entry.Kind, entry.Name, entry.With(conditions));
 
     private BoundApiGateway Bind(ApiGateway gateway, List<EntryCondition> conditions)
     {
@@ -86,7 +78,7 @@ public sealed class GatewayBinding
         var listeners = new List<BoundApiListener>();
         var services = new Dictionary<string, List<EntryReference>>(StringComparer.Ordinal);
         var listed = new HashSet<BoundRoute>();
-        List<BoundRoute> candidates = _routesByGateway.GetValueOrDefault(gateway.Name) ?? [];
+        List<BoundRoute> candidates = [.. _routesByGateway[gateway.Name].Distinct()];
         foreach (ApiListener listener in gateway.Listeners ?? [])
         {
             var resource = new EntryReference { Kind = gateway.Kind.Name, Name = gateway.Name, SectionName = listener.Name };

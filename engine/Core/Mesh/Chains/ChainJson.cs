@@ -24,91 +24,51 @@ public static class ChainJson
             json.StringMap(meta);
         }
 
-        if (chain.EnvoyExtensions.Count > 0)
-        {
-            json.Name("EnvoyExtensions"u8);
-            WriteList(json, chain.EnvoyExtensions, static (json, extension) => Write(json, EnvoyExtensionSettings.Fields, extension));
-        }
-
+        json.Items("EnvoyExtensions"u8, chain.EnvoyExtensions, EnvoyExtensionSettings.Fields);
         json.Member("StartNode"u8, chain.StartNode);
-        json.Name("Nodes"u8);
-        WriteMap(json, chain.Nodes, Write);
-        json.Name("Targets"u8);
-        WriteMap(json, chain.Targets, Write);
+        WriteMap(json, "Nodes"u8, chain.Nodes, WriteMembers);
+        WriteMap(json, "Targets"u8, chain.Targets, WriteMembers);
     }
 
-    private static void Write(GoJsonWriter json, ChainNode node)
+    private static void WriteMembers(GoJsonWriter json, ChainNode node)
     {
-        json.BeginObject();
         json.Member("Type"u8, node.Type);
         json.Member("Name"u8, node.Name);
-        if (node.Routes is { } routes)
-        {
-            json.Name("Routes"u8);
-            WriteList(json, routes, static (json, route) => WriteStep(json, ServiceRoute.Fields, route.Definition, null, route.NextNode));
-        }
-
-        if (node.Splits is { } splits)
-        {
-            json.Name("Splits"u8);
-            WriteList(json, splits, static (json, split) => WriteStep(json, ServiceSplit.Fields, split.Definition, split.Weight, split.NextNode));
-        }
-
-        if (node.Resolver is { } resolver)
-        {
-            json.Name("Resolver"u8);
-            Write(json, resolver);
-        }
-
-        if (node.LoadBalancer is { } balancer)
-        {
-            json.Name("LoadBalancer"u8);
-            Write(json, LoadBalancer.Fields, balancer);
-        }
-
-        json.EndObject();
+        json.Items("Routes"u8, node.Routes, WriteMembers, isShownEmpty: true);
+        json.Items("Splits"u8, node.Splits, WriteMembers, isShownEmpty: true);
+        json.Part("Resolver"u8, node.Resolver, WriteMembers);
+        json.Part("LoadBalancer"u8, node.LoadBalancer, LoadBalancer.Fields);
     }
 
-    private static void WriteStep<T>(GoJsonWriter json, ObjectFields<T> fields, T definition, double? weight, string nextNode) where T : class, new()
+    private static void WriteMembers(GoJsonWriter json, ChainRoute route)
     {
-        json.BeginObject();
-        json.Name("Definition"u8);
-        Write(json, fields, definition);
-        if (weight is { } percent)
-            json.Member("Weight"u8, percent);
-        json.Member("NextNode"u8, nextNode);
-        json.EndObject();
+        json.Part("Definition"u8, route.Definition, ServiceRoute.Fields);
+        json.Member("NextNode"u8, route.NextNode);
     }
 
-    private static void Write(GoJsonWriter json, ChainResolver resolver)
+    private static void WriteMembers(GoJsonWriter json, ChainSplit split)
     {
-        json.BeginObject();
+        json.Part("Definition"u8, split.Definition, ServiceSplit.Fields);
+        json.Member("Weight"u8, split.Weight);
+        json.Member("NextNode"u8, split.NextNode);
+    }
+
+    private static void WriteMembers(GoJsonWriter json, ChainResolver resolver)
+    {
         json.Member("ConnectTimeout"u8, GoDuration.Format(resolver.ConnectTimeoutNs));
         json.MemberIfTrue("Default"u8, resolver.IsDefault);
         json.MemberIfNotZero("RequestTimeout"u8, resolver.RequestTimeoutNs);
         json.Member("Target"u8, resolver.Target);
-        if (resolver.Failover is { } failover)
+        json.Part("Failover"u8, resolver.Failover is null ? null : resolver, static (json, resolver) =>
         {
-            json.Name("Failover"u8);
-            json.BeginObject();
-            json.Name("Targets"u8);
-            json.StringList(failover);
+            json.Texts("Targets"u8, resolver.Failover, isShownEmpty: true);
             json.MemberIfNotEmpty("Policy"u8, resolver.FailoverPolicy?.Mode ?? "");
-            if (resolver.FailoverPolicy?.Regions is { } regions)
-            {
-                json.Name("Regions"u8);
-                json.StringList(regions);
-            }
-
-            json.EndObject();
-        }
-
-        json.EndObject();
+            json.Texts("Regions"u8, resolver.FailoverPolicy?.Regions);
+        });
     }
 
-    private static void Write(GoJsonWriter json, ChainTarget target)
+    private static void WriteMembers(GoJsonWriter json, ChainTarget target)
     {
-        json.BeginObject();
         json.Member("ConnectTimeout"u8, GoDuration.Format(target.ConnectTimeoutNs));
         json.Member("ID"u8, target.Id);
         json.Member("Service"u8, target.Name.Service);
@@ -117,39 +77,23 @@ public static class ChainJson
         json.Member("Partition"u8, DiscoveryChain.Default);
         json.MemberIfNotEmpty("Datacenter"u8, target.Name.Datacenter);
         json.MemberIfNotEmpty("Peer"u8, target.Name.Peer);
-        json.Name("MeshGateway"u8);
-        json.BeginObject();
-        json.MemberIfNotEmpty("Mode"u8, target.MeshGatewayMode);
-        json.EndObject();
-        json.Name("Subset"u8);
-        Write(json, ResolverSubset.Fields, target.Subset);
-        json.Name("TransparentProxy"u8);
-        json.BeginObject();
-        json.MemberIfTrue("DialedDirectly"u8, target.DialedDirectly);
-        json.EndObject();
+        json.Part("MeshGateway"u8, target, static (json, target) => json.MemberIfNotEmpty("Mode"u8, target.MeshGatewayMode));
+        json.Part("Subset"u8, target.Subset ?? new(), ResolverSubset.Fields);
+        json.Part("TransparentProxy"u8, target, static (json, target) => json.MemberIfTrue("DialedDirectly"u8, target.DialedDirectly));
         json.MemberIfTrue("External"u8, target.IsExternal);
         json.MemberIfNotEmpty("SNI"u8, target.Sni);
         json.MemberIfNotEmpty("Name"u8, target.ClusterName);
-        json.EndObject();
     }
 
-    private static void Write<T>(GoJsonWriter json, ObjectFields<T> fields, T? value) where T : class, new() => fields.Write(json, value, FieldStyle.Shown);
-
-    private static void WriteList<T>(GoJsonWriter json, IReadOnlyList<T> items, Action<GoJsonWriter, T> write)
+    private static void WriteMap<T>(
+        GoJsonWriter json, ReadOnlySpan<byte> name, IReadOnlyDictionary<string, T> map, Action<GoJsonWriter, T> writeMembers)
     {
-        json.BeginArray();
-        foreach (T item in items)
-            write(json, item);
-        json.EndArray();
-    }
-
-    private static void WriteMap<T>(GoJsonWriter json, IReadOnlyDictionary<string, T> map, Action<GoJsonWriter, T> write)
-    {
+        json.Name(name);
         json.BeginObject();
         foreach ((string key, T value) in map)
         {
             json.Name(key);
-            write(json, value);
+            json.Object(value, writeMembers);
         }
 
         json.EndObject();

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Chains;
 
@@ -49,12 +50,7 @@ public sealed class DiscoveryChain : IEquatable<DiscoveryChain>
     /// <summary>The first node.</summary>
     public ChainNode Start => Nodes[StartNode];
 
-    private byte[] ContentHash => field ??= SHA256.HashData(CompactJson.BytesOf(json =>
-    {
-        json.BeginObject();
-        ChainJson.WriteMembers(json, this);
-        json.EndObject();
-    }));
+    private byte[] ContentHash => field ??= SHA256.HashData(CompactJson.BytesOf(json => json.Object(this, ChainJson.WriteMembers)));
 
     /// <inheritdoc/>
     public bool Equals(DiscoveryChain? other) => other is not null && (ReferenceEquals(this, other) || ContentHash.AsSpan().SequenceEqual(other.ContentHash));

@@ -9,10 +9,10 @@ namespace Praetor.Core.Mesh.Entries;
 /// A config entry (mesh 4). Each kind is a subclass in a file of its own, with the description of its fields. Only <see cref="EntryKind"/> and
 /// <see cref="Normalize"/> change an entry, before it is shared; after that it is immutable and shared.
 /// </summary>
-public abstract class ConfigEntry
+public abstract class ConfigEntry(EntryKind kind)
 {
     /// <summary>Its kind.</summary>
-    public abstract EntryKind Kind { get; }
+    public EntryKind Kind => kind;
 
     /// <summary>Its name, unique within the kind.</summary>
     public string Name { get; internal set; } = "";
@@ -76,6 +76,9 @@ public sealed class EntryProblems(bool compiles = true)
     /// <summary>All problems.</summary>
     public IReadOnlyList<string> Texts => _texts;
 
+    /// <summary>True if the first problem is a feature that only Consul Enterprise has.</summary>
+    public bool NeedsEnterprise { get; private set; }
+
     /// <summary>True if a regular expression was checked. Their limit is that of the whole entry.</summary>
     internal bool HasRegexes => _regexCount > 0;
 
@@ -94,6 +97,13 @@ public sealed class EntryProblems(bool compiles = true)
     {
         if (isWrong)
             _texts.Add(text.Finish());
+    }
+
+    /// <summary>Adds a problem if a feature of Consul Enterprise is used.</summary>
+    internal void AddIfEnterprise(bool isUsed, string prefix, string text)
+    {
+        NeedsEnterprise |= isUsed && _texts.Count == 0;
+        AddIf(isUsed, $"{prefix}{text}");
     }
 
     /// <summary>Reports a list of rules that is too long.</summary>

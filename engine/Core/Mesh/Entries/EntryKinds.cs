@@ -45,7 +45,11 @@ public static class EntryKinds
     /// <param name="document">The document, as <see cref="GoJsonReader.ReadAny"/> gives it.</param>
     /// <param name="source">Its origin.</param>
     /// <param name="refusal">The text for the client (mesh 3.1), without prefix.</param>
-    public static ConfigEntry? Read(object? document, DocumentSource source, out string refusal)
+    public static ConfigEntry? Read(object? document, DocumentSource source, out string refusal) =>
+        Read(document, new DocumentReader(source), out refusal);
+
+    /// <summary>The same with a new reader, which tells more about a refusal.</summary>
+    public static ConfigEntry? Read(object? document, DocumentReader reader, out string refusal)
     {
         refusal = "";
         if (document is not SortedList<string, object?> members)
@@ -59,10 +63,9 @@ public static class EntryKinds
         else if (given is not string name)
             refusal = "Kind value in payload is not a string";
         else if (Find(name) is not { } kind)
-            refusal = $"invalid config entry kind: {name}";
+            (refusal, reader.NeedsEnterprise) = ($"invalid config entry kind: {name}", name == "control-plane-request-limit");
         else
         {
-            var reader = new DocumentReader(source);
             ConfigEntry entry = kind.Read(members, reader);
             if (kind.OnlyName is { } only && (entry.Name.Length == 0 || kind.IsNameless))
                 entry.Name = only;
@@ -77,9 +80,11 @@ public static class EntryKinds
     /// <summary>Returns what is wrong with an entry on its own, or null.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="compiles">False to leave out whether expressions are correct, which takes time.</param>
-    public static string? Refusal(ConfigEntry entry, bool compiles = true)
+    public static string? Refusal(ConfigEntry entry, bool compiles = true) => Refusal(entry, new EntryProblems(compiles));
+
+    /// <summary>The same with a new list of problems, which tells more about a refusal.</summary>
+    public static string? Refusal(ConfigEntry entry, EntryProblems problems)
     {
-        var problems = new EntryProblems(compiles);
         ValidateMeta(entry.Meta, problems);
         entry.Validate(problems);
         return problems.Texts.Count == 0 ? null : entry.Kind.ReportsAll ? MultiError.Of(problems.Texts) : problems.Texts[0];

@@ -3,17 +3,13 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>The services that peers may use (mesh 4.10). The only entry is <c>default</c>.</summary>
-public sealed class ExportedServices : ConfigEntry
+public sealed partial class ExportedServices() : ConfigEntry(Description), IDocument
 {
     /// <summary>The name of the entry.</summary>
     public const string Default = "default";
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ExportedServices> Description = new("exported-services", EntryRights.Mesh, new ObjectFields<ExportedServices>()
-        .ObjectList("Services", ExportedService.Fields, static e => e.Services, static (e, v) => e.Services = v));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<ExportedServices> Description = new("exported-services", EntryRights.Mesh, Fields);
 
     /// <summary>The services; null if there are none.</summary>
     public IReadOnlyList<ExportedService>? Services { get; internal set; }
@@ -35,16 +31,10 @@ public sealed class ExportedServices : ConfigEntry
 }
 
 /// <summary>A service and who may use it.</summary>
-public sealed class ExportedService
+public sealed partial class ExportedService : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ExportedService> Fields = new ObjectFields<ExportedService>()
-        .String("Name", static s => s.Name, static (s, v) => s.Name = v, FieldStyle.Shown)
-        .String("Namespace", static s => s.Namespace, static (s, v) => s.Namespace = v)
-        .ObjectList("Consumers", ServiceConsumer.Fields, static s => s.Consumers, static (s, v) => s.Consumers = v);
-
     /// <summary>The service, or <c>*</c> for all.</summary>
-    public string Name { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
     /// <summary>Only for compatibility.</summary>
     public string Namespace { get; internal set; } = "";
@@ -62,19 +52,13 @@ public sealed class ExportedService
 }
 
 /// <summary>A peer that may use a service.</summary>
-public sealed class ServiceConsumer
+public sealed partial class ServiceConsumer : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ServiceConsumer> Fields = new ObjectFields<ServiceConsumer>()
-        .String("Partition", static c => c.Partition, static (c, v) => c.Partition = v)
-        .String("Peer", static c => c.Peer, static (c, v) => c.Peer = v).Alias("peer_name")
-        .String("SamenessGroup", static c => c.SamenessGroup, static (c, v) => c.SamenessGroup = v);
-
     /// <summary>Always refused.</summary>
     public string Partition { get; internal set; } = "";
 
     /// <summary>The peer, which may be unknown yet.</summary>
-    public string Peer { get; internal set; } = "";
+    [Field(Alias = "peer_name")] public string Peer { get; internal set; } = "";
 
     /// <summary>Always refused.</summary>
     public string SamenessGroup { get; internal set; } = "";
@@ -83,7 +67,7 @@ public sealed class ServiceConsumer
     {
         problems.AddIf(HttpRules.CountOf(false, Partition, Peer, SamenessGroup) > 1, $"{prefix}must define at most one of Peer, Partition, or SamenessGroup");
         problems.AddIf(Peer == ServiceIntentions.Wildcard, $"{prefix}exporting to all peers (wildcard) is not supported");
-        problems.AddIf(Partition.Length > 0, $"{prefix}partitions are an enterprise-only feature");
-        problems.AddIf(SamenessGroup.Length > 0, $"{prefix}sameness-groups are an enterprise-only feature");
+        problems.AddIfEnterprise(Partition.Length > 0, prefix, "partitions are an enterprise-only feature");
+        problems.AddIfEnterprise(SamenessGroup.Length > 0, prefix, "sameness-groups are an enterprise-only feature");
     }
 }

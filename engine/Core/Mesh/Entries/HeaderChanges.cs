@@ -4,14 +4,8 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Changes of the headers of requests or responses (mesh 4.3).</summary>
-public sealed class HeaderChanges
+public sealed partial class HeaderChanges : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HeaderChanges> Fields = new ObjectFields<HeaderChanges>()
-        .StringMap("Add", static h => h.Add, static (h, v) => h.Add = v)
-        .StringMap("Set", static h => h.Set, static (h, v) => h.Set = v)
-        .StringList("Remove", static h => h.Remove, static (h, v) => h.Remove = v);
-
     /// <summary>Values to add; null if there are none.</summary>
     public IReadOnlyDictionary<string, string>? Add { get; internal set; }
 

@@ -1,4 +1,5 @@
 using Praetor.Core.Codec;
+using Praetor.Core.Mesh.Fields;
 
 namespace Praetor.Core.Mesh.Entries;
 
@@ -51,4 +52,38 @@ internal static class HttpRules
             problems.AddIf(!seen.Add(method), $"{prefix}Methods contains {GoQuote.Quote(method)} more than once");
         }
     }
+}
+
+/// <summary>The conditions for requests that routes and intentions both have. All of them must hold.</summary>
+public abstract class RequestMatch : IDocument
+{
+    /// <summary>The whole path. Optional.</summary>
+    public string PathExact { get; internal set; } = "";
+
+    /// <summary>Beginning of the path. Optional.</summary>
+    public string PathPrefix { get; internal set; } = "";
+
+    /// <summary>Regular expression for the whole path. Optional.</summary>
+    public string PathRegex { get; internal set; } = "";
+
+    /// <summary>Methods in upper case; null for all.</summary>
+    [Field(FieldStyle.Last)] public IReadOnlyList<string>? Methods { get; internal set; }
+
+    internal void Normalize() => Methods = Methods?.Select(static method => method.ToUpperInvariant()).ToArray();
+}
+
+/// <summary>A condition for a header or a query parameter.</summary>
+public abstract class NamedValueMatch : IDocument
+{
+    /// <summary>Name of the header or parameter.</summary>
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
+
+    /// <summary>True if any value will do.</summary>
+    public bool Present { get; internal set; }
+
+    /// <summary>The whole value. Optional.</summary>
+    public string Exact { get; internal set; } = "";
+
+    /// <summary>Regular expression for the whole value. Optional.</summary>
+    [Field(FieldStyle.Last)] public string Regex { get; internal set; } = "";
 }

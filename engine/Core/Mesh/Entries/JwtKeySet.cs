@@ -4,13 +4,8 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Where the keys of a JWT provider are: in the entry or a file, or at a URL (mesh 4.12).</summary>
-public sealed class JwtKeySet
+public sealed partial class JwtKeySet : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwtKeySet> Fields = new ObjectFields<JwtKeySet>()
-        .Object("Local", LocalJwtKeySet.Fields, static k => k.Local, static (k, v) => k.Local = v)
-        .Object("Remote", RemoteJwtKeySet.Fields, static k => k.Remote, static (k, v) => k.Remote = v);
-
     /// <summary>Keys in the entry or in a file. Optional.</summary>
     public LocalJwtKeySet? Local { get; internal set; }
 
@@ -26,15 +21,10 @@ public sealed class JwtKeySet
 }
 
 /// <summary>Keys in the entry or in a file of each proxy.</summary>
-public sealed class LocalJwtKeySet
+public sealed partial class LocalJwtKeySet : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<LocalJwtKeySet> Fields = new ObjectFields<LocalJwtKeySet>()
-        .String("JWKS", static l => l.Jwks, static (l, v) => l.Jwks = v)
-        .String("Filename", static l => l.Filename, static (l, v) => l.Filename = v);
-
     /// <summary>The key set in base64. Optional.</summary>
-    public string Jwks { get; internal set; } = "";
+    [Field("JWKS")] public string Jwks { get; internal set; } = "";
 
     /// <summary>The file. Optional.</summary>
     public string Filename { get; internal set; } = "";
@@ -47,38 +37,28 @@ public sealed class LocalJwtKeySet
 }
 
 /// <summary>Keys at a URL, which each proxy reads.</summary>
-public sealed class RemoteJwtKeySet
+public sealed partial class RemoteJwtKeySet : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<RemoteJwtKeySet> Fields = new ObjectFields<RemoteJwtKeySet>()
-        .String("URI", static r => r.Uri, static (r, v) => r.Uri = v)
-        .Int("RequestTimeoutMs", static r => r.RequestTimeoutMs, static (r, v) => r.RequestTimeoutMs = v)
-        .Duration("CacheDuration", static r => r.CacheDurationNs, static (r, v) => r.CacheDurationNs = v).Default("5m")
-        .Bool("FetchAsynchronously", static r => r.FetchAsynchronously, static (r, v) => r.FetchAsynchronously = v)
-        .Bool("UseSNI", static r => r.UseSni, static (r, v) => r.UseSni = v)
-        .Object("RetryPolicy", JwksRetryPolicy.Fields, static r => r.RetryPolicy, static (r, v) => r.RetryPolicy = v)
-        .Object("JWKSCluster", Entries.JwksCluster.Fields, static r => r.JwksCluster, static (r, v) => r.JwksCluster = v);
-
     /// <summary>The URL.</summary>
-    public string Uri { get; internal set; } = "";
+    [Field("URI")] public string Uri { get; internal set; } = "";
 
     /// <summary>Time for a request; 0 for the default.</summary>
     public long RequestTimeoutMs { get; internal set; }
 
     /// <summary>Time after which the keys are read again, in nanoseconds; 0 for the default.</summary>
-    public long CacheDurationNs { get; internal set; }
+    [Field(Default = "5m")] public long CacheDurationNs { get; internal set; }
 
     /// <summary>True if the proxy starts before it has the keys.</summary>
     public bool FetchAsynchronously { get; internal set; }
 
     /// <summary>True if TLS names the host.</summary>
-    public bool UseSni { get; internal set; }
+    [Field("UseSNI")] public bool UseSni { get; internal set; }
 
     /// <summary>Retries. Optional.</summary>
     public JwksRetryPolicy? RetryPolicy { get; internal set; }
 
     /// <summary>How the host is found and verified. Optional.</summary>
-    public JwksCluster? JwksCluster { get; internal set; }
+    [Field("JWKSCluster")] public JwksCluster? JwksCluster { get; internal set; }
 
     internal void Validate(EntryProblems problems)
     {
@@ -97,13 +77,8 @@ public sealed class RemoteJwtKeySet
 }
 
 /// <summary>Retries of a request for keys.</summary>
-public sealed class JwksRetryPolicy
+public sealed partial class JwksRetryPolicy : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksRetryPolicy> Fields = new ObjectFields<JwksRetryPolicy>()
-        .Int("NumRetries", static p => p.NumRetries, static (p, v) => p.NumRetries = v)
-        .Object("RetryPolicyBackOff", JwksBackOff.Fields, static p => p.RetryPolicyBackOff, static (p, v) => p.RetryPolicyBackOff = v);
-
     /// <summary>Maximum number.</summary>
     public long NumRetries { get; internal set; }
 
@@ -112,13 +87,8 @@ public sealed class JwksRetryPolicy
 }
 
 /// <summary>Delays between retries.</summary>
-public sealed class JwksBackOff
+public sealed partial class JwksBackOff : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksBackOff> Fields = new ObjectFields<JwksBackOff>()
-        .Duration("BaseInterval", static b => b.BaseIntervalNs, static (b, v) => b.BaseIntervalNs = v)
-        .Duration("MaxInterval", static b => b.MaxIntervalNs, static (b, v) => b.MaxIntervalNs = v);
-
     /// <summary>First delay in nanoseconds; 0 for the default.</summary>
     public long BaseIntervalNs { get; internal set; }
 
@@ -127,19 +97,13 @@ public sealed class JwksBackOff
 }
 
 /// <summary>How a proxy finds and verifies the host of the keys.</summary>
-public sealed class JwksCluster
+public sealed partial class JwksCluster : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksCluster> Fields = new ObjectFields<JwksCluster>()
-        .String("DiscoveryType", static c => c.DiscoveryType, static (c, v) => c.DiscoveryType = v)
-        .Object("TLSCertificates", JwksTlsCertificates.Fields, static c => c.TlsCertificates, static (c, v) => c.TlsCertificates = v)
-        .Duration("ConnectTimeout", static c => c.ConnectTimeoutNs, static (c, v) => c.ConnectTimeoutNs = v);
-
     /// <summary>Type of Envoy's discovery; empty for the default.</summary>
     public string DiscoveryType { get; internal set; } = "";
 
     /// <summary>Certificates that the host is verified with. Optional.</summary>
-    public JwksTlsCertificates? TlsCertificates { get; internal set; }
+    [Field("TLSCertificates")] public JwksTlsCertificates? TlsCertificates { get; internal set; }
 
     /// <summary>Time to connect in nanoseconds; 0 for the default.</summary>
     public long ConnectTimeoutNs { get; internal set; }
@@ -157,28 +121,18 @@ public sealed class JwksCluster
 }
 
 /// <summary>Certificates that the host of the keys is verified with.</summary>
-public sealed class JwksTlsCertificates
+public sealed partial class JwksTlsCertificates : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksTlsCertificates> Fields = new ObjectFields<JwksTlsCertificates>()
-        .Object("CaCertificateProviderInstance", JwksCertificateProvider.Fields, static c => c.CaCertificateProviderInstance, static (c, v) => c.CaCertificateProviderInstance = v)
-        .Object("TrustedCA", JwksTrustedCa.Fields, static c => c.TrustedCa, static (c, v) => c.TrustedCa = v);
-
     /// <summary>A provider of Envoy. Optional.</summary>
     public JwksCertificateProvider? CaCertificateProviderInstance { get; internal set; }
 
     /// <summary>Certificates from elsewhere. Optional.</summary>
-    public JwksTrustedCa? TrustedCa { get; internal set; }
+    [Field("TrustedCA")] public JwksTrustedCa? TrustedCa { get; internal set; }
 }
 
 /// <summary>A certificate provider of Envoy.</summary>
-public sealed class JwksCertificateProvider
+public sealed partial class JwksCertificateProvider : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksCertificateProvider> Fields = new ObjectFields<JwksCertificateProvider>()
-        .String("InstanceName", static p => p.InstanceName, static (p, v) => p.InstanceName = v)
-        .String("CertificateName", static p => p.CertificateName, static (p, v) => p.CertificateName = v);
-
     /// <summary>Name of the provider.</summary>
     public string InstanceName { get; internal set; } = "";
 
@@ -187,15 +141,8 @@ public sealed class JwksCertificateProvider
 }
 
 /// <summary>Certificates from a file, an environment variable or the entry itself.</summary>
-public sealed class JwksTrustedCa
+public sealed partial class JwksTrustedCa : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<JwksTrustedCa> Fields = new ObjectFields<JwksTrustedCa>()
-        .String("Filename", static c => c.Filename, static (c, v) => c.Filename = v)
-        .String("EnvironmentVariable", static c => c.EnvironmentVariable, static (c, v) => c.EnvironmentVariable = v)
-        .String("InlineString", static c => c.InlineString, static (c, v) => c.InlineString = v)
-        .String("InlineBytes", static c => c.InlineBytes, static (c, v) => c.InlineBytes = v);
-
     /// <summary>A file. Optional.</summary>
     public string Filename { get; internal set; } = "";
 

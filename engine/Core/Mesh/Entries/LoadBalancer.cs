@@ -4,21 +4,14 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>How requests are divided among the instances of a service (mesh 4.5).</summary>
-public sealed class LoadBalancer
+public sealed partial class LoadBalancer : IDocument
 {
     private const string RingHash = "ring_hash";
     private const string Maglev = "maglev";
     private const string LeastRequest = "least_request";
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<LoadBalancer> Fields = new ObjectFields<LoadBalancer>()
-        .String("Policy", static b => b.Policy, static (b, v) => b.Policy = v).Default("round_robin")
-        .Object("RingHashConfig", RingHashSettings.Fields, static b => b.RingHashConfig, static (b, v) => b.RingHashConfig = v)
-        .Object("LeastRequestConfig", LeastRequestSettings.Fields, static b => b.LeastRequestConfig, static (b, v) => b.LeastRequestConfig = v)
-        .ObjectList("HashPolicies", HashPolicy.Fields, static b => b.HashPolicies, static (b, v) => b.HashPolicies = v);
-
     /// <summary>Empty, random, round_robin, least_request, ring_hash or maglev.</summary>
-    public string Policy { get; private set; } = "";
+    [Field(Default = "round_robin")] public string Policy { get; private set; } = "";
 
     /// <summary>Settings for ring_hash. Optional.</summary>
     public RingHashSettings? RingHashConfig { get; private set; }
@@ -46,13 +39,8 @@ public sealed class LoadBalancer
 }
 
 /// <summary>Sizes of the hash ring.</summary>
-public sealed class RingHashSettings
+public sealed partial class RingHashSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<RingHashSettings> Fields = new ObjectFields<RingHashSettings>()
-        .Int("MinimumRingSize", static r => r.MinimumRingSize, static (r, v) => r.MinimumRingSize = v)
-        .Int("MaximumRingSize", static r => r.MaximumRingSize, static (r, v) => r.MaximumRingSize = v);
-
     /// <summary>Minimum; 0 for the default.</summary>
     public long MinimumRingSize { get; private set; }
 
@@ -61,28 +49,16 @@ public sealed class RingHashSettings
 }
 
 /// <summary>Settings for least_request.</summary>
-public sealed class LeastRequestSettings
+public sealed partial class LeastRequestSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<LeastRequestSettings> Fields = new ObjectFields<LeastRequestSettings>()
-        .Int("ChoiceCount", static r => r.ChoiceCount, static (r, v) => r.ChoiceCount = v).Default("2");
-
     /// <summary>Number of random instances of which the least busy is taken; 0 for the default.</summary>
-    public long ChoiceCount { get; private set; }
+    [Field(Default = "2")] public long ChoiceCount { get; private set; }
 }
 
 /// <summary>A part of a request that is hashed.</summary>
-public sealed class HashPolicy
+public sealed partial class HashPolicy : IDocument
 {
     private const string Cookie = "cookie";
-
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HashPolicy> Fields = new ObjectFields<HashPolicy>()
-        .String("Field", static h => h.Field, static (h, v) => h.Field = v)
-        .String("FieldValue", static h => h.FieldValue, static (h, v) => h.FieldValue = v)
-        .Object("CookieConfig", CookieSettings.Fields, static h => h.CookieConfig, static (h, v) => h.CookieConfig = v)
-        .Bool("SourceIP", static h => h.SourceIp, static (h, v) => h.SourceIp = v)
-        .Bool("Terminal", static h => h.Terminal, static (h, v) => h.Terminal = v);
 
     /// <summary>header, cookie or query_parameter; empty with <see cref="SourceIp"/>.</summary>
     public string Field { get; private set; } = "";
@@ -94,7 +70,7 @@ public sealed class HashPolicy
     public CookieSettings? CookieConfig { get; private set; }
 
     /// <summary>True for the address of the client.</summary>
-    public bool SourceIp { get; private set; }
+    [Field("SourceIP")] public bool SourceIp { get; private set; }
 
     /// <summary>True if later policies do not count once this one has found something.</summary>
     public bool Terminal { get; private set; }
@@ -112,19 +88,13 @@ public sealed class HashPolicy
 }
 
 /// <summary>A cookie that a proxy sets.</summary>
-public sealed class CookieSettings
+public sealed partial class CookieSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<CookieSettings> Fields = new ObjectFields<CookieSettings>()
-        .Bool("Session", static c => c.Session, static (c, v) => c.Session = v)
-        .Duration("TTL", static c => c.TtlNs, static (c, v) => c.TtlNs = v)
-        .String("Path", static c => c.Path, static (c, v) => c.Path = v);
-
     /// <summary>True if it ends with the browser.</summary>
     public bool Session { get; private set; }
 
     /// <summary>Lifetime in nanoseconds; 0 if it was not given.</summary>
-    public long TtlNs { get; private set; }
+    [Field("TTL")] public long TtlNs { get; private set; }
 
     /// <summary>Path. Optional.</summary>
     public string Path { get; private set; } = "";

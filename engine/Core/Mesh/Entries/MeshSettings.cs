@@ -4,26 +4,17 @@ using Praetor.Core.State;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Settings of the whole mesh (mesh 4.9). The only entry is <c>mesh</c>; its document has no name.</summary>
-public sealed class MeshSettings : ConfigEntry
+public sealed partial class MeshSettings() : ConfigEntry(Description), IDocument
 {
     /// <summary>The name of the entry.</summary>
     public const string Mesh = "mesh";
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<MeshSettings> Description = new("mesh", EntryRights.PublicMesh, new ObjectFields<MeshSettings>()
-        .Object("TransparentProxy", MeshTransparentProxy.Fields, static e => e.TransparentProxy, static (e, v) => e.TransparentProxy = v, FieldStyle.Shown)
-        .Bool("AllowEnablingPermissiveMutualTLS", static e => e.AllowEnablingPermissiveMutualTls, static (e, v) => e.AllowEnablingPermissiveMutualTls = v)
-        .Bool("ValidateClusters", static e => e.ValidateClusters, static (e, v) => e.ValidateClusters = v)
-        .Object("TLS", MeshTls.Fields, static e => e.Tls, static (e, v) => e.Tls = v)
-        .Object("HTTP", MeshHttp.Fields, static e => e.Http, static (e, v) => e.Http = v)
-        .Object("Peering", MeshPeering.Fields, static e => e.Peering, static (e, v) => e.Peering = v))
+    public static readonly EntryKind<MeshSettings> Description = new("mesh", EntryRights.PublicMesh, Fields)
     {
         OnlyName = Mesh,
         IsNameless = true,
     };
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
 
     /// <inheritdoc/>
     public override int Level => HasCurves ? FeatureLevel.Consul2 : 0;
@@ -32,19 +23,19 @@ public sealed class MeshSettings : ConfigEntry
     internal bool HasCurves => (Tls?.Incoming?.Curves ?? Tls?.Outgoing?.Curves) is not null;
 
     /// <summary>Transparent proxying. Optional.</summary>
-    public MeshTransparentProxy? TransparentProxy { get; internal set; }
+    [Field(FieldStyle.Shown)] public MeshTransparentProxy? TransparentProxy { get; internal set; }
 
     /// <summary>True if services may accept connections without TLS.</summary>
-    public bool AllowEnablingPermissiveMutualTls { get; internal set; }
+    [Field("AllowEnablingPermissiveMutualTLS")] public bool AllowEnablingPermissiveMutualTls { get; internal set; }
 
     /// <summary>True if Envoy checks that the clusters of its routes exist.</summary>
     public bool ValidateClusters { get; internal set; }
 
     /// <summary>TLS of sidecar proxies. Optional.</summary>
-    public MeshTls? Tls { get; internal set; }
+    [Field("TLS")] public MeshTls? Tls { get; internal set; }
 
     /// <summary>HTTP connections. Optional.</summary>
-    public MeshHttp? Http { get; internal set; }
+    [Field("HTTP")] public MeshHttp? Http { get; internal set; }
 
     /// <summary>Cluster peering. Optional.</summary>
     public MeshPeering? Peering { get; internal set; }
@@ -58,24 +49,15 @@ public sealed class MeshSettings : ConfigEntry
 }
 
 /// <summary>Transparent proxying in the whole mesh.</summary>
-public sealed class MeshTransparentProxy
+public sealed partial class MeshTransparentProxy : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshTransparentProxy> Fields = new ObjectFields<MeshTransparentProxy>()
-        .Bool("MeshDestinationsOnly", static t => t.MeshDestinationsOnly, static (t, v) => t.MeshDestinationsOnly = v, FieldStyle.Shown);
-
     /// <summary>True if services cannot call addresses outside the mesh.</summary>
-    public bool MeshDestinationsOnly { get; internal set; }
+    [Field(FieldStyle.Shown)] public bool MeshDestinationsOnly { get; internal set; }
 }
 
 /// <summary>TLS between sidecar proxies.</summary>
-public sealed class MeshTls
+public sealed partial class MeshTls : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshTls> Fields = new ObjectFields<MeshTls>()
-        .Object("Incoming", TlsSettings.Fields, static t => t.Incoming, static (t, v) => t.Incoming = v)
-        .Object("Outgoing", TlsSettings.Fields, static t => t.Outgoing, static (t, v) => t.Outgoing = v);
-
     /// <summary>Connections that a proxy accepts. Optional.</summary>
     public TlsSettings? Incoming { get; internal set; }
 
@@ -84,41 +66,26 @@ public sealed class MeshTls
 }
 
 /// <summary>HTTP in the whole mesh.</summary>
-public sealed class MeshHttp
+public sealed partial class MeshHttp : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshHttp> Fields = new ObjectFields<MeshHttp>()
-        .Bool("SanitizeXForwardedClientCert", static h => h.SanitizeXForwardedClientCert, static (h, v) => h.SanitizeXForwardedClientCert = v, FieldStyle.Shown)
-        .Object("Incoming", MeshIncomingHttp.Fields, static h => h.Incoming, static (h, v) => h.Incoming = v);
-
     /// <summary>True if proxies remove the header <c>x-forwarded-client-cert</c>.</summary>
-    public bool SanitizeXForwardedClientCert { get; internal set; }
+    [Field(FieldStyle.Shown)] public bool SanitizeXForwardedClientCert { get; internal set; }
 
     /// <summary>Requests that a proxy accepts. Optional.</summary>
     public MeshIncomingHttp? Incoming { get; internal set; }
 }
 
 /// <summary>Requests that a proxy accepts.</summary>
-public sealed class MeshIncomingHttp
+public sealed partial class MeshIncomingHttp : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshIncomingHttp> Fields = new ObjectFields<MeshIncomingHttp>()
-        .Object("RequestNormalization", RequestNormalization.Fields, static i => i.RequestNormalization, static (i, v) => i.RequestNormalization = v);
-
     /// <summary>What is changed in a request before intentions are checked. Optional.</summary>
     public RequestNormalization? RequestNormalization { get; internal set; }
 }
 
 /// <summary>What a proxy changes in a request before it checks intentions, so that one path has one spelling.</summary>
-public sealed class RequestNormalization
+[Field(FieldStyle.Shown)]
+public sealed partial class RequestNormalization : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<RequestNormalization> Fields = new ObjectFields<RequestNormalization>()
-        .Bool("InsecureDisablePathNormalization", static n => n.InsecureDisablePathNormalization, static (n, v) => n.InsecureDisablePathNormalization = v, FieldStyle.Shown)
-        .Bool("MergeSlashes", static n => n.MergeSlashes, static (n, v) => n.MergeSlashes = v, FieldStyle.Shown)
-        .String("PathWithEscapedSlashesAction", static n => n.PathWithEscapedSlashesAction, static (n, v) => n.PathWithEscapedSlashesAction = v, FieldStyle.Shown)
-        .String("HeadersWithUnderscoresAction", static n => n.HeadersWithUnderscoresAction, static (n, v) => n.HeadersWithUnderscoresAction = v, FieldStyle.Shown);
-
     private static readonly string[] s_slashActions = ["IMPLEMENTATION_SPECIFIC_DEFAULT", "KEEP_UNCHANGED", "REJECT_REQUEST", "UNESCAPE_AND_REDIRECT", "UNESCAPE_AND_FORWARD"];
     private static readonly string[] s_underscoreActions = ["ALLOW", "REJECT_REQUEST", "DROP_HEADER"];
 
@@ -146,12 +113,8 @@ public sealed class RequestNormalization
 }
 
 /// <summary>How clusters reach their peers.</summary>
-public sealed class MeshPeering
+public sealed partial class MeshPeering : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshPeering> Fields = new ObjectFields<MeshPeering>()
-        .Bool("PeerThroughMeshGateways", static p => p.PeerThroughMeshGateways, static (p, v) => p.PeerThroughMeshGateways = v, FieldStyle.Shown);
-
     /// <summary>True if servers of peers are reached through mesh gateways.</summary>
-    public bool PeerThroughMeshGateways { get; internal set; }
+    [Field(FieldStyle.Shown)] public bool PeerThroughMeshGateways { get; internal set; }
 }

@@ -7,7 +7,7 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Settings of all proxies (mesh 4.2). The only entry is <c>global</c>.</summary>
-public sealed class ProxyDefaults : ConfigEntry
+public sealed partial class ProxyDefaults() : ConfigEntry(Description), IDocument
 {
     /// <summary>The name of the entry.</summary>
     public const string Global = "global";
@@ -15,53 +15,40 @@ public sealed class ProxyDefaults : ConfigEntry
     private const int MaxMetricsDirectory = 70;
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ProxyDefaults> Description = new("proxy-defaults", EntryRights.PublicMesh, new ObjectFields<ProxyDefaults>()
-        .Json("Config", static e => e.Config, static (e, v) => e.Config = v, FieldStyle.Shown)
-        .String("Mode", static e => e.Mode, static (e, v) => e.Mode = v).Default("direct")
-        .Object("TransparentProxy", TransparentProxySettings.Fields, static e => e.TransparentProxy, static (e, v) => e.TransparentProxy = v, FieldStyle.Shown)
-        .String("MutualTLSMode", static e => e.MutualTlsMode, static (e, v) => e.MutualTlsMode = v).Default("strict")
-        .Object("MeshGateway", MeshGatewaySettings.Fields, static e => e.MeshGateway, static (e, v) => e.MeshGateway = v, FieldStyle.Shown)
-        .Object("Expose", ExposeSettings.Fields, static e => e.Expose, static (e, v) => e.Expose = v, FieldStyle.Shown)
-        .Object("AccessLogs", AccessLogSettings.Fields, static e => e.AccessLogs, static (e, v) => e.AccessLogs = v, FieldStyle.Shown)
-        .ObjectList("EnvoyExtensions", EnvoyExtensionSettings.Fields, static e => e.EnvoyExtensions, static (e, v) => e.EnvoyExtensions = v)
-        .Object("FailoverPolicy", FailoverPolicy.Fields, static e => e.FailoverPolicy, static (e, v) => e.FailoverPolicy = v)
-        .Object("PrioritizeByLocality", LocalityPriority.Fields, static e => e.PrioritizeByLocality, static (e, v) => e.PrioritizeByLocality = v))
+    public static readonly EntryKind<ProxyDefaults> Description = new("proxy-defaults", EntryRights.PublicMesh, Fields)
     {
         OnlyName = Global,
     };
 
     /// <inheritdoc/>
-    public override EntryKind Kind => Description;
-
-    /// <inheritdoc/>
     public override IEnumerable<ProxyPatch> Patches => ProxyPatch.In(Config, CentralConfig.ExtensionsOf(EnvoyExtensions));
 
     /// <summary>Settings of proxies, as compact JSON; null if there are none.</summary>
-    public string? Config { get; private set; }
+    [Field(FieldStyle.Shown, Type = nameof(FieldTypes.Json))] public string? Config { get; private set; }
 
     /// <summary>The members of <see cref="Config"/>. Proxies share them.</summary>
     internal SortedList<string, object?> ProxyConfig => field ??= Config is null ? [] : (SortedList<string, object?>)new GoJsonReader(Encoding.UTF8.GetBytes(Config)).ReadAny()!;
 
     /// <summary>The protocol of services without service-defaults; empty if it was not given.</summary>
-    public string Protocol { get; private set; } = "";
+    public string Protocol => field ??= TextOf("protocol").ToLowerInvariant();
 
     /// <summary>Empty, direct or transparent.</summary>
-    public string Mode { get; private set; } = "";
+    [Field(Default = "direct")] public string Mode { get; private set; } = "";
 
     /// <summary>Transparent proxying. Optional.</summary>
-    public TransparentProxySettings? TransparentProxy { get; private set; }
+    [Field(FieldStyle.Shown)] public TransparentProxySettings? TransparentProxy { get; private set; }
 
     /// <summary>Empty, strict or permissive.</summary>
-    public string MutualTlsMode { get; private set; } = "";
+    [Field("MutualTLSMode", Default = "strict")] public string MutualTlsMode { get; private set; } = "";
 
     /// <summary>Gateways. Optional.</summary>
-    public MeshGatewaySettings? MeshGateway { get; private set; }
+    [Field(FieldStyle.Shown)] public MeshGatewaySettings? MeshGateway { get; private set; }
 
     /// <summary>Exposed paths. Optional.</summary>
-    public ExposeSettings? Expose { get; private set; }
+    [Field(FieldStyle.Shown)] public ExposeSettings? Expose { get; private set; }
 
     /// <summary>Access logs. Optional.</summary>
-    public AccessLogSettings? AccessLogs { get; private set; }
+    [Field(FieldStyle.Shown)] public AccessLogSettings? AccessLogs { get; private set; }
 
     /// <summary>Extensions of Envoy; null if there are none.</summary>
     public IReadOnlyList<EnvoyExtensionSettings>? EnvoyExtensions { get; private set; }
@@ -71,8 +58,6 @@ public sealed class ProxyDefaults : ConfigEntry
 
     /// <summary>Always refused.</summary>
     public LocalityPriority? PrioritizeByLocality { get; private set; }
-
-    internal override void Normalize() => Protocol = TextOf("protocol").ToLowerInvariant();
 
     internal override void Validate(EntryProblems problems)
     {
@@ -84,7 +69,7 @@ public sealed class ProxyDefaults : ConfigEntry
         ServiceDefaults.ValidateExtensions(EnvoyExtensions, problems);
         problems.AddIf(FailoverPolicy is { Mode: not ("" or "sequential" or "order-by-locality") }, "Failover-policy mode must be one of '', 'sequential', or 'order-by-locality'");
         // The text ends with a space (mesh 4.2).
-        problems.AddIf(PrioritizeByLocality is { Mode.Length: > 0 }, "Prioritize-by-locality requires Consul Enterprise ");
+        problems.AddIfEnterprise(PrioritizeByLocality is { Mode.Length: > 0 }, "", "Prioritize-by-locality requires Consul Enterprise ");
     }
 
     /// <summary>A text in <see cref="Config"/>; empty if there is none.</summary>
@@ -92,17 +77,8 @@ public sealed class ProxyDefaults : ConfigEntry
 }
 
 /// <summary>Access logs of proxies.</summary>
-public sealed class AccessLogSettings
+public sealed partial class AccessLogSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<AccessLogSettings> Fields = new ObjectFields<AccessLogSettings>()
-        .Bool("Enabled", static a => a.Enabled, static (a, v) => a.Enabled = v)
-        .Bool("DisableListenerLogs", static a => a.DisableListenerLogs, static (a, v) => a.DisableListenerLogs = v)
-        .String("Type", static a => a.Type, static (a, v) => a.Type = v)
-        .String("Path", static a => a.Path, static (a, v) => a.Path = v)
-        .String("JSONFormat", static a => a.JsonFormat, static (a, v) => a.JsonFormat = v)
-        .String("TextFormat", static a => a.TextFormat, static (a, v) => a.TextFormat = v);
-
     /// <summary>True if requests are logged.</summary>
     public bool Enabled { get; private set; }
 
@@ -116,7 +92,7 @@ public sealed class AccessLogSettings
     public string Path { get; private set; } = "";
 
     /// <summary>Format of a line as JSON. Optional.</summary>
-    public string JsonFormat { get; private set; } = "";
+    [Field("JSONFormat")] public string JsonFormat { get; private set; } = "";
 
     /// <summary>Format of a line as text. Optional.</summary>
     public string TextFormat { get; private set; } = "";
@@ -142,13 +118,8 @@ public sealed class AccessLogSettings
 }
 
 /// <summary>Order in which failover tries its targets.</summary>
-public sealed class FailoverPolicy
+public sealed partial class FailoverPolicy : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<FailoverPolicy> Fields = new ObjectFields<FailoverPolicy>()
-        .String("Mode", static p => p.Mode, static (p, v) => p.Mode = v)
-        .StringList("Regions", static p => p.Regions, static (p, v) => p.Regions = v);
-
     /// <summary>Empty, sequential or order-by-locality.</summary>
     public string Mode { get; private set; } = "";
 
@@ -157,12 +128,8 @@ public sealed class FailoverPolicy
 }
 
 /// <summary>Preference for near instances, which only Consul Enterprise has.</summary>
-public sealed class LocalityPriority
+public sealed partial class LocalityPriority : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<LocalityPriority> Fields = new ObjectFields<LocalityPriority>()
-        .String("Mode", static p => p.Mode, static (p, v) => p.Mode = v);
-
     /// <summary>Empty, none or failover.</summary>
     public string Mode { get; private set; } = "";
 }

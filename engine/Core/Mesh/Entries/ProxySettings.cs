@@ -5,39 +5,25 @@ namespace Praetor.Core.Mesh.Entries;
 // Settings that service-defaults and proxy-defaults share (mesh 4.1, 4.2).
 
 /// <summary>How proxies take over connections transparently.</summary>
-public sealed class TransparentProxySettings
+public sealed partial class TransparentProxySettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<TransparentProxySettings> Fields = new ObjectFields<TransparentProxySettings>()
-        .Int("OutboundListenerPort", static t => t.OutboundListenerPort, static (t, v) => t.OutboundListenerPort = v).Default("15001")
-        .Bool("DialedDirectly", static t => t.DialedDirectly, static (t, v) => t.DialedDirectly = v);
-
     /// <summary>Port that outgoing connections are redirected to; 0 if it was not given.</summary>
-    public long OutboundListenerPort { get; private set; }
+    [Field(Default = "15001")] public long OutboundListenerPort { get; private set; }
 
     /// <summary>True if instances are also called by their own addresses.</summary>
     public bool DialedDirectly { get; private set; }
 }
 
 /// <summary>Through which gateways other datacenters are reached.</summary>
-public sealed class MeshGatewaySettings
+public sealed partial class MeshGatewaySettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<MeshGatewaySettings> Fields = new ObjectFields<MeshGatewaySettings>()
-        .String("Mode", static m => m.Mode, static (m, v) => m.Mode = v).Default("none");
-
     /// <summary>Empty, none, local or remote. It is not validated (mesh 4.1).</summary>
-    public string Mode { get; private set; } = "";
+    [Field(Default = "none")] public string Mode { get; private set; } = "";
 }
 
 /// <summary>Paths of a service that are open to all callers, also outside the mesh, such as those of its health checks.</summary>
-public sealed class ExposeSettings
+public sealed partial class ExposeSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ExposeSettings> Fields = new ObjectFields<ExposeSettings>()
-        .Bool("Checks", static e => e.Checks, static (e, v) => e.Checks = v)
-        .ObjectList("Paths", ExposedPathSettings.Fields, static e => e.Paths, static (e, v) => e.Paths = v);
-
     /// <summary>True if the paths of all HTTP and gRPC checks are exposed.</summary>
     public bool Checks { get; private set; }
 
@@ -46,16 +32,8 @@ public sealed class ExposeSettings
 }
 
 /// <summary>One exposed path.</summary>
-public sealed class ExposedPathSettings
+public sealed partial class ExposedPathSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ExposedPathSettings> Fields = new ObjectFields<ExposedPathSettings>()
-        .Int("ListenerPort", static p => p.ListenerPort, static (p, v) => p.ListenerPort = v)
-        .String("Path", static p => p.Path, static (p, v) => p.Path = v)
-        .Int("LocalPathPort", static p => p.LocalPathPort, static (p, v) => p.LocalPathPort = v)
-        .String("Protocol", static p => p.Protocol, static (p, v) => p.Protocol = v).Default("http")
-        .Bool("ParsedFromCheck", static p => p.ParsedFromCheck, static (p, v) => p.ParsedFromCheck = v);
-
     /// <summary>Port of the proxy.</summary>
     public long ListenerPort { get; private set; }
 
@@ -66,23 +44,16 @@ public sealed class ExposedPathSettings
     public long LocalPathPort { get; private set; }
 
     /// <summary>http or http2.</summary>
-    public string Protocol { get; private set; } = "";
+    [Field(Default = "http")] public string Protocol { get; private set; } = "";
 
     /// <summary>True if the path comes from a health check.</summary>
     public bool ParsedFromCheck { get; private set; }
 }
 
 /// <summary>An extension of Envoy.</summary>
-public sealed class EnvoyExtensionSettings
+[Field(FieldStyle.Shown)]
+public sealed partial class EnvoyExtensionSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<EnvoyExtensionSettings> Fields = new ObjectFields<EnvoyExtensionSettings>()
-        .String("Name", static e => e.Name, static (e, v) => e.Name = v, FieldStyle.Shown)
-        .Bool("Required", static e => e.Required, static (e, v) => e.Required = v, FieldStyle.Shown)
-        .Json("Arguments", static e => e.Arguments, static (e, v) => e.Arguments = v, FieldStyle.Shown)
-        .String("ConsulVersion", static e => e.ConsulVersion, static (e, v) => e.ConsulVersion = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .String("EnvoyVersion", static e => e.EnvoyVersion, static (e, v) => e.EnvoyVersion = v, FieldStyle.Shown | FieldStyle.OneWord);
-
     /// <summary>Name of a built-in extension.</summary>
     public string Name { get; private set; } = "";
 
@@ -90,54 +61,41 @@ public sealed class EnvoyExtensionSettings
     public bool Required { get; private set; }
 
     /// <summary>Its own settings, as compact JSON; null if there are none.</summary>
-    public string? Arguments { get; private set; }
+    [Field(Type = nameof(FieldTypes.Json))] public string? Arguments { get; private set; }
 
     /// <summary>Versions of the control plane that it is for. Optional.</summary>
-    public string ConsulVersion { get; private set; } = "";
+    [Field(FieldStyle.OneWord)] public string ConsulVersion { get; private set; } = "";
 
     /// <summary>Versions of Envoy that it is for. Optional.</summary>
-    public string EnvoyVersion { get; private set; } = "";
+    [Field(FieldStyle.OneWord)] public string EnvoyVersion { get; private set; } = "";
 }
 
 /// <summary>How instances are taken out of use after errors.</summary>
-public sealed class PassiveHealthCheck
+public sealed partial class PassiveHealthCheck : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<PassiveHealthCheck> Fields = new ObjectFields<PassiveHealthCheck>()
-        .Duration("Interval", static p => p.IntervalNs, static (p, v) => p.IntervalNs = v).Default("10s")
-        .Int("MaxFailures", static p => p.MaxFailures, static (p, v) => p.MaxFailures = v).Default("5")
-        .Add("EnforcingConsecutive5xx", FieldTypes.OptionalNumber, static p => p.EnforcingConsecutive5xx, static (p, v) => p.EnforcingConsecutive5xx = v).Default("100")
-        .Add("MaxEjectionPercent", FieldTypes.OptionalNumber, static p => p.MaxEjectionPercent, static (p, v) => p.MaxEjectionPercent = v).Default("10")
-        .Add("BaseEjectionTime", FieldTypes.OptionalDuration, static p => p.BaseEjectionTimeNs, static (p, v) => p.BaseEjectionTimeNs = v)
-        .Default("30s")
-        .Int("Consecutive5xx", static p => p.Consecutive5xx, static (p, v) => p.Consecutive5xx = v).Default("MaxFailures")
-        .Int("ConsecutiveGatewayFailure", static p => p.GatewayFailures, static (p, v) => p.GatewayFailures = v).Default("5")
-        .Int("EnforcingConsecutiveGatewayFailure", static p => p.EnforcingGatewayFailures, static (p, v) => p.EnforcingGatewayFailures = v)
-        .Default("0");
-
     /// <summary>Time between two counts, in nanoseconds.</summary>
-    public long IntervalNs { get; private set; }
+    [Field(Default = "10s")] public long IntervalNs { get; private set; }
 
     /// <summary>Number of consecutive errors.</summary>
-    public long MaxFailures { get; private set; }
+    [Field(Default = "5")] public long MaxFailures { get; private set; }
 
     /// <summary>Probability in per cent that such an instance is taken out of use. Optional.</summary>
-    public long? EnforcingConsecutive5xx { get; private set; }
+    [Field(Default = "100")] public long? EnforcingConsecutive5xx { get; private set; }
 
     /// <summary>Maximum part of all instances in per cent. Optional.</summary>
-    public long? MaxEjectionPercent { get; private set; }
+    [Field(Default = "10")] public long? MaxEjectionPercent { get; private set; }
 
     /// <summary>Time out of use, in nanoseconds; it is multiplied by the number of times. Optional.</summary>
-    public long? BaseEjectionTimeNs { get; private set; }
+    [Field(Default = "30s")] public long? BaseEjectionTimeNs { get; private set; }
 
     /// <summary>Takes the place of <see cref="MaxFailures"/>; 0 if it was not given.</summary>
-    public long Consecutive5xx { get; private set; }
+    [Field(Default = "MaxFailures")] public long Consecutive5xx { get; private set; }
 
     /// <summary>Number of consecutive calls with status 502, 503 or 504, or without any; 0 for the default.</summary>
-    public long GatewayFailures { get; private set; }
+    [Field("ConsecutiveGatewayFailure", Default = "5")] public long GatewayFailures { get; private set; }
 
     /// <summary>Probability in per cent that an instance with so many of them is taken out of use.</summary>
-    public long EnforcingGatewayFailures { get; private set; }
+    [Field("EnforcingConsecutiveGatewayFailure", Default = "0")] public long EnforcingGatewayFailures { get; private set; }
 
     /// <summary>The number of consecutive errors that is in force; 0 for the default.</summary>
     public long ErrorsInARow => Consecutive5xx > 0 ? Consecutive5xx : MaxFailures;

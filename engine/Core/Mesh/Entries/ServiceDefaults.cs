@@ -8,33 +8,13 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Settings of all instances of a service (mesh 4.1).</summary>
-public sealed class ServiceDefaults : ConfigEntry
+public sealed partial class ServiceDefaults() : ConfigEntry(Description), IDocument
 {
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ServiceDefaults> Description = new("service-defaults", EntryRights.Service, new ObjectFields<ServiceDefaults>()
-        .String("Protocol", static e => e.Protocol, static (e, v) => e.Protocol = v, FieldStyle.Shown).Default("tcp")
-        .String("Mode", static e => e.Mode, static (e, v) => e.Mode = v).Default("direct")
-        .Object("TransparentProxy", TransparentProxySettings.Fields, static e => e.TransparentProxy, static (e, v) => e.TransparentProxy = v, FieldStyle.Shown)
-        .String("MutualTLSMode", static e => e.MutualTlsMode, static (e, v) => e.MutualTlsMode = v).Default("strict")
-        .Object("MeshGateway", MeshGatewaySettings.Fields, static e => e.MeshGateway, static (e, v) => e.MeshGateway = v, FieldStyle.Shown)
-        .Object("Expose", ExposeSettings.Fields, static e => e.Expose, static (e, v) => e.Expose = v, FieldStyle.Shown)
-        .String("ExternalSNI", static e => e.ExternalSni, static (e, v) => e.ExternalSni = v)
-        .Object("UpstreamConfig", UpstreamConfiguration.Fields, static e => e.UpstreamConfig, static (e, v) => e.UpstreamConfig = v)
-        .Object("Destination", DestinationSettings.Fields, static e => e.Destination, static (e, v) => e.Destination = v)
-        .Int("MaxInboundConnections", static e => e.MaxInboundConnections, static (e, v) => e.MaxInboundConnections = v).Default("no limit")
-        .Int("LocalConnectTimeoutMs", static e => e.LocalConnectTimeoutMs, static (e, v) => e.LocalConnectTimeoutMs = v).Default("5000")
-        .Add("LocalRequestTimeoutMs", FieldTypes.TimeoutMs, static e => e.LocalRequestTimeoutMs,
-            static (e, v) => e.LocalRequestTimeoutMs = v).Default("15000")
-        .String("BalanceInboundConnections", static e => e.BalanceInboundConnections, static (e, v) => e.BalanceInboundConnections = v)
-        .Int("MaxRequestHeadersKB", static e => e.MaxRequestHeadersKb, static (e, v) => e.MaxRequestHeadersKb = v).Default("60")
-        .Object("RateLimits", RateLimits.Fields, static e => e.RateLimits, static (e, v) => e.RateLimits = v)
-        .ObjectList("EnvoyExtensions", EnvoyExtensionSettings.Fields, static e => e.EnvoyExtensions, static (e, v) => e.EnvoyExtensions = v))
+    public static readonly EntryKind<ServiceDefaults> Description = new("service-defaults", EntryRights.Service, Fields)
     {
         ReportsAll = true,
     };
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
 
     /// <inheritdoc/>
     public override int Level =>
@@ -52,25 +32,25 @@ public sealed class ServiceDefaults : ConfigEntry
     ];
 
     /// <summary>Protocol in lower case; empty for tcp.</summary>
-    public string Protocol { get; private set; } = "";
+    [Field(FieldStyle.Shown, Default = "tcp")] public string Protocol { get; private set; } = "";
 
     /// <summary>Empty, direct or transparent.</summary>
-    public string Mode { get; private set; } = "";
+    [Field(Default = "direct")] public string Mode { get; private set; } = "";
 
     /// <summary>Transparent proxying. Optional.</summary>
-    public TransparentProxySettings? TransparentProxy { get; private set; }
+    [Field(FieldStyle.Shown)] public TransparentProxySettings? TransparentProxy { get; private set; }
 
     /// <summary>Empty, strict or permissive.</summary>
-    public string MutualTlsMode { get; private set; } = "";
+    [Field("MutualTLSMode", Default = "strict")] public string MutualTlsMode { get; private set; } = "";
 
     /// <summary>Gateways. Optional.</summary>
-    public MeshGatewaySettings? MeshGateway { get; private set; }
+    [Field(FieldStyle.Shown)] public MeshGatewaySettings? MeshGateway { get; private set; }
 
     /// <summary>Exposed paths. Optional.</summary>
-    public ExposeSettings? Expose { get; private set; }
+    [Field(FieldStyle.Shown)] public ExposeSettings? Expose { get; private set; }
 
     /// <summary>Name for TLS towards a service outside the mesh. Optional.</summary>
-    public string ExternalSni { get; private set; } = "";
+    [Field("ExternalSNI")] public string ExternalSni { get; private set; } = "";
 
     /// <summary>Settings for the calls that the service makes. Optional.</summary>
     public UpstreamConfiguration? UpstreamConfig { get; private set; }
@@ -79,19 +59,19 @@ public sealed class ServiceDefaults : ConfigEntry
     public DestinationSettings? Destination { get; private set; }
 
     /// <summary>Maximum number of connections to an instance; 0 for no limit.</summary>
-    public long MaxInboundConnections { get; private set; }
+    [Field(Default = "no limit")] public long MaxInboundConnections { get; private set; }
 
     /// <summary>Time that a proxy waits for its own service to accept a connection; 0 for the default.</summary>
-    public long LocalConnectTimeoutMs { get; private set; }
+    [Field(Default = "5000")] public long LocalConnectTimeoutMs { get; private set; }
 
     /// <summary>Time that a proxy waits for an answer of its own service; 0 for the default, negative for no limit.</summary>
-    public long LocalRequestTimeoutMs { get; private set; }
+    [Field(Type = nameof(FieldTypes.TimeoutMs), Default = "15000")] public long LocalRequestTimeoutMs { get; private set; }
 
     /// <summary>Empty or exact_balance.</summary>
     public string BalanceInboundConnections { get; private set; } = "";
 
     /// <summary>Largest head of a request that its sidecars take, in KiB; 0 for the default.</summary>
-    public long MaxRequestHeadersKb { get; private set; }
+    [Field("MaxRequestHeadersKB", Default = "60")] public long MaxRequestHeadersKb { get; private set; }
 
     /// <summary>Limits of the requests to the service. Optional.</summary>
     public RateLimits? RateLimits { get; private set; }
@@ -169,13 +149,8 @@ public sealed class ServiceDefaults : ConfigEntry
 }
 
 /// <summary>Addresses of a service outside the mesh.</summary>
-public sealed class DestinationSettings
+public sealed partial class DestinationSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<DestinationSettings> Fields = new ObjectFields<DestinationSettings>()
-        .StringList("Addresses", static d => d.Addresses, static (d, v) => d.Addresses = v)
-        .Int("Port", static d => d.Port, static (d, v) => d.Port = v);
-
     /// <summary>IP addresses and host names; null if there are none, which is refused.</summary>
     public IReadOnlyList<string>? Addresses { get; private set; }
 

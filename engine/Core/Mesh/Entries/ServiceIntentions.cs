@@ -4,24 +4,19 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Who may call a service (mesh 4.8). The name of the entry is the destination, or <c>*</c>.</summary>
-public sealed class ServiceIntentions : ConfigEntry
+public sealed partial class ServiceIntentions() : ConfigEntry(Description), IDocument
 {
     /// <summary>Any service.</summary>
     public const string Wildcard = "*";
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ServiceIntentions> Description = new("service-intentions", EntryRights.Intentions, new ObjectFields<ServiceIntentions>()
-        .ObjectList("Sources", IntentionSource.Fields, static e => e.Sources, static (e, v) => e.Sources = v, FieldStyle.Shown)
-        .Object("JWT", IntentionJwt.Fields, static e => e.Jwt, static (e, v) => e.Jwt = v));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<ServiceIntentions> Description = new("service-intentions", EntryRights.Intentions, Fields);
 
     /// <summary>The callers, the most exact first; null if there are none, which is refused.</summary>
-    public IReadOnlyList<IntentionSource>? Sources { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<IntentionSource>? Sources { get; internal set; }
 
     /// <summary>Tokens that all requests need. Optional.</summary>
-    public IntentionJwt? Jwt { get; internal set; }
+    [Field("JWT")] public IntentionJwt? Jwt { get; internal set; }
 
     /// <summary>Names of all token providers that the entry refers to.</summary>
     internal IEnumerable<string> ReferencedProviders => (Sources ?? [])
@@ -72,30 +67,15 @@ public sealed class ServiceIntentions : ConfigEntry
 }
 
 /// <summary>A caller and what it may do.</summary>
-public sealed class IntentionSource
+public sealed partial class IntentionSource : IDocument
 {
     /// <summary>The only type.</summary>
     public const string ConsulType = "consul";
 
     private const int MaxDescription = 512;
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<IntentionSource> Fields = new ObjectFields<IntentionSource>()
-        .String("Name", static s => s.Name, static (s, v) => s.Name = v, FieldStyle.Shown)
-        .String("Action", static s => s.Action, static (s, v) => s.Action = v)
-        .ObjectList("Permissions", IntentionPermission.Fields, static s => s.Permissions, static (s, v) => s.Permissions = v)
-        .Int("Precedence", static s => s.Precedence, static (s, v) => s.Precedence = v, FieldStyle.Shown)
-        .String("LegacyID", static s => s.LegacyId, static (s, v) => s.LegacyId = v, FieldStyle.FromServers)
-        .String("Type", static s => s.Type, static (s, v) => s.Type = v, FieldStyle.Shown)
-        .String("Description", static s => s.Description, static (s, v) => s.Description = v)
-        .StringMap("LegacyMeta", static s => s.LegacyMeta, static (s, v) => s.LegacyMeta = v)
-        .String("LegacyCreateTime", static s => s.LegacyCreateTime, static (s, v) => s.LegacyCreateTime = v, FieldStyle.FromServers)
-        .String("LegacyUpdateTime", static s => s.LegacyUpdateTime, static (s, v) => s.LegacyUpdateTime = v, FieldStyle.FromServers)
-        .String("Peer", static s => s.Peer, static (s, v) => s.Peer = v)
-        .String("SamenessGroup", static s => s.SamenessGroup, static (s, v) => s.SamenessGroup = v);
-
     /// <summary>The service, or <c>*</c>.</summary>
-    public string Name { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
     /// <summary>allow or deny; empty with <see cref="Permissions"/>.</summary>
     public string Action { get; internal set; } = "";
@@ -104,13 +84,13 @@ public sealed class IntentionSource
     public IReadOnlyList<IntentionPermission>? Permissions { get; internal set; }
 
     /// <summary>See <see cref="ServiceIntentions.PrecedenceOf"/>. Computed.</summary>
-    public long Precedence { get; internal set; }
+    [Field(FieldStyle.Shown)] public long Precedence { get; internal set; }
 
     /// <summary>Id from the deprecated endpoints; empty otherwise.</summary>
-    public string LegacyId { get; internal set; } = "";
+    [Field("LegacyID", FieldStyle.FromServers)] public string LegacyId { get; internal set; } = "";
 
     /// <summary>consul.</summary>
-    public string Type { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Type { get; internal set; } = "";
 
     /// <summary>Description. Optional.</summary>
     public string Description { get; internal set; } = "";
@@ -119,10 +99,10 @@ public sealed class IntentionSource
     public IReadOnlyDictionary<string, string>? LegacyMeta { get; internal set; }
 
     /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
-    public string LegacyCreateTime { get; internal set; } = "";
+    [Field(FieldStyle.FromServers)] public string LegacyCreateTime { get; internal set; } = "";
 
     /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
-    public string LegacyUpdateTime { get; internal set; } = "";
+    [Field(FieldStyle.FromServers)] public string LegacyUpdateTime { get; internal set; } = "";
 
     /// <summary>The peer that the caller belongs to; empty for this cluster.</summary>
     public string Peer { get; internal set; } = "";
@@ -146,7 +126,7 @@ public sealed class IntentionSource
         problems.AddIf(Name.Length == 0, $"{path}.Name is required");
         ServiceIntentions.ValidateWildcard($"{path}.Name", Name, problems);
         // The text ends with a space (mesh 4.8).
-        problems.AddIf(SamenessGroup.Length > 0, $"{path}.SamenessGroup: Sameness groups are a Consul Enterprise feature. ");
+        problems.AddIfEnterprise(SamenessGroup.Length > 0, path, ".SamenessGroup: Sameness groups are a Consul Enterprise feature. ");
         problems.AddIf(Peer.Contains('*', StringComparison.Ordinal), $"{path}.Peer: cannot use wildcard '*' in peer");
         problems.AddIf(Description.Length > MaxDescription, $"{path}.Description exceeds maximum length {MaxDescription}");
         problems.AddIf(LegacyId.Length == 0 && LegacyMeta is not null, $"{path}.LegacyMeta must be omitted");

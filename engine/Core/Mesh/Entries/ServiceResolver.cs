@@ -6,32 +6,21 @@ using Praetor.Core.State;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Decides which instances answer for a service: subsets, redirects, failover, balancing (mesh 4.5).</summary>
-public sealed partial class ServiceResolver : ConfigEntry
+public sealed partial class ServiceResolver() : ConfigEntry(Description), IDocument
 {
     private const string AnySubset = "*";
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ServiceResolver> Description = new("service-resolver", EntryRights.Service, new ObjectFields<ServiceResolver>()
-        .Duration("ConnectTimeout", static e => e.ConnectTimeoutNs, static (e, v) => e.ConnectTimeoutNs = v, FieldStyle.AsText | FieldStyle.First).Default("5s")
-        .Add("RequestTimeout", FieldTypes.Timeout, static e => e.RequestTimeoutNs, static (e, v) => e.RequestTimeoutNs = v,
-            FieldStyle.AsText | FieldStyle.First).Default("15s")
-        .String("DefaultSubset", static e => e.DefaultSubset, static (e, v) => e.DefaultSubset = v)
-        .ObjectMap("Subsets", ResolverSubset.Fields, static e => e.Subsets, static (e, v) => e.Subsets = v)
-        .Object("Redirect", ResolverRedirect.Fields, static e => e.Redirect, static (e, v) => e.Redirect = v)
-        .ObjectMap("Failover", ResolverFailover.Fields, static e => e.Failover, static (e, v) => e.Failover = v)
-        .Object("PrioritizeByLocality", LocalityPriority.Fields, static e => e.PrioritizeByLocality, static (e, v) => e.PrioritizeByLocality = v)
-        .Object("LoadBalancer", Entries.LoadBalancer.Fields, static e => e.LoadBalancer, static (e, v) => e.LoadBalancer = v));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<ServiceResolver> Description = new("service-resolver", EntryRights.Service, Fields);
 
     /// <inheritdoc/>
     public override int Level => RequestTimeoutNs < 0 ? FeatureLevel.Consul2 : 0;
 
     /// <summary>Time to connect to an instance in nanoseconds; 0 for the default.</summary>
-    public long ConnectTimeoutNs { get; private set; }
+    [Field(FieldStyle.AsText | FieldStyle.First, Default = "5s")] public long ConnectTimeoutNs { get; private set; }
 
     /// <summary>Time for a request in nanoseconds; 0 for the default, -1 for no limit.</summary>
+    [Field(FieldStyle.AsText | FieldStyle.First, Type = nameof(FieldTypes.Timeout), Default = "15s")]
     public long RequestTimeoutNs { get; private set; }
 
     /// <summary>The subset for calls that name none. Optional.</summary>
@@ -82,7 +71,7 @@ public sealed partial class ServiceResolver : ConfigEntry
         problems.AddIf(ConnectTimeoutNs < 0, $"Bad ConnectTimeout '{GoDuration.Format(ConnectTimeoutNs)}', must be >= 0");
         problems.AddIf(RequestTimeoutNs < -1, $"Bad RequestTimeout '{GoDuration.Format(RequestTimeoutNs)}', must be >= 0");
         // The text ends with a space (mesh 4.2).
-        problems.AddIf(PrioritizeByLocality is { Mode.Length: > 0 }, "Prioritize-by-locality requires Consul Enterprise ");
+        problems.AddIfEnterprise(PrioritizeByLocality is { Mode.Length: > 0 }, "", "Prioritize-by-locality requires Consul Enterprise ");
         LoadBalancer?.Validate(problems);
     }
 
@@ -95,9 +84,9 @@ public sealed partial class ServiceResolver : ConfigEntry
     {
         if (Redirect is not { } to)
             return;
-        problems.AddIf(to.Namespace.Length > 0, "Redirect: Setting Namespace requires Consul Enterprise");
-        problems.AddIf(to.Partition.Length > 0, "Redirect: Setting Partition requires Consul Enterprise");
-        problems.AddIf(to.SamenessGroup.Length > 0, "Redirect: Setting SamenessGroup requires Consul Enterprise");
+        problems.AddIfEnterprise(to.Namespace.Length > 0, "", "Redirect: Setting Namespace requires Consul Enterprise");
+        problems.AddIfEnterprise(to.Partition.Length > 0, "", "Redirect: Setting Partition requires Consul Enterprise");
+        problems.AddIfEnterprise(to.SamenessGroup.Length > 0, "", "Redirect: Setting SamenessGroup requires Consul Enterprise");
         problems.AddIf(Failover is not null, "Redirect and Failover cannot both be set");
         problems.AddIf(to is { Service: "", ServiceSubset: "", Namespace: "", Partition: "", Datacenter: "", Peer: "", SamenessGroup: "" }, "Redirect is empty");
         problems.AddIf(to is { Peer.Length: > 0, ServiceSubset.Length: > 0 }, "Redirect.Peer cannot be set with Redirect.ServiceSubset");
@@ -111,9 +100,9 @@ public sealed partial class ServiceResolver : ConfigEntry
     private void ValidateFailover(string prefix, string subset, ResolverFailover failover, EntryProblems problems)
     {
         problems.AddIf(subset != AnySubset && !HasSubset(subset), $"{prefix}: not a valid subset subset");
-        problems.AddIf(failover.Namespace.Length > 0, $"{prefix}: Setting Namespace requires Consul Enterprise");
-        problems.AddIf(failover.SamenessGroup.Length > 0, $"{prefix}: Setting SamenessGroup requires Consul Enterprise");
-        problems.AddIf(failover.Policy is { Mode.Length: > 0 }, $"{prefix}: Setting failover policies requires Consul Enterprise");
+        problems.AddIfEnterprise(failover.Namespace.Length > 0, prefix, ": Setting Namespace requires Consul Enterprise");
+        problems.AddIfEnterprise(failover.SamenessGroup.Length > 0, prefix, ": Setting SamenessGroup requires Consul Enterprise");
+        problems.AddIfEnterprise(failover.Policy is { Mode.Length: > 0 }, prefix, ": Setting failover policies requires Consul Enterprise");
         problems.AddIf(failover is { Service: "", ServiceSubset: "", Namespace: "", SamenessGroup: "", Targets: null, Datacenters: null },
             $"{prefix}: one of Service, ServiceSubset, Namespace, Targets, SamenessGroup, or Datacenters is required");
         string service = failover.Service.Length > 0 ? failover.Service : Name;
@@ -128,10 +117,11 @@ public sealed partial class ServiceResolver : ConfigEntry
         for (int i = 0; i < targets.Count; i++)
         {
             FailoverTarget target = targets[i];
-            problems.AddIf(target is { Peer.Length: > 0, ServiceSubset.Length: > 0 }, $"{prefix}.Targets[{i}]: Peer cannot be set with ServiceSubset");
-            problems.AddIf(target is { Peer.Length: > 0, Datacenter.Length: > 0 }, $"{prefix}.Targets[{i}]: Peer cannot be set with Datacenter");
-            problems.AddIf(target.Partition.Length > 0, $"{prefix}.Targets[{i}]: Setting Partition requires Consul Enterprise");
-            problems.AddIf(target.Namespace.Length > 0, $"{prefix}.Targets[{i}]: Setting Namespace requires Consul Enterprise");
+            string path = $"{prefix}.Targets[{i}]";
+            problems.AddIf(target is { Peer.Length: > 0, ServiceSubset.Length: > 0 }, $"{path}: Peer cannot be set with ServiceSubset");
+            problems.AddIf(target is { Peer.Length: > 0, Datacenter.Length: > 0 }, $"{path}: Peer cannot be set with Datacenter");
+            problems.AddIfEnterprise(target.Partition.Length > 0, path, ": Setting Partition requires Consul Enterprise");
+            problems.AddIfEnterprise(target.Namespace.Length > 0, path, ": Setting Namespace requires Consul Enterprise");
         }
     }
 
@@ -140,13 +130,8 @@ public sealed partial class ServiceResolver : ConfigEntry
 }
 
 /// <summary>A named group of instances.</summary>
-public sealed class ResolverSubset
+public sealed partial class ResolverSubset : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ResolverSubset> Fields = new ObjectFields<ResolverSubset>()
-        .String("Filter", static s => s.Filter, static (s, v) => s.Filter = v)
-        .Bool("OnlyPassing", static s => s.OnlyPassing, static (s, v) => s.OnlyPassing = v);
-
     /// <summary>Filter for its instances; empty for all.</summary>
     public string Filter { get; private set; } = "";
 
@@ -157,18 +142,8 @@ public sealed class ResolverSubset
 }
 
 /// <summary>Another service that answers instead.</summary>
-public sealed class ResolverRedirect
+public sealed partial class ResolverRedirect : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ResolverRedirect> Fields = new ObjectFields<ResolverRedirect>()
-        .String("Service", static r => r.Service, static (r, v) => r.Service = v)
-        .String("ServiceSubset", static r => r.ServiceSubset, static (r, v) => r.ServiceSubset = v)
-        .String("Namespace", static r => r.Namespace, static (r, v) => r.Namespace = v)
-        .String("Partition", static r => r.Partition, static (r, v) => r.Partition = v)
-        .String("Datacenter", static r => r.Datacenter, static (r, v) => r.Datacenter = v)
-        .String("Peer", static r => r.Peer, static (r, v) => r.Peer = v)
-        .String("SamenessGroup", static r => r.SamenessGroup, static (r, v) => r.SamenessGroup = v, FieldStyle.OneWord);
-
     /// <summary>The service; empty for the same one.</summary>
     public string Service { get; private set; } = "";
 
@@ -188,22 +163,12 @@ public sealed class ResolverRedirect
     public string Peer { get; private set; } = "";
 
     /// <summary>Always refused.</summary>
-    public string SamenessGroup { get; private set; } = "";
+    [Field(FieldStyle.OneWord)] public string SamenessGroup { get; private set; } = "";
 }
 
 /// <summary>What answers when no instance is healthy: one service, the same one in other datacenters, or a list of targets.</summary>
-public sealed class ResolverFailover
+public sealed partial class ResolverFailover : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ResolverFailover> Fields = new ObjectFields<ResolverFailover>()
-        .String("Service", static f => f.Service, static (f, v) => f.Service = v)
-        .String("ServiceSubset", static f => f.ServiceSubset, static (f, v) => f.ServiceSubset = v)
-        .String("Namespace", static f => f.Namespace, static (f, v) => f.Namespace = v)
-        .StringList("Datacenters", static f => f.Datacenters, static (f, v) => f.Datacenters = v)
-        .ObjectList("Targets", FailoverTarget.Fields, static f => f.Targets, static (f, v) => f.Targets = v)
-        .Object("Policy", FailoverPolicy.Fields, static f => f.Policy, static (f, v) => f.Policy = v)
-        .String("SamenessGroup", static f => f.SamenessGroup, static (f, v) => f.SamenessGroup = v, FieldStyle.OneWord);
-
     /// <summary>The service; empty for the same one.</summary>
     public string Service { get; private set; } = "";
 
@@ -223,21 +188,12 @@ public sealed class ResolverFailover
     public FailoverPolicy? Policy { get; private set; }
 
     /// <summary>Always refused.</summary>
-    public string SamenessGroup { get; private set; } = "";
+    [Field(FieldStyle.OneWord)] public string SamenessGroup { get; private set; } = "";
 }
 
 /// <summary>One target of a failover. Empty fields are those of the service itself.</summary>
-public sealed class FailoverTarget
+public sealed partial class FailoverTarget : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<FailoverTarget> Fields = new ObjectFields<FailoverTarget>()
-        .String("Service", static t => t.Service, static (t, v) => t.Service = v)
-        .String("ServiceSubset", static t => t.ServiceSubset, static (t, v) => t.ServiceSubset = v)
-        .String("Partition", static t => t.Partition, static (t, v) => t.Partition = v)
-        .String("Namespace", static t => t.Namespace, static (t, v) => t.Namespace = v)
-        .String("Datacenter", static t => t.Datacenter, static (t, v) => t.Datacenter = v)
-        .String("Peer", static t => t.Peer, static (t, v) => t.Peer = v);
-
     /// <summary>The service.</summary>
     public string Service { get; private set; } = "";
 

@@ -5,19 +5,15 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Divides the requests to a service among several (mesh 4.4).</summary>
-public sealed class ServiceSplitter : ConfigEntry
+public sealed partial class ServiceSplitter() : ConfigEntry(Description), IDocument
 {
     private const double WeightSteps = 100;
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ServiceSplitter> Description = new("service-splitter", EntryRights.Service, new ObjectFields<ServiceSplitter>()
-        .ObjectList("Splits", ServiceSplit.Fields, static e => e.Splits, static (e, v) => e.Splits = v, FieldStyle.Shown));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<ServiceSplitter> Description = new("service-splitter", EntryRights.Service, Fields);
 
     /// <summary>The parts; their weights add up to 100.</summary>
-    public IReadOnlyList<ServiceSplit>? Splits { get; private set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<ServiceSplit>? Splits { get; private set; }
 
     /// <inheritdoc/>
     public override IEnumerable<string> ReferencedServices => (Splits ?? []).Select(static split => split.Service).Where(static name => name.Length > 0);
@@ -51,20 +47,10 @@ public sealed class ServiceSplitter : ConfigEntry
 }
 
 /// <summary>A part of the requests.</summary>
-public sealed class ServiceSplit
+public sealed partial class ServiceSplit : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ServiceSplit> Fields = new ObjectFields<ServiceSplit>()
-        .Float("Weight", static s => s.Weight, static (s, v) => s.Weight = v, FieldStyle.Shown)
-        .String("Service", static s => s.Service, static (s, v) => s.Service = v)
-        .String("ServiceSubset", static s => s.ServiceSubset, static (s, v) => s.ServiceSubset = v)
-        .String("Namespace", static s => s.Namespace, static (s, v) => s.Namespace = v)
-        .String("Partition", static s => s.Partition, static (s, v) => s.Partition = v)
-        .Object("RequestHeaders", HeaderChanges.Fields, static s => s.RequestHeaders, static (s, v) => s.RequestHeaders = v)
-        .Object("ResponseHeaders", HeaderChanges.Fields, static s => s.ResponseHeaders, static (s, v) => s.ResponseHeaders = v);
-
     /// <summary>Per cent of the requests, in steps of 0.01.</summary>
-    public double Weight { get; internal set; }
+    [Field(FieldStyle.Shown)] public double Weight { get; internal set; }
 
     /// <summary>The service; empty for the one that is split.</summary>
     public string Service { get; private set; } = "";

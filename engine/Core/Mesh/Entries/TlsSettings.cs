@@ -3,15 +3,8 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries;
 
 /// <summary>Versions and cipher suites of TLS connections (mesh 4.6, 4.9).</summary>
-public sealed class TlsSettings
+public sealed partial class TlsSettings : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<TlsSettings> Fields = new ObjectFields<TlsSettings>()
-        .String("TLSMinVersion", static t => t.MinVersion, static (t, v) => t.MinVersion = v)
-        .String("TLSMaxVersion", static t => t.MaxVersion, static (t, v) => t.MaxVersion = v)
-        .StringList("CipherSuites", static t => t.CipherSuites, static (t, v) => t.CipherSuites = v)
-        .StringList("ECDHCurves", static t => t.Curves, static (t, v) => t.Curves = v);
-
     private const string Auto = "TLS_AUTO";
     private const string Newest = "TLSv1_3";
 
@@ -35,16 +28,16 @@ public sealed class TlsSettings
     ];
 
     /// <summary>Oldest version; empty for the default.</summary>
-    public string MinVersion { get; internal set; } = "";
+    [Field("TLSMinVersion")] public string MinVersion { get; internal set; } = "";
 
     /// <summary>Newest version; empty for the default.</summary>
-    public string MaxVersion { get; internal set; } = "";
+    [Field("TLSMaxVersion")] public string MaxVersion { get; internal set; } = "";
 
     /// <summary>Cipher suites up to TLS 1.2; null for the default.</summary>
     public IReadOnlyList<string>? CipherSuites { get; internal set; }
 
     /// <summary>Curves for the exchange of keys, the preferred one first; null for the default.</summary>
-    public IReadOnlyList<string>? Curves { get; internal set; }
+    [Field("ECDHCurves")] public IReadOnlyList<string>? Curves { get; internal set; }
 
     /// <summary>Reports unknown names and combinations that no connection can use.</summary>
     internal static void Validate(string prefix, string minVersion, string maxVersion, IReadOnlyList<string>? cipherSuites, EntryProblems problems)

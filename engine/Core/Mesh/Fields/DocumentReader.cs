@@ -19,22 +19,29 @@ public sealed class DocumentReader(DocumentSource source)
     /// <summary>The same with their fields.</summary>
     public IReadOnlyList<FieldProblem> Fields => _problems;
 
+    /// <summary>True if the document has a kind or a field that only Consul Enterprise knows.</summary>
+    public bool NeedsEnterprise { get; internal set; }
+
     /// <summary>Reports a key that does not exist (mesh 3.1). In the state it is a field of a newer release, and no problem.</summary>
     internal void Unknown(string path, string key)
     {
         if (Source == DocumentSource.State)
             return;
+        bool isNamespace = key.EndsWith("namespace", StringComparison.OrdinalIgnoreCase);
+        NeedsEnterprise |= isNamespace || key.EndsWith("partition", StringComparison.OrdinalIgnoreCase);
         _problems.Add(new(path,
             Source == DocumentSource.StrictBody ? $"json: unknown field {GoQuote.Quote(key)}"
-            : path.EndsWith("namespace", StringComparison.OrdinalIgnoreCase) ? $"invalid config key {GoQuote.Quote(path)}, namespaces are a consul enterprise feature"
+            : isNamespace ? $"invalid config key {GoQuote.Quote(path)}, namespaces are a consul enterprise feature"
             : $"invalid config key {GoQuote.Quote(path)}", UnknownKey: key));
     }
 
     /// <summary>Reports a field of Consul Enterprise, unless it sets nothing.</summary>
     internal void RefuseContent(string path, object? value)
     {
-        if (Source != DocumentSource.State && Documents.HasContent(value))
-            _problems.Add(new(path, $"{GoQuote.Quote(path)} is a consul enterprise feature", NeedsEnterprise: true));
+        if (Source == DocumentSource.State || !Documents.HasContent(value))
+            return;
+        NeedsEnterprise = true;
+        _problems.Add(new(path, $"{GoQuote.Quote(path)} is a consul enterprise feature", NeedsEnterprise: true));
     }
 
     /// <summary>Reports a value of another type.</summary>

@@ -91,10 +91,6 @@ internal static class Documents
         return made;
     }
 
-    /// <summary>Makes the document of an object; null if there is none.</summary>
-    public static object? Of<T>(ObjectFields<T> fields, T? value) where T : class, new() =>
-        value is null ? null : new GoJsonReader(CompactJson.BytesOf(json => fields.Write(json, value, default))).ReadAny();
-
     /// <summary>The elements of a list. A single value is a list of one; an empty object or text is an empty list.</summary>
     public static IReadOnlyList<object?> Items(object? value) => value switch
     {

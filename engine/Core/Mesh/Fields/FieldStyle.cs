@@ -27,4 +27,10 @@ public enum FieldStyle
 
     /// <summary>Set by the servers, and not part of the hash.</summary>
     Status = FromServers | 64,
+
+    /// <summary>Written after the fields without this style, also those of a derived class.</summary>
+    Last = 128,
+
+    /// <summary>No field: other code reads and writes the property.</summary>
+    ByHand = 256,
 }

@@ -8,35 +8,43 @@ namespace Praetor.Core.Mesh.Fields;
 /// The fields behind an <see cref="ObjectFields{T}"/>, without the type of their owner. The native binary keeps a descriptor of every
 /// generic instantiation in the memory of each process, and lists, dictionaries and fields for each owner type took 2 MB.
 /// </summary>
-internal sealed class FieldTable
+/// <param name="ofEnterprise">The fields that are accepted only without content.</param>
+internal sealed class FieldTable(string[] ofEnterprise)
 {
     private readonly List<Field> _fields = [];
     private readonly Dictionary<string, (Field Field, bool IsForFiles)> _byKey = new(StringComparer.OrdinalIgnoreCase);
     private SelectorSchema<object>? _selectors;
-    private string[] _ofEnterprise = [];
+    private readonly string[] _ofEnterprise = [.. ofEnterprise, .. ofEnterprise.Select(Underscored)];
 
     /// <summary>The selectors of all fields that filters support.</summary>
     public SelectorSchema<object> Selectors => _selectors ??= CreateSelectors();
 
     /// <summary>Adds a field. The accessors get objects of the owner's type only.</summary>
-    public void Add<TValue>(string name, FieldType<TValue> type, Func<object, TValue> get, Action<object, TValue> set, FieldStyle style)
+    public FieldTable Add<TValue>(string name, FieldType<TValue> type, Func<object, TValue> get, Action<object, TValue> set,
+        FieldStyle style = default, string? alias = null, string? byDefault = null)
     {
-        var field = new Field<TValue>(name, type, get, set, style);
+        var field = new Field<TValue>(name, type, get, set, style) { Default = byDefault };
         _fields.Add(field);
         _byKey.Add(name, (field, false));
         string withUnderscores = Underscored(name);
         if (!string.Equals(withUnderscores, name, StringComparison.OrdinalIgnoreCase))
             _byKey.Add(withUnderscores, (field, style.HasFlag(FieldStyle.OneWord)));
+        if (alias is not null)
+            _byKey.Add(alias, (field, style.HasFlag(FieldStyle.OneWord)));
+        return this;
     }
 
-    /// <summary>Accepts another name for the field that was added last.</summary>
-    public void Alias(string key, bool isForFiles) => _byKey.Add(key, (_fields[^1], isForFiles));
+    public SortedList<string, object?> NumbersOf(object owner)
+    {
+        var numbers = new SortedList<string, object?>(StringComparer.Ordinal);
+        foreach (Field field in _fields)
+        {
+            if (field.ValueIn(owner) is { } number)
+                numbers.Add(field.Name, (double)(long)number);
+        }
 
-    /// <summary>Names the fields that are accepted only without content.</summary>
-    public void SetEnterprise(string[] names) => _ofEnterprise = [.. names, .. names.Select(Underscored)];
-
-    /// <summary>Names what is in force without the field that was added last.</summary>
-    public void SetDefault(string text) => _fields[^1].Default = text;
+        return numbers;
+    }
 
     /// <summary>The name of the field that a key means; the key itself if there is none.</summary>
     public string NameOf(string key) => _byKey.TryGetValue(key, out (Field Field, bool IsForFiles) found) ? found.Field.Name : key;
@@ -134,7 +142,10 @@ internal sealed class FieldTable
 
         public FieldStyle Style { get; } = style;
 
-        public string? Default { get; set; }
+        public string? Default { get; init; }
+
+        /// <summary>Null if the field is empty.</summary>
+        public abstract object? ValueIn(object owner);
 
         public abstract void Read(object into, object? value, string path, DocumentReader reader);
 
@@ -149,6 +160,8 @@ internal sealed class FieldTable
         string name, FieldType<TValue> type, Func<object, TValue> get, Action<object, TValue> set, FieldStyle style) : Field(name, style)
     {
         private readonly byte[] _name = Encoding.ASCII.GetBytes(name);
+
+        public override object? ValueIn(object owner) => type.IsEmpty(get(owner)) ? null : get(owner);
 
         public override void Read(object into, object? value, string path, DocumentReader reader)
         {
@@ -168,7 +181,6 @@ internal sealed class FieldTable
 
         public override void Describe(GoJsonWriter json) => type.Describe(json);
 
-        /// <summary>Wraps the accessor, whose true type names the owner: lists and maps test the type of the delegate.</summary>
-        public override void Select(SelectorSchema<object> to) => type.Select(to, Name, owner => get(owner));
+        public override void Select(SelectorSchema<object> to) => type.Select(to, Name, get);
     }
 }

@@ -28,90 +28,62 @@ public abstract class FieldType<T>
 /// <summary>The types of fields without fields of their own.</summary>
 internal static class FieldTypes
 {
-    public static readonly FieldType<string> Text = new TextType();
-    public static readonly FieldType<bool> Flag = new FlagType();
-    public static readonly FieldType<long> Number = new NumberType();
-    public static readonly FieldType<double> Real = new RealType();
-    public static readonly FieldType<long> Duration = new DurationType();
+    public static readonly FieldType<string> Text = new Scalar<string>(
+        "string", "", Documents.Text, static (json, value, _) => json.String(value), static (to, name, get) => to.String(name, get));
+
+    public static readonly FieldType<bool> Flag = new Scalar<bool>(
+        "boolean", false, Documents.Flag, static (json, value, _) => json.Bool(value), static (to, name, get) => to.Bool(name, get));
+
+    public static readonly FieldType<double> Real = new Scalar<double>(
+        "number", 0, Documents.Real, static (json, value, _) => json.Number(value), static (to, name, get) => to.Float(name, get));
+
+    public static readonly FieldType<long> Number = Whole("integer", Documents.Number);
+    public static readonly FieldType<long> Duration = Whole("duration", Documents.Duration);
     public static readonly FieldType<string?> Json = new JsonType();
     public static readonly FieldType<long?> OptionalNumber = new OptionalType(Number);
     public static readonly FieldType<long?> OptionalDuration = new OptionalType(Duration);
-    public static readonly FieldType<long> Timeout = new TimeoutType(Duration, isAlwaysSent: false);
-    public static readonly FieldType<long> TimeoutMs = new TimeoutType(Number, isAlwaysSent: false);
+    public static readonly FieldType<long> Timeout = Whole("duration", AsTimeout(Duration, isAlwaysSent: false));
+    public static readonly FieldType<long> TimeoutMs = Whole("integer", AsTimeout(Number, isAlwaysSent: false));
 
     /// <summary>For a field that clients send as the number 0 when it is not set. Only a text such as <c>0s</c> means no limit.</summary>
-    public static readonly FieldType<long> AlwaysSentTimeout = new TimeoutType(Duration, isAlwaysSent: true);
+    public static readonly FieldType<long> AlwaysSentTimeout = Whole("duration", AsTimeout(Duration, isAlwaysSent: true));
 
-    private sealed class TextType : FieldType<string>
+    private delegate T Reader<T>(object? value, string path, DocumentReader reader);
+
+    private static Scalar<long> Whole(string title, Reader<long> read) =>
+        new(title, 0, read, WriteWhole, static (to, name, get) => to.Int(name, get));
+
+    private static void WriteWhole(GoJsonWriter json, long value, FieldStyle style)
     {
-        internal override void Describe(GoJsonWriter json) => json.String("string");
-
-        internal override string Read(object? value, string path, DocumentReader reader) => Documents.Text(value, path, reader);
-
-        internal override void Write(GoJsonWriter json, string value, FieldStyle style) => json.String(value);
-
-        internal override bool IsEmpty(string value) => value.Length == 0;
-
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, string> get) => to.String(name, get);
+        if (style.HasFlag(FieldStyle.AsText))
+            json.String(Codec.GoDuration.Format(value));
+        else
+            json.Number(value);
     }
 
-    private sealed class FlagType : FieldType<bool>
+    /// <summary>
+    /// A given 0 means no limit, and becomes -1. In the state 0 stands for the default, and Go's clients would drop it from an entry that
+    /// they read and write back.
+    /// </summary>
+    private static Reader<long> AsTimeout(FieldType<long> number, bool isAlwaysSent) => (value, path, reader) =>
     {
-        internal override void Describe(GoJsonWriter json) => json.String("boolean");
+        long given = number.Read(value, path, reader);
+        bool isSet = reader.Source != DocumentSource.State && (value is string { Length: > 0 } || (value is double && !isAlwaysSent));
+        return given == 0 && isSet ? -1 : given;
+    };
 
-        internal override bool Read(object? value, string path, DocumentReader reader) => Documents.Flag(value, path, reader);
-
-        internal override void Write(GoJsonWriter json, bool value, FieldStyle style) => json.Bool(value);
-
-        internal override bool IsEmpty(bool value) => !value;
-
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, bool> get) => to.Bool(name, get);
-    }
-
-    private sealed class NumberType : FieldType<long>
+    private sealed class Scalar<T>(string title, T empty, Reader<T> read, Action<GoJsonWriter, T, FieldStyle> write,
+        Action<SelectorSchema<object>, string, Func<object, T>> select) : FieldType<T> where T : IEquatable<T>
     {
-        internal override void Describe(GoJsonWriter json) => json.String("integer");
+        internal override void Describe(GoJsonWriter json) => json.String(title);
 
-        internal override long Read(object? value, string path, DocumentReader reader) => Documents.Number(value, path, reader);
+        internal override T Read(object? value, string path, DocumentReader reader) => read(value, path, reader);
 
-        internal override void Write(GoJsonWriter json, long value, FieldStyle style) => json.Number(value);
+        internal override void Write(GoJsonWriter json, T value, FieldStyle style) => write(json, value, style);
 
-        internal override bool IsEmpty(long value) => value == 0;
+        internal override bool IsEmpty(T value) => value.Equals(empty);
 
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, long> get) => to.Int(name, get);
-    }
-
-    private sealed class RealType : FieldType<double>
-    {
-        internal override void Describe(GoJsonWriter json) => json.String("number");
-
-        internal override double Read(object? value, string path, DocumentReader reader) => Documents.Real(value, path, reader);
-
-        internal override void Write(GoJsonWriter json, double value, FieldStyle style) => json.Number(value);
-
-        internal override bool IsEmpty(double value) => value == 0;
-
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, double> get) => to.Float(name, get);
-    }
-
-    /// <summary>Nanoseconds.</summary>
-    private sealed class DurationType : FieldType<long>
-    {
-        internal override void Describe(GoJsonWriter json) => json.String("duration");
-
-        internal override long Read(object? value, string path, DocumentReader reader) => Documents.Duration(value, path, reader);
-
-        internal override void Write(GoJsonWriter json, long value, FieldStyle style)
-        {
-            if (style.HasFlag(FieldStyle.AsText))
-                json.String(Codec.GoDuration.Format(value));
-            else
-                json.Number(value);
-        }
-
-        internal override bool IsEmpty(long value) => value == 0;
-
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, long> get) => to.Int(name, get);
+        internal override void Select(SelectorSchema<object> to, string name, Func<object, T> get) => select(to, name, get);
     }
 
     /// <summary>A number whose 0 is different from "not given".</summary>
@@ -124,28 +96,6 @@ internal static class FieldTypes
         internal override void Write(GoJsonWriter json, long? value, FieldStyle style) => number.Write(json, value ?? 0, style);
 
         internal override bool IsEmpty(long? value) => value is null;
-    }
-
-    /// <summary>
-    /// A given 0 means no limit, and becomes -1. In the state 0 stands for the default, and Go's clients would drop it from an entry that
-    /// they read and write back.
-    /// </summary>
-    private sealed class TimeoutType(FieldType<long> number, bool isAlwaysSent) : FieldType<long>
-    {
-        internal override void Describe(GoJsonWriter json) => number.Describe(json);
-
-        internal override long Read(object? value, string path, DocumentReader reader)
-        {
-            long given = number.Read(value, path, reader);
-            bool isSet = reader.Source != DocumentSource.State && (value is string { Length: > 0 } || (value is double && !isAlwaysSent));
-            return given == 0 && isSet ? -1 : given;
-        }
-
-        internal override void Write(GoJsonWriter json, long value, FieldStyle style) => number.Write(json, value, style);
-
-        internal override bool IsEmpty(long value) => value == 0;
-
-        internal override void Select(SelectorSchema<object> to, string name, Func<object, long> get) => to.Int(name, get);
     }
 
     /// <summary>An object that is kept as it was given: compact JSON, or null.</summary>

@@ -7,39 +7,13 @@ namespace Praetor.Core.Mesh.Identities;
 /// <summary>
 /// Settings of the certificate authority, of all providers (mesh 1.2). They are kept as the document that a client wrote; this is its meaning. Immutable after reading.
 /// </summary>
-public sealed class AuthoritySettings
+[Field(FieldStyle.OneWord)]
+public sealed partial class AuthoritySettings : IDocument
 {
     private const long Hour = 3600 * GoDuration.Second;
 
     /// <summary>Shown in place of a secret. Written back, it stands for the stored secret.</summary>
     private const string Hidden = "hidden";
-
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<AuthoritySettings> Fields = new ObjectFields<AuthoritySettings>()
-        .Duration("LeafCertTTL", static s => s.LeafTtlNs, static (s, v) => s.LeafTtlNs = v, FieldStyle.OneWord)
-        .Duration("IntermediateCertTTL", static s => s.IntermediateTtlNs, static (s, v) => s.IntermediateTtlNs = v, FieldStyle.OneWord)
-        .Duration("RootCertTTL", static s => s.RootTtlNs, static (s, v) => s.RootTtlNs = v, FieldStyle.OneWord)
-        .String("PrivateKeyType", static s => s.KeyType, static (s, v) => s.KeyType = v, FieldStyle.OneWord)
-        .Int("PrivateKeyBits", static s => s.KeyBits, static (s, v) => s.KeyBits = v, FieldStyle.OneWord)
-        .Float("CSRMaxPerSecond", static s => s.MaxPerSecond, static (s, v) => s.MaxPerSecond = v, FieldStyle.OneWord)
-        .Int("CSRMaxConcurrent", static s => s.MaxConcurrent, static (s, v) => s.MaxConcurrent = v, FieldStyle.OneWord)
-        .Bool("SkipValidate", static s => s.SkipValidate, static (s, v) => s.SkipValidate = v, FieldStyle.OneWord)
-        .String("PrivateKey", static s => s.PrivateKey, static (s, v) => s.PrivateKey = v, FieldStyle.OneWord)
-        .String("RootCert", static s => s.RootCertificate, static (s, v) => s.RootCertificate = v, FieldStyle.OneWord)
-        .String("Address", static s => s.Address, static (s, v) => s.Address = v, FieldStyle.OneWord)
-        .String("Token", static s => s.Token, static (s, v) => s.Token = v, FieldStyle.OneWord)
-        .Object("AuthMethod", VaultLogin.Fields, static s => s.Login, static (s, v) => s.Login = v, FieldStyle.OneWord)
-        .String("RootPKIPath", static s => s.RootPath, static (s, v) => s.RootPath = v, FieldStyle.OneWord)
-        .String("RootPKINamespace", static s => s.RootNamespace, static (s, v) => s.RootNamespace = v, FieldStyle.OneWord)
-        .String("IntermediatePKIPath", static s => s.IntermediatePath, static (s, v) => s.IntermediatePath = v, FieldStyle.OneWord)
-        .String("IntermediatePKINamespace", static s => s.IntermediateNamespace, static (s, v) => s.IntermediateNamespace = v, FieldStyle.OneWord)
-        .String("Namespace", static s => s.Namespace, static (s, v) => s.Namespace = v, FieldStyle.OneWord)
-        .String("CAFile", static s => s.CaFile, static (s, v) => s.CaFile = v, FieldStyle.OneWord)
-        .String("CAPath", static s => s.CaPath, static (s, v) => s.CaPath = v, FieldStyle.OneWord)
-        .String("CertFile", static s => s.CertFile, static (s, v) => s.CertFile = v, FieldStyle.OneWord)
-        .String("KeyFile", static s => s.KeyFile, static (s, v) => s.KeyFile = v, FieldStyle.OneWord)
-        .String("TLSServerName", static s => s.TlsServerName, static (s, v) => s.TlsServerName = v, FieldStyle.OneWord)
-        .Bool("TLSSkipVerify", static s => s.TlsSkipVerify, static (s, v) => s.TlsSkipVerify = v, FieldStyle.OneWord);
 
     /// <summary>Keys whose values are never shown, in any case and at any depth.</summary>
     private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase)
@@ -49,25 +23,25 @@ public sealed class AuthoritySettings
     };
 
     /// <summary>Lifetime of leaf certificates, in nanoseconds.</summary>
-    public long LeafTtlNs { get; private set; } = 72 * Hour;
+    [Field("LeafCertTTL")] public long LeafTtlNs { get; private set; } = 72 * Hour;
 
     /// <summary>Lifetime of intermediate certificates, in nanoseconds.</summary>
-    public long IntermediateTtlNs { get; private set; } = 8760 * Hour;
+    [Field("IntermediateCertTTL")] public long IntermediateTtlNs { get; private set; } = 8760 * Hour;
 
     /// <summary>Lifetime of new roots, in nanoseconds.</summary>
-    public long RootTtlNs { get; private set; } = 87600 * Hour;
+    [Field("RootCertTTL")] public long RootTtlNs { get; private set; } = 87600 * Hour;
 
     /// <summary>Type of new keys: <c>ec</c> or <c>rsa</c>.</summary>
-    public string KeyType { get; private set; } = "ec";
+    [Field("PrivateKeyType")] public string KeyType { get; private set; } = "ec";
 
     /// <summary>Length of new keys in bits.</summary>
-    public long KeyBits { get; private set; } = 256;
+    [Field("PrivateKeyBits")] public long KeyBits { get; private set; } = 256;
 
     /// <summary>Certificates that a server signs per second; 0 for no limit.</summary>
-    public double MaxPerSecond { get; private set; } = 50;
+    [Field("CSRMaxPerSecond")] public double MaxPerSecond { get; private set; } = 50;
 
     /// <summary>Certificates that a server signs at the same time, if there is no limit per second; 0 for no limit.</summary>
-    public long MaxConcurrent { get; private set; }
+    [Field("CSRMaxConcurrent")] public long MaxConcurrent { get; private set; }
 
     /// <summary>True if the rules for lifetimes and keys do not apply.</summary>
     public bool SkipValidate { get; private set; }
@@ -76,7 +50,7 @@ public sealed class AuthoritySettings
     public string PrivateKey { get; private set; } = "";
 
     /// <summary>The root in PEM; empty for a new one.</summary>
-    public string RootCertificate { get; private set; } = "";
+    [Field("RootCert")] public string RootCertificate { get; private set; } = "";
 
     /// <summary>Vault: URL of the server.</summary>
     public string Address { get; private set; } = "";
@@ -85,28 +59,28 @@ public sealed class AuthoritySettings
     public string Token { get; private set; } = "";
 
     /// <summary>Vault: how to log in without a token. Optional.</summary>
-    public VaultLogin? Login { get; private set; }
+    [Field("AuthMethod")] public VaultLogin? Login { get; private set; }
 
     /// <summary>Vault: path of the root's PKI engine.</summary>
-    public string RootPath { get; private set; } = "";
+    [Field("RootPKIPath")] public string RootPath { get; private set; } = "";
 
     /// <summary>Vault: namespace of the root's PKI engine.</summary>
-    public string RootNamespace { get; private set; } = "";
+    [Field("RootPKINamespace")] public string RootNamespace { get; private set; } = "";
 
     /// <summary>Vault: path of the PKI engine that signs leaf certificates.</summary>
-    public string IntermediatePath { get; private set; } = "";
+    [Field("IntermediatePKIPath")] public string IntermediatePath { get; private set; } = "";
 
     /// <summary>Vault: namespace of the PKI engine that signs leaf certificates.</summary>
-    public string IntermediateNamespace { get; private set; } = "";
+    [Field("IntermediatePKINamespace")] public string IntermediateNamespace { get; private set; } = "";
 
     /// <summary>Vault: namespace of all requests without their own.</summary>
     public string Namespace { get; private set; } = "";
 
     /// <summary>Vault: file with the authorities that its certificate must come from.</summary>
-    public string CaFile { get; private set; } = "";
+    [Field("CAFile")] public string CaFile { get; private set; } = "";
 
     /// <summary>Vault: folder with such files.</summary>
-    public string CaPath { get; private set; } = "";
+    [Field("CAPath")] public string CaPath { get; private set; } = "";
 
     /// <summary>Vault: file with a client certificate.</summary>
     public string CertFile { get; private set; } = "";
@@ -115,10 +89,10 @@ public sealed class AuthoritySettings
     public string KeyFile { get; private set; } = "";
 
     /// <summary>Vault: name in its certificate.</summary>
-    public string TlsServerName { get; private set; } = "";
+    [Field("TLSServerName")] public string TlsServerName { get; private set; } = "";
 
     /// <summary>Vault: true if its certificate is not verified.</summary>
-    public bool TlsSkipVerify { get; private set; }
+    [Field("TLSSkipVerify")] public bool TlsSkipVerify { get; private set; }
 
     /// <summary>Lifetime of leaf certificates.</summary>
     public TimeSpan LeafTtl => GoDuration.ToTimeSpan(LeafTtlNs);
@@ -253,14 +227,9 @@ public sealed class AuthoritySettings
 }
 
 /// <summary>How the servers log in to Vault (mesh 1.2).</summary>
-public sealed class VaultLogin
+[Field(FieldStyle.OneWord)]
+public sealed partial class VaultLogin : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<VaultLogin> Fields = new ObjectFields<VaultLogin>()
-        .String("Type", static l => l.Type, static (l, v) => l.Type = v, FieldStyle.OneWord)
-        .String("MountPath", static l => l.MountPath, static (l, v) => l.MountPath = v, FieldStyle.OneWord)
-        .Json("Params", static l => l.Parameters, static (l, v) => l.Parameters = v, FieldStyle.OneWord);
-
     /// <summary>Type of the auth method.</summary>
     public string Type { get; private set; } = "";
 
@@ -268,5 +237,5 @@ public sealed class VaultLogin
     public string MountPath { get; private set; } = "";
 
     /// <summary>What the auth method needs, as compact JSON. Secret.</summary>
-    public string? Parameters { get; private set; }
+    [Field("Params", Type = nameof(FieldTypes.Json))] public string? Parameters { get; private set; }
 }

@@ -10,33 +10,10 @@ namespace Praetor.Core.Mesh.Intentions;
 /// Whether one service may call another: a source of a <see cref="ServiceIntentions"/> entry together with its destination, in the form that clients see (mesh 2.1).
 /// Immutable once it has been read or made.
 /// </summary>
-public sealed class Intention
+public sealed partial class Intention : IDocument
 {
     /// <summary>The only namespace.</summary>
     public const string DefaultNamespace = "default";
-
-    private static readonly ObjectFields<Intention> s_fields = new ObjectFields<Intention>()
-        .String("CreatedAt", static i => i.CreatedAt, static (i, v) => i.CreatedAt = v)
-        .String("UpdatedAt", static i => i.UpdatedAt, static (i, v) => i.UpdatedAt = v)
-        .String("ID", static i => i.Id, static (i, v) => i.Id = v)
-        .String("Description", static i => i.Description, static (i, v) => i.Description = v)
-        .String("SourcePartition", static i => i.SourcePartition, static (i, v) => i.SourcePartition = v)
-        .String("SourceNS", static i => i.SourceNamespace, static (i, v) => i.SourceNamespace = v, FieldStyle.Shown)
-        .String("SourceName", static i => i.SourceName, static (i, v) => i.SourceName = v, FieldStyle.Shown)
-        .String("DestinationPartition", static i => i.DestinationPartition, static (i, v) => i.DestinationPartition = v)
-        .String("DestinationNS", static i => i.DestinationNamespace, static (i, v) => i.DestinationNamespace = v, FieldStyle.Shown)
-        .String("DestinationName", static i => i.DestinationName, static (i, v) => i.DestinationName = v, FieldStyle.Shown)
-        .String("SourcePeer", static i => i.SourcePeer, static (i, v) => i.SourcePeer = v)
-        .String("SourceSamenessGroup", static i => i.SourceSamenessGroup, static (i, v) => i.SourceSamenessGroup = v)
-        .String("SourceType", static i => i.SourceType, static (i, v) => i.SourceType = v, FieldStyle.Shown)
-        .String("Action", static i => i.Action, static (i, v) => i.Action = v)
-        .ObjectList("Permissions", IntentionPermission.Fields, static i => i.Permissions, static (i, v) => i.Permissions = v)
-        .Object("JWT", IntentionJwt.Fields, static i => i.Jwt, static (i, v) => i.Jwt = v)
-        .StringMap("Meta", static i => i.Meta, static (i, v) => i.Meta = v)
-        .Int("Precedence", static i => i.Precedence, static (i, v) => i.Precedence = v, FieldStyle.Shown)
-        .String("Hash", static i => i.Hash, static (i, v) => i.Hash = v)
-        .Int("CreateIndex", static i => i.CreateIndex, static (i, v) => i.CreateIndex = v, FieldStyle.Shown)
-        .Int("ModifyIndex", static i => i.ModifyIndex, static (i, v) => i.ModifyIndex = v, FieldStyle.Shown);
 
     /// <summary>The fields that filters can select (http-core 4.4).</summary>
     public static SelectorSchema<Intention> Selectors { get; } = new SelectorSchema<Intention>()
@@ -55,20 +32,35 @@ public sealed class Intention
         .StringMap("Meta", static i => i.Meta)
         .Int("Precedence", static i => i.Precedence);
 
+    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    public string CreatedAt { get; internal set; } = "";
+
+    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
+    public string UpdatedAt { get; internal set; } = "";
+
     /// <summary>UUID from the deprecated endpoints; empty otherwise.</summary>
-    public string Id { get; internal set; } = "";
+    [Field("ID")] public string Id { get; internal set; } = "";
 
     /// <summary>Description. Optional.</summary>
     public string Description { get; internal set; } = "";
 
-    /// <summary>The calling service, or <c>*</c> for all.</summary>
-    public string SourceName { get; internal set; } = "";
-
-    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
-    public string SourceNamespace { get; internal set; } = "";
-
     /// <summary>Empty, except in requests.</summary>
     public string SourcePartition { get; internal set; } = "";
+
+    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
+    [Field("SourceNS", FieldStyle.Shown)] public string SourceNamespace { get; internal set; } = "";
+
+    /// <summary>The calling service, or <c>*</c> for all.</summary>
+    [Field(FieldStyle.Shown)] public string SourceName { get; internal set; } = "";
+
+    /// <summary>Empty, except in requests.</summary>
+    public string DestinationPartition { get; internal set; } = "";
+
+    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
+    [Field("DestinationNS", FieldStyle.Shown)] public string DestinationNamespace { get; internal set; } = "";
+
+    /// <summary>The called service, or <c>*</c> for all.</summary>
+    [Field(FieldStyle.Shown)] public string DestinationName { get; internal set; } = "";
 
     /// <summary>The peer that the caller belongs to; empty for this cluster.</summary>
     public string SourcePeer { get; internal set; } = "";
@@ -77,16 +69,7 @@ public sealed class Intention
     public string SourceSamenessGroup { get; internal set; } = "";
 
     /// <summary>The only type is <see cref="IntentionSource.ConsulType"/>.</summary>
-    public string SourceType { get; internal set; } = "";
-
-    /// <summary>The called service, or <c>*</c> for all.</summary>
-    public string DestinationName { get; internal set; } = "";
-
-    /// <summary>Always <see cref="DefaultNamespace"/>, except in requests.</summary>
-    public string DestinationNamespace { get; internal set; } = "";
-
-    /// <summary>Empty, except in requests.</summary>
-    public string DestinationPartition { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string SourceType { get; internal set; } = "";
 
     /// <summary>allow or deny; empty with <see cref="Permissions"/>.</summary>
     public string Action { get; internal set; } = "";
@@ -95,28 +78,22 @@ public sealed class Intention
     public IReadOnlyList<IntentionPermission>? Permissions { get; internal set; }
 
     /// <summary>Tokens that all requests need. Optional.</summary>
-    public IntentionJwt? Jwt { get; internal set; }
+    [Field("JWT")] public IntentionJwt? Jwt { get; internal set; }
 
     /// <summary>The client's own pairs; null if there are none.</summary>
     public IReadOnlyDictionary<string, string>? Meta { get; internal set; }
 
     /// <summary>See <see cref="ServiceIntentions.PrecedenceOf"/>.</summary>
-    public long Precedence { get; internal set; }
-
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
-    public string CreatedAt { get; internal set; } = "";
-
-    /// <summary>Time from the deprecated endpoints; empty otherwise.</summary>
-    public string UpdatedAt { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public long Precedence { get; internal set; }
 
     /// <summary>Changes with the content. Only intentions with an <see cref="Id"/> have one.</summary>
     public string Hash { get; private set; } = "";
 
     /// <summary>Index of the entry's creation; 0 unless it was given to <see cref="At"/>.</summary>
-    public long CreateIndex { get; private set; }
+    [Field(FieldStyle.Shown)] public long CreateIndex { get; private set; }
 
     /// <summary>Index of the entry's last change; 0 unless it was given to <see cref="At"/>.</summary>
-    public long ModifyIndex { get; private set; }
+    [Field(FieldStyle.Shown)] public long ModifyIndex { get; private set; }
 
     /// <summary>True if the action is to allow. False for intentions with <see cref="Permissions"/>.</summary>
     public bool Allows => Action == "allow";
@@ -154,7 +131,7 @@ public sealed class Intention
     /// <summary>Reads an intention from a document. Problems are reported to the reader.</summary>
     /// <param name="document">The document, as <see cref="GoJsonReader.ReadAny"/> gives it.</param>
     /// <param name="reader">Collects the problems.</param>
-    public static Intention Read(object? document, DocumentReader reader) => s_fields.Read(document, "", reader)!;
+    public static Intention Read(object? document, DocumentReader reader) => Fields.Read(document, "", reader)!;
 
     /// <summary>Reads the value of one name in an answer of <c>/v1/connect/intentions/match</c>.</summary>
     public static IReadOnlyList<Intention> ReadAll(object? documents)
@@ -164,7 +141,7 @@ public sealed class Intention
     }
 
     /// <summary>Writes the intention as an object.</summary>
-    public void Write(GoJsonWriter json) => s_fields.Write(json, this, FieldStyle.Shown);
+    public void Write(GoJsonWriter json) => Fields.Write(json, this, FieldStyle.Shown);
 
     /// <summary>Returns the intention with the indexes of its entry.</summary>
     public Intention At(long createIndex, long modifyIndex)

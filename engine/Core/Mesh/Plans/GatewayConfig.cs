@@ -7,49 +7,48 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>The free-form settings of a gateway that have a meaning (dataplane 7).</summary>
-internal sealed class GatewayConfig
+internal sealed partial class GatewayConfig : IDocument
 {
     private const long NanosecondsPerMillisecond = 1_000_000;
 
-    private static readonly ObjectFields<GatewayConfig> s_fields = new ObjectFields<GatewayConfig>()
-        .Bool("EnvoyGatewayNoDefaultBind", static c => c._hasNoDefault, static (c, v) => c._hasNoDefault = v).Alias("envoy_mesh_gateway_no_default_bind")
-        .Bool("EnvoyGatewayBindTaggedAddresses", static c => c._bindsTagged, static (c, v) => c._bindsTagged = v).Alias("envoy_mesh_gateway_bind_tagged_addresses")
-        .ObjectMap("EnvoyGatewayBindAddresses", Bind.Fields, static c => c._binds, static (c, v) => c._binds = v).Alias("envoy_mesh_gateway_bind_addresses")
-        .String("EnvoyServerHeaderName", static c => c._serverName, static (c, v) => c._serverName = v)
-        .Bool("EnvoySuppressEnvoyHeaders", static c => c._hidesServer, static (c, v) => c._hidesServer = v)
-        .Int("ConnectTimeoutMs", static c => c._connectTimeoutMs, static (c, v) => c._connectTimeoutMs = v);
-
-    private bool _hasNoDefault;
-    private bool _bindsTagged;
-    private IReadOnlyDictionary<string, Bind>? _binds;
-    private long _connectTimeoutMs;
-
     /// <summary>As it was given, because an empty list differs from none.</summary>
     private object? _trustedProxies;
-    private string _serverName = "";
-    private bool _hidesServer;
+
+    [Field("EnvoyGatewayNoDefaultBind", Alias = "envoy_mesh_gateway_no_default_bind")] public bool HasNoDefault { get; private set; }
+
+    [Field("EnvoyGatewayBindTaggedAddresses", Alias = "envoy_mesh_gateway_bind_tagged_addresses")]
+    public bool BindsTagged { get; private set; }
+
+    [Field("EnvoyGatewayBindAddresses", Alias = "envoy_mesh_gateway_bind_addresses")]
+    public IReadOnlyDictionary<string, GatewayBind>? Binds { get; private set; }
+
+    [Field("EnvoyServerHeaderName")] public string ServerName { get; private set; } = "";
+
+    [Field("EnvoySuppressEnvoyHeaders")] public bool HidesServer { get; private set; }
+
+    public long ConnectTimeoutMs { get; private set; }
 
     /// <summary>Reads the settings. What is unknown or has a wrong type is ignored.</summary>
     public static GatewayConfig Of(SortedList<string, object?> config)
     {
-        GatewayConfig read = s_fields.Read(config, "", new DocumentReader(DocumentSource.State))!;
+        GatewayConfig read = Fields.Read(config, "", new DocumentReader(DocumentSource.State))!;
         read._trustedProxies = config.GetValueOrDefault("trusted_proxies") ?? config.GetValueOrDefault("TrustedProxies");
         return read;
     }
 
     /// <summary>Time to connect to the instances of a service, or to those without a resolver.</summary>
     public long ConnectTimeoutNs(ServiceResolver? resolver = null) => resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs
-        : _connectTimeoutMs is > 0 and <= int.MaxValue ? _connectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs;
+        : ConnectTimeoutMs is > 0 and <= int.MaxValue ? ConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs;
 
     /// <summary>What an API gateway does to the header <c>server</c> of responses; null for nothing (dataplane 7.3).</summary>
     public HeaderChanges? ServerHeader(Action<string> report)
     {
-        if (_hidesServer)
+        if (HidesServer)
             return new HeaderChanges { Remove = ["server"] };
-        if (_serverName.AsSpan().ContainsAnyExceptInRange(' ', '~') || _serverName.Contains('%', StringComparison.Ordinal))
+        if (ServerName.AsSpan().ContainsAnyExceptInRange(' ', '~') || ServerName.Contains('%', StringComparison.Ordinal))
             report("envoy_server_header_name is ignored: it must be printable ASCII without a percent sign");
-        else if (_serverName.Length > 0)
-            return new HeaderChanges { Set = new SortedList<string, string>(StringComparer.Ordinal) { ["server"] = _serverName } };
+        else if (ServerName.Length > 0)
+            return new HeaderChanges { Set = new SortedList<string, string>(StringComparer.Ordinal) { ["server"] = ServerName } };
         return null;
     }
 
@@ -68,13 +67,13 @@ internal sealed class GatewayConfig
         }
 
         var all = new SortedList<string, ServiceAddress>(StringComparer.Ordinal);
-        if (!_hasNoDefault)
+        if (!HasNoDefault)
             all["default"] = new ServiceAddress(gateway.Address, gateway.Port);
         // The virtual addresses of linked services belong to no machine.
-        foreach (string name in (_bindsTagged ? gateway.TaggedAddresses?.Keys : null)?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
+        foreach (string name in (BindsTagged ? gateway.TaggedAddresses?.Keys : null)?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
             all[name] = gateway.TaggedAddresses![name];
-        foreach (string name in _binds?.Keys.Where(name => _binds[name] is { Port: > 0 and <= ushort.MaxValue }) ?? [])
-            all[name] = new ServiceAddress(_binds![name].Address, (int)_binds[name].Port);
+        foreach (string name in Binds?.Keys.Where(name => Binds[name] is { Port: > 0 and <= ushort.MaxValue }) ?? [])
+            all[name] = new ServiceAddress(Binds![name].Address, (int)Binds[name].Port);
         var taken = new HashSet<ServiceAddress>();
         foreach ((string name, ServiceAddress given) in all)
         {
@@ -104,15 +103,12 @@ internal sealed class GatewayConfig
 
         return networks;
     }
+}
 
-    private sealed class Bind
-    {
-        public static readonly ObjectFields<Bind> Fields = new ObjectFields<Bind>()
-            .String("Address", static b => b.Address, static (b, v) => b.Address = v)
-            .Int("Port", static b => b.Port, static (b, v) => b.Port = v);
+/// <summary>A further address of a gateway.</summary>
+internal sealed partial class GatewayBind : IDocument
+{
+    public string Address { get; private set; } = "";
 
-        public string Address { get; private set; } = "";
-
-        public long Port { get; private set; }
-    }
+    public long Port { get; private set; }
 }

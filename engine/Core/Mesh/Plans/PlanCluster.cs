@@ -1,29 +1,24 @@
 using Praetor.Core.Mesh.Entries;
+using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Plans.Sets;
 
 namespace Praetor.Core.Mesh.Plans;
 
 /// <summary>A group of instances that a proxy connects to. Exactly one of endpoints, members, query and original destination applies.</summary>
 /// <param name="Name">Unique within the plan.</param>
-public sealed record PlanCluster(string Name)
+public sealed record PlanCluster([Field(FieldStyle.Shown)] string Name)
 {
     /// <summary>tcp, http, http2 or grpc.</summary>
-    public string Protocol { get; init; } = "tcp";
+    [Field(FieldStyle.Shown)] public string Protocol { get; init; } = "tcp";
 
     /// <summary>Time to connect, TLS included, in nanoseconds.</summary>
     public long ConnectTimeoutNs { get; init; }
 
-    /// <summary>The instances, in the order of the catalog.</summary>
-    public IReadOnlyList<PlanEndpoint> Endpoints { get; init; } = [];
+    /// <summary>Names of other clusters: the first one with a healthy instance is used.</summary>
+    public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>For a local service: the address that is tried, with the same port, if its endpoint fails (mesh 6.1). Optional.</summary>
     public string SecondAddress { get; init; } = "";
-
-    /// <summary>Set by planners in place of <see cref="Endpoints"/>, if these follow the catalog. Finished plans have none.</summary>
-    internal EndpointSource? Source { get; init; }
-
-    /// <summary>Names of other clusters: the first one with a healthy instance is used.</summary>
-    public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>Name of the prepared query that finds the instances. Optional.</summary>
     public string Query { get; init; } = "";
@@ -32,10 +27,10 @@ public sealed record PlanCluster(string Name)
     public PlanRemote? Remote { get; init; }
 
     /// <summary>True if connections go to their original destination.</summary>
-    public bool IsOriginalDestination { get; init; }
+    [Field("OriginalDestination")] public bool IsOriginalDestination { get; init; }
 
     /// <summary>TLS of the connections. Null: plain.</summary>
-    public PlanClientTls? Tls { get; init; }
+    [Field("TLS")] public PlanClientTls? Tls { get; init; }
 
     /// <summary>How requests are divided among the instances. Optional.</summary>
     public LoadBalancer? LoadBalancer { get; init; }
@@ -45,6 +40,12 @@ public sealed record PlanCluster(string Name)
 
     /// <summary>How instances are taken out of use after errors. Null: the default.</summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; init; }
+
+    /// <summary>The instances, in the order of the catalog.</summary>
+    public IReadOnlyList<PlanEndpoint> Endpoints { get; init; } = [];
+
+    /// <summary>Set by planners in place of <see cref="Endpoints"/>, if these follow the catalog. Finished plans have none.</summary>
+    internal EndpointSource? Source { get; init; }
 }
 
 /// <summary>Instances in another datacenter (dataplane 5.6).</summary>
@@ -52,7 +53,7 @@ public sealed record PlanCluster(string Name)
 /// <param name="Service">The service; empty for a prepared query.</param>
 /// <param name="Subset">Selects among its instances. Optional.</param>
 /// <param name="GatewayMode">local: through the planned endpoints; remote: through the mesh gateways there; otherwise directly.</param>
-public sealed record PlanRemote(string Datacenter, string Service, ResolverSubset? Subset, string GatewayMode);
+public sealed record PlanRemote([Field(FieldStyle.Shown)] string Datacenter, string Service, ResolverSubset? Subset, string GatewayMode);
 
 /// <summary>TLS of opened connections.</summary>
 /// <param name="ServerName">Server name to send.</param>
@@ -60,9 +61,6 @@ public sealed record PlanRemote(string Datacenter, string Service, ResolverSubse
 /// <param name="Identities">SPIFFE ids of which the server must have one; empty if the server is outside the mesh.</param>
 public sealed record PlanClientTls(string ServerName, string Certificate, IReadOnlyList<string> Identities)
 {
-    /// <summary>Versions and cipher suites. Optional.</summary>
-    public TlsSettings? Versions { get; init; }
-
     /// <summary>The peer whose roots count in place of the local ones. Optional.</summary>
     public string Peer { get; init; } = "";
 
@@ -74,6 +72,9 @@ public sealed record PlanClientTls(string ServerName, string Certificate, IReadO
 
     /// <summary>File with the key of that certificate. Optional.</summary>
     public string KeyFile { get; init; } = "";
+
+    /// <summary>Versions and cipher suites. Optional.</summary>
+    public TlsSettings? Versions { get; init; }
 }
 
 /// <summary>An instance.</summary>
@@ -81,4 +82,8 @@ public sealed record PlanClientTls(string ServerName, string Certificate, IReadO
 /// <param name="Port">Port.</param>
 /// <param name="IsHealthy">False if it gets no traffic.</param>
 /// <param name="Weight">1 to 128.</param>
-public sealed record PlanEndpoint(string Address, int Port, bool IsHealthy, int Weight);
+public sealed record PlanEndpoint(
+    [Field(FieldStyle.Shown)] string Address,
+    int Port,
+    [Field("Healthy", FieldStyle.Shown)] bool IsHealthy,
+    [Field(FieldStyle.Shown)] int Weight);

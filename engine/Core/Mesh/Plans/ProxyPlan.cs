@@ -2,6 +2,7 @@ using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Entries.Rates;
+using Praetor.Core.Mesh.Fields;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans.Envoy;
 using Praetor.Core.Mesh.Proxies;
@@ -16,28 +17,28 @@ namespace Praetor.Core.Mesh.Plans;
 public sealed record ProxyPlan
 {
     /// <summary>Node of the proxy.</summary>
-    public required string Node { get; init; }
+    [Field(FieldStyle.Shown)] public required string Node { get; init; }
 
     /// <summary>Id of the proxy on its node.</summary>
-    public required string Id { get; init; }
+    [Field("ID", FieldStyle.Shown)] public required string Id { get; init; }
 
     /// <summary>See <see cref="ServiceKinds"/>.</summary>
-    public required string Kind { get; init; }
+    [Field(FieldStyle.Shown)] public required string Kind { get; init; }
 
     /// <summary>The service that a sidecar stands for, or the name of a gateway.</summary>
-    public required string Service { get; init; }
+    [Field(FieldStyle.Shown)] public required string Service { get; init; }
 
     /// <summary>Datacenter.</summary>
-    public required string Datacenter { get; init; }
+    [Field(FieldStyle.Shown)] public required string Datacenter { get; init; }
 
     /// <summary>Trust domain; empty until the certificate authority is set up.</summary>
-    public required string TrustDomain { get; init; }
+    [Field(FieldStyle.Shown)] public required string TrustDomain { get; init; }
 
     /// <summary>The SPIFFE id in the proxy's own certificate.</summary>
-    public required string Identity { get; init; }
+    [Field(FieldStyle.Shown)] public required string Identity { get; init; }
 
     /// <summary>Ids of all roots that the proxy trusts.</summary>
-    public required IReadOnlyList<string> Roots { get; init; }
+    [Field(FieldStyle.Shown)] public required IReadOnlyList<string> Roots { get; init; }
 
     /// <summary>The peers that TLS settings and intentions of this plan name, sorted by name.</summary>
     public IReadOnlyList<PlanPeer> Peers { get; init; } = [];
@@ -58,10 +59,10 @@ public sealed record ProxyPlan
     public AccessLogs? AccessLogs { get; init; }
 
     /// <summary>What happens to requests from the mesh before intentions are checked (dataplane 12.2). Optional.</summary>
-    public MeshHttp? Http { get; init; }
+    [Field("HTTP")] public MeshHttp? Http { get; init; }
 
     /// <summary>Largest head of a request in KiB, for entrances without their own; 0 for the default.</summary>
-    public int MaxHeadKb { get; init; }
+    [Field("MaxRequestHeadersKB")] public int MaxHeadKb { get; init; }
 
     /// <summary>Where the proxy serves its metrics, as <c>ip:port</c>. Optional.</summary>
     public string PrometheusAddress { get; init; } = "";
@@ -70,14 +71,15 @@ public sealed record ProxyPlan
     public PlanEnvoy? Envoy { get; init; }
 
     /// <summary>What is wrong with the settings, and was therefore left out.</summary>
-    public IReadOnlyList<ProxyProblem> Problems { get; init; } = [];
+    [Field(FieldStyle.ByHand)] public IReadOnlyList<ProxyProblem> Problems { get; init; } = [];
 }
 
 /// <summary>How the certificates of a cluster peer are recognized.</summary>
 /// <param name="Name">What this cluster calls it.</param>
 /// <param name="TrustDomain">Its trust domain. Its roots count for no other.</param>
 /// <param name="Roots">Its root certificates in PEM: proxies have no other way to get them.</param>
-public sealed record PlanPeer(string Name, string TrustDomain, IReadOnlyList<string> Roots);
+public sealed record PlanPeer(
+    [Field(FieldStyle.Shown)] string Name, [Field(FieldStyle.Shown)] string TrustDomain, IReadOnlyList<string> Roots);
 
 /// <summary>An address on which a proxy accepts connections.</summary>
 /// <param name="Id">What it is for, such as <c>public_listener</c> or the name of an upstream.</param>
@@ -142,14 +144,17 @@ public sealed record PlanEntrance
     /// <summary>Where clients may come from: IP addresses, or networks such as <c>127.0.0.0/8</c>.</summary>
     public IReadOnlyList<string> Sources { get; init; } = [];
 
+    /// <summary>The service of an ingress gateway that has this entrance to itself. Optional.</summary>
+    public string Service { get; init; } = "";
+
     /// <summary>TLS that the proxy terminates. Null: bytes as they come.</summary>
-    public PlanServerTls? Tls { get; init; }
+    [Field("TLS")] public PlanServerTls? Tls { get; init; }
 
     /// <summary>tcp, http, http2 or grpc.</summary>
-    public string Protocol { get; init; } = "tcp";
+    [Field(FieldStyle.Shown)] public string Protocol { get; init; } = "tcp";
 
     /// <summary>Largest head of a request in KiB; 0 for that of the plan.</summary>
-    public int MaxHeadKb { get; init; }
+    [Field("MaxRequestHeadersKB")] public int MaxHeadKb { get; init; }
 
     /// <summary>Who may call. Null: everyone.</summary>
     public PlanAccess? Access { get; init; }
@@ -163,11 +168,8 @@ public sealed record PlanEntrance
     /// <summary>Where all connections go; empty if <see cref="Hosts"/> decide, or the server name.</summary>
     public string Cluster { get; init; } = "";
 
-    /// <summary>The service of an ingress gateway that has this entrance to itself. Optional.</summary>
-    public string Service { get; init; } = "";
-
     /// <summary>True if the server name is the name of the cluster.</summary>
-    public bool IsByServerName { get; init; }
+    [Field("ByServerName")] public bool IsByServerName { get; init; }
 
     /// <summary>Where requests go, by their host. Null for connections without requests.</summary>
     public IReadOnlyList<PlanHost>? Hosts { get; init; }
@@ -185,13 +187,14 @@ public sealed record PlanEntrance
 /// <param name="Certificate">Name of the certificate: <c>leaf/SERVICE</c>, <c>mesh-gateway</c>, or kind and name of a config entry.</param>
 /// <param name="RequiresClient">True if clients must have a certificate of the mesh.</param>
 /// <param name="Versions">Versions and cipher suites. Optional.</param>
-public sealed record PlanServerTls(string Certificate, bool RequiresClient, TlsSettings? Versions)
+public sealed record PlanServerTls(
+    [Field(FieldStyle.Shown)] string Certificate, bool RequiresClient, [Field(FieldStyle.Last)] TlsSettings? Versions)
 {
     /// <summary>The peers whose certificates are accepted, too. Their HTTP requests come through a local mesh gateway (dataplane 11.3).</summary>
     public IReadOnlyList<string> Peers { get; init; } = [];
 
     /// <summary>True if clients may choose HTTP/2, although the protocol of the entrance is http.</summary>
-    public bool OffersHttp2 { get; init; }
+    [Field("OffersHTTP2")] public bool OffersHttp2 { get; init; }
 
     /// <summary>True if the leaf of an API gateway needs DNS names, as that of an ingress gateway always does (mesh 9).</summary>
     public bool NamesHosts { get; init; }
@@ -200,12 +203,12 @@ public sealed record PlanServerTls(string Certificate, bool RequiresClient, TlsS
 /// <summary>Who may call a service.</summary>
 /// <param name="AllowsByDefault">The decision without a matching intention, and for requests without a matching permission.</param>
 /// <param name="Intentions">In the order in which they are tried.</param>
-public sealed record PlanAccess(bool AllowsByDefault, IReadOnlyList<Intention> Intentions);
+public sealed record PlanAccess([Field(FieldStyle.Shown)] bool AllowsByDefault, IReadOnlyList<Intention> Intentions);
 
 /// <summary>The requests for some hosts.</summary>
 /// <param name="Domains">Host names; <c>*</c> for all, <c>*.</c> and <c>.*</c> for a part.</param>
 /// <param name="Routes">In the order in which they are tried.</param>
-public sealed record PlanHost(IReadOnlyList<string> Domains, IReadOnlyList<PlanRoute> Routes)
+public sealed record PlanHost(IReadOnlyList<string> Domains, [Field(FieldStyle.Last)] IReadOnlyList<PlanRoute> Routes)
 {
     private static readonly string[] s_all = ["*"];
 
@@ -236,7 +239,7 @@ public sealed record PlanHost(IReadOnlyList<string> Domains, IReadOnlyList<PlanR
 
 /// <summary>A route for requests.</summary>
 /// <param name="Shares">Where they go. A number below the sum of all weights decides for each request.</param>
-public sealed record PlanRoute(IReadOnlyList<PlanShare> Shares)
+public sealed record PlanRoute([Field(FieldStyle.Last)] IReadOnlyList<PlanShare> Shares)
 {
     /// <summary>Conditions. Null: all requests.</summary>
     public RouteHttpMatch? Match { get; init; }
@@ -253,14 +256,14 @@ public sealed record PlanRoute(IReadOnlyList<PlanShare> Shares)
     /// <summary>True if the host of requests is replaced by the host name of the instance, if it has one.</summary>
     public bool RewritesHost { get; init; }
 
+    /// <summary>How requests are spread by hash. Optional.</summary>
+    public LoadBalancer? HashBalancer { get; init; }
+
     /// <summary>The tokens that a request must have, all of them. Without them it is refused, and no other route is tried.</summary>
     public IReadOnlyList<IntentionJwt> Tokens { get; init; } = [];
 
     /// <summary>True if a later route takes all its requests, and requires the same tokens. So a proxy may leave it out.</summary>
     public bool HasFallback { get; init; }
-
-    /// <summary>How requests are spread by hash. Optional.</summary>
-    public LoadBalancer? HashBalancer { get; init; }
 
     private bool IsLocal => Shares is [{ Cluster: MeshPorts.LocalApp }];
 
@@ -323,7 +326,7 @@ public sealed record RouteTimeout(long Nanoseconds, string Setting, bool IsDefau
 /// <summary>A part of the requests of a route.</summary>
 /// <param name="Cluster">Name of the cluster.</param>
 /// <param name="Weight">1 to 10,000.</param>
-public sealed record PlanShare(string Cluster, int Weight)
+public sealed record PlanShare([Field(FieldStyle.Shown)] string Cluster, [Field(FieldStyle.Shown)] int Weight)
 {
     /// <summary>Changes of the headers of requests. Optional.</summary>
     public HeaderChanges? RequestHeaders { get; init; }

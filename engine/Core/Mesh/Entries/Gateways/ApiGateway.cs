@@ -6,18 +6,11 @@ using Praetor.Core.State;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Listeners to which routes attach themselves (mesh 4.11).</summary>
-public sealed partial class ApiGateway : ConfigEntry
+[EnterpriseFields("ExtProc", "ExtAuthz")]
+public sealed partial class ApiGateway() : JudgedEntry(Description)
 {
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<ApiGateway> Description = new("api-gateway", EntryRights.Gateway, new ObjectFields<ApiGateway>()
-        .Object("TLS", IngressTls.Fields, static e => e.Tls, static (e, v) => e.Tls = v)
-        .ObjectList("Listeners", ApiListener.Fields, static e => e.Listeners, static (e, v) => e.Listeners = v, FieldStyle.Shown)
-        .Object("Defaults", GatewayLimits.Fields, static e => e.Defaults, static (e, v) => e.Defaults = v)
-        .Enterprise("ExtProc", "ExtAuthz")
-        .Object("Status", EntryStatus.Fields, static e => e.Status, static (e, v) => e.Status = v, FieldStyle.Shown | FieldStyle.Status));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<ApiGateway> Description = new("api-gateway", EntryRights.Gateway, Fields);
 
     /// <inheritdoc/>
     public override int Level =>
@@ -26,16 +19,13 @@ public sealed partial class ApiGateway : ConfigEntry
         : 0;
 
     /// <summary>TLS of all listeners. Optional.</summary>
-    public IngressTls? Tls { get; internal set; }
+    [Field("TLS")] public IngressTls? Tls { get; internal set; }
+
+    /// <summary>The listeners; null if there are none, which is refused.</summary>
+    [Field(FieldStyle.Shown)] public IReadOnlyList<ApiListener>? Listeners { get; internal set; }
 
     /// <summary>Limits for services whose routes set none. Optional.</summary>
     public GatewayLimits? Defaults { get; internal set; }
-
-    /// <summary>The listeners; null if there are none, which is refused.</summary>
-    public IReadOnlyList<ApiListener>? Listeners { get; internal set; }
-
-    /// <summary>What the leader found out. Optional.</summary>
-    public EntryStatus? Status { get; internal set; }
 
     internal override void Normalize()
     {
@@ -86,35 +76,24 @@ public sealed partial class ApiGateway : ConfigEntry
 }
 
 /// <summary>A port of an API gateway.</summary>
-public sealed class ApiListener
+public sealed partial class ApiListener : IDocument
 {
     private const string Tcp = "tcp";
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ApiListener> Fields = new ObjectFields<ApiListener>()
-        .String("Name", static l => l.Name, static (l, v) => l.Name = v, FieldStyle.Shown)
-        .String("Hostname", static l => l.Hostname, static (l, v) => l.Hostname = v, FieldStyle.Shown)
-        .Int("Port", static l => l.Port, static (l, v) => l.Port = v, FieldStyle.Shown)
-        .String("Protocol", static l => l.Protocol, static (l, v) => l.Protocol = v, FieldStyle.Shown)
-        .Object("TLS", ApiListenerTls.Fields, static l => l.Tls, static (l, v) => l.Tls = v, FieldStyle.Shown)
-        .Object("Override", ApiPolicy.Fields, static l => l.Override, static (l, v) => l.Override = v)
-        .Object("Default", ApiPolicy.Fields, static l => l.Default, static (l, v) => l.Default = v)
-        .Int("MaxRequestHeadersKB", static l => l.MaxRequestHeadersKb, static (l, v) => l.MaxRequestHeadersKb = v).Default("60");
-
     /// <summary>Name of the listener, unique in the gateway.</summary>
-    public string Name { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
     /// <summary>Host of its requests; empty for all.</summary>
-    public string Hostname { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Hostname { get; internal set; } = "";
 
     /// <summary>Port.</summary>
-    public long Port { get; internal set; }
+    [Field(FieldStyle.Shown)] public long Port { get; internal set; }
 
     /// <summary>tcp, http, http2 or grpc.</summary>
-    public string Protocol { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Protocol { get; internal set; } = "";
 
     /// <summary>TLS. Optional.</summary>
-    public ApiListenerTls? Tls { get; internal set; }
+    [Field("TLS", FieldStyle.Shown)] public ApiListenerTls? Tls { get; internal set; }
 
     /// <summary>Applies to all routes, beside their own filters. Optional.</summary>
     public ApiPolicy? Override { get; internal set; }
@@ -123,7 +102,7 @@ public sealed class ApiListener
     public ApiPolicy? Default { get; internal set; }
 
     /// <summary>Largest head of a request in KiB; 0 for that of the proxy's settings.</summary>
-    public long MaxRequestHeadersKb { get; internal set; }
+    [Field("MaxRequestHeadersKB", Default = "60")] public long MaxRequestHeadersKb { get; internal set; }
 
     /// <summary>True if it has a field or a value that needs <see cref="FeatureLevel.Consul2"/>.</summary>
     internal bool IsOfConsul2 =>
@@ -151,30 +130,22 @@ public sealed class ApiListener
 }
 
 /// <summary>TLS of a listener. Without certificates here or in its gateway, it accepts plain connections.</summary>
-public sealed class ApiListenerTls
+public sealed partial class ApiListenerTls : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ApiListenerTls> Fields = new ObjectFields<ApiListenerTls>()
-        .ObjectList("Certificates", EntryReference.Fields, static t => t.Certificates, static (t, v) => t.Certificates = v, FieldStyle.Shown)
-        .Object("SDS", SecretSource.Fields, static t => t.Sds, static (t, v) => t.Sds = v)
-        .String("MaxVersion", static t => t.MaxVersion, static (t, v) => t.MaxVersion = v, FieldStyle.Shown | FieldStyle.OneWord).Alias("tls_max_version", isForFiles: true)
-        .String("MinVersion", static t => t.MinVersion, static (t, v) => t.MinVersion = v, FieldStyle.Shown | FieldStyle.OneWord).Alias("tls_min_version", isForFiles: true)
-        .StringList("CipherSuites", static t => t.CipherSuites, static (t, v) => t.CipherSuites = v, FieldStyle.Shown | FieldStyle.OneWord);
-
     /// <summary>Certificates, each a config entry; null if there are none.</summary>
-    public IReadOnlyList<EntryReference>? Certificates { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<EntryReference>? Certificates { get; internal set; }
 
     /// <summary>A certificate from elsewhere. Optional.</summary>
-    public SecretSource? Sds { get; internal set; }
+    [Field("SDS")] public SecretSource? Sds { get; internal set; }
 
     /// <summary>Newest version; empty for the default.</summary>
-    public string MaxVersion { get; internal set; } = "";
+    [Field(FieldStyle.Shown | FieldStyle.OneWord, Alias = "tls_max_version")] public string MaxVersion { get; internal set; } = "";
 
     /// <summary>Oldest version; empty for the default.</summary>
-    public string MinVersion { get; internal set; } = "";
+    [Field(FieldStyle.Shown | FieldStyle.OneWord, Alias = "tls_min_version")] public string MinVersion { get; internal set; } = "";
 
     /// <summary>Cipher suites up to TLS 1.2; null for the default.</summary>
-    public IReadOnlyList<string>? CipherSuites { get; internal set; }
+    [Field(FieldStyle.Shown | FieldStyle.OneWord)] public IReadOnlyList<string>? CipherSuites { get; internal set; }
 
     internal void Validate(EntryProblems problems)
     {
@@ -191,11 +162,8 @@ public sealed class ApiListenerTls
 }
 
 /// <summary>What a listener requires of requests (mesh 14).</summary>
-public sealed class ApiPolicy
+public sealed partial class ApiPolicy : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<ApiPolicy> Fields = new ObjectFields<ApiPolicy>().Object("JWT", IntentionJwt.Fields, static p => p.Jwt, static (p, v) => p.Jwt = v);
-
     /// <summary>A token of one of these providers. Optional.</summary>
-    public IntentionJwt? Jwt { get; private set; }
+    [Field("JWT")] public IntentionJwt? Jwt { get; private set; }
 }

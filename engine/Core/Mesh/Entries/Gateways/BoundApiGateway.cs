@@ -3,17 +3,10 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>The routes and certificates that the leader found for an API gateway (mesh 4.11). Clients only read it.</summary>
-public sealed class BoundApiGateway : ConfigEntry
+public sealed partial class BoundApiGateway() : ConfigEntry(Description), IDocument
 {
-    private static readonly MapType<IReadOnlyList<EntryReference>?> s_routesByService = new(new ListType<EntryReference>(EntryReference.Fields!));
-
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<BoundApiGateway> Description = new("bound-api-gateway", EntryRights.ServersOnly, new ObjectFields<BoundApiGateway>()
-        .ObjectList("Listeners", BoundApiListener.Fields, static e => e.Listeners, static (e, v) => e.Listeners = v)
-        .Add("Services", s_routesByService, static e => e.Services, static (e, v) => e.Services = v));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<BoundApiGateway> Description = new("bound-api-gateway", EntryRights.ServersOnly, Fields);
 
     /// <summary>The listeners; null if there are none.</summary>
     public IReadOnlyList<BoundApiListener>? Listeners { get; internal set; }
@@ -25,14 +18,9 @@ public sealed class BoundApiGateway : ConfigEntry
 }
 
 /// <summary>The routes and certificates of one listener.</summary>
-public sealed class BoundApiListener
+[Field(FieldStyle.Shown)]
+public sealed partial class BoundApiListener : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<BoundApiListener> Fields = new ObjectFields<BoundApiListener>()
-        .String("Name", static l => l.Name, static (l, v) => l.Name = v, FieldStyle.Shown)
-        .ObjectList("Routes", EntryReference.Fields, static l => l.Routes, static (l, v) => l.Routes = v, FieldStyle.Shown)
-        .ObjectList("Certificates", EntryReference.Fields, static l => l.Certificates, static (l, v) => l.Certificates = v, FieldStyle.Shown);
-
     /// <summary>Name of the listener.</summary>
     public string Name { get; internal set; } = "";
 

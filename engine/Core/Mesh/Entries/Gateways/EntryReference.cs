@@ -3,14 +3,9 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Refers to another config entry, or to a part of it (mesh 4.11).</summary>
-public sealed class EntryReference
+[Field(FieldStyle.Shown)]
+public sealed partial class EntryReference : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<EntryReference> Fields = new ObjectFields<EntryReference>()
-        .String("Kind", static r => r.Kind, static (r, v) => r.Kind = v, FieldStyle.Shown)
-        .String("Name", static r => r.Name, static (r, v) => r.Name = v, FieldStyle.Shown)
-        .String("SectionName", static r => r.SectionName, static (r, v) => r.SectionName = v, FieldStyle.Shown | FieldStyle.OneWord);
-
     /// <summary>Kind of the entry.</summary>
     public string Kind { get; internal set; } = "";
 
@@ -18,7 +13,7 @@ public sealed class EntryReference
     public string Name { get; internal set; } = "";
 
     /// <summary>A listener of a gateway; empty for the whole entry.</summary>
-    public string SectionName { get; internal set; } = "";
+    [Field(FieldStyle.OneWord)] public string SectionName { get; internal set; } = "";
 
     /// <summary>Fills in the kind of those references that have none.</summary>
     internal static void SetKind(IReadOnlyList<EntryReference>? references, string kind)

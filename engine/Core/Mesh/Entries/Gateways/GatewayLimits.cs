@@ -3,26 +3,19 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Limits of an API gateway towards a service (mesh 4.14). 0 means that one is not set.</summary>
-public sealed class GatewayLimits
+public sealed partial class GatewayLimits : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<GatewayLimits> Fields = new ObjectFields<GatewayLimits>()
-        .Int("MaxConnections", static l => l.MaxConnections, static (l, v) => l.MaxConnections = v).Default("1024")
-        .Int("MaxPendingRequests", static l => l.MaxPendingRequests, static (l, v) => l.MaxPendingRequests = v).Default("1024")
-        .Int("MaxConcurrentRequests", static l => l.MaxConcurrentRequests, static (l, v) => l.MaxConcurrentRequests = v).Default("1024")
-        .Object("PassiveHealthCheck", PassiveHealthCheck.Fields, static l => l.HealthCheck, static (l, v) => l.HealthCheck = v);
-
     /// <summary>Connections.</summary>
-    public long MaxConnections { get; private set; }
+    [Field(Default = "1024")] public long MaxConnections { get; private set; }
 
     /// <summary>Requests that wait for a connection.</summary>
-    public long MaxPendingRequests { get; private set; }
+    [Field(Default = "1024")] public long MaxPendingRequests { get; private set; }
 
     /// <summary>Requests at the same time.</summary>
-    public long MaxConcurrentRequests { get; private set; }
+    [Field(Default = "1024")] public long MaxConcurrentRequests { get; private set; }
 
     /// <summary>Passive health check. Optional.</summary>
-    public PassiveHealthCheck? HealthCheck { get; private set; }
+    [Field("PassiveHealthCheck")] public PassiveHealthCheck? HealthCheck { get; private set; }
 
     /// <summary>Returns null for limits that set nothing.</summary>
     internal static GatewayLimits? IfSet(GatewayLimits? given) =>

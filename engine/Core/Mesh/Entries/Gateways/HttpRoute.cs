@@ -5,17 +5,11 @@ using Praetor.Core.State;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Sends the requests to listeners of an API gateway to services, by path, header, query parameter or method (mesh 4.11).</summary>
-public sealed class HttpRoute : ConfigEntry
+[Field(FieldStyle.Shown)]
+public sealed partial class HttpRoute() : JudgedEntry(Description)
 {
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<HttpRoute> Description = new("http-route", EntryRights.Mesh, new ObjectFields<HttpRoute>()
-        .ObjectList("Parents", EntryReference.Fields, static e => e.Parents, static (e, v) => e.Parents = v, FieldStyle.Shown)
-        .ObjectList("Rules", HttpRouteRule.Fields, static e => e.Rules, static (e, v) => e.Rules = v, FieldStyle.Shown)
-        .StringList("Hostnames", static e => e.Hostnames, static (e, v) => e.Hostnames = v, FieldStyle.Shown)
-        .Object("Status", EntryStatus.Fields, static e => e.Status, static (e, v) => e.Status = v, FieldStyle.Shown | FieldStyle.Status));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<HttpRoute> Description = new("http-route", EntryRights.Mesh, Fields);
 
     /// <inheritdoc/>
     public override int Level =>
@@ -31,9 +25,6 @@ public sealed class HttpRoute : ConfigEntry
 
     /// <summary>Hosts of its requests; null for those of the listener.</summary>
     public IReadOnlyList<string>? Hostnames { get; internal set; }
-
-    /// <summary>What the leader found out. Optional.</summary>
-    public EntryStatus? Status { get; internal set; }
 
     internal override IEnumerable<HeaderChanges?> ChangedHeaders =>
         from rule in Rules ?? []
@@ -66,20 +57,14 @@ public sealed class HttpRoute : ConfigEntry
 }
 
 /// <summary>Requests, and the services that answer them.</summary>
-public sealed class HttpRouteRule
+[Field(FieldStyle.Shown)]
+public sealed partial class HttpRouteRule : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRouteRule> Fields = new ObjectFields<HttpRouteRule>()
-        .Object("Filters", HttpRouteFilters.Fields, static r => r.Filters, static (r, v) => r.Filters = v, FieldStyle.Shown)
-        .Object("ResponseFilters", HttpRouteResponseFilters.Fields, static r => r.ResponseFilters, static (r, v) => r.ResponseFilters = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .ObjectList("Matches", HttpRouteMatch.Fields, static r => r.Matches, static (r, v) => r.Matches = v, FieldStyle.Shown)
-        .ObjectList("Services", HttpRouteService.Fields, static r => r.Services, static (r, v) => r.Services = v, FieldStyle.Shown);
-
     /// <summary>Changes of requests. Optional.</summary>
     public HttpRouteFilters? Filters { get; internal set; }
 
     /// <summary>Changes of responses. Optional.</summary>
-    public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
+    [Field(FieldStyle.OneWord)] public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
 
     /// <summary>The requests: those that one of the matches is for; null for all.</summary>
     public IReadOnlyList<HttpRouteMatch>? Matches { get; internal set; }
@@ -119,27 +104,18 @@ public sealed class HttpRouteRule
 }
 
 /// <summary>A service with its part of the requests.</summary>
-public sealed class HttpRouteService : RouteService
+[Field(FieldStyle.Shown)]
+public sealed partial class HttpRouteService : RouteService
 {
     /// <summary>More than anybody needs. The sum of all weights must be a number that proxies can use.</summary>
     internal const long MaxWeight = 1_000_000;
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRouteService> Fields = new ObjectFields<HttpRouteService>()
-        .String("Name", static s => s.Name, static (s, v) => s.Name = v, FieldStyle.Shown)
-        .Int("Weight", static s => s.Weight, static (s, v) => s.Weight = v, FieldStyle.Shown).Default("1")
-        .Object("Filters", HttpRouteFilters.Fields, static s => s.Filters, static (s, v) => s.Filters = v, FieldStyle.Shown)
-        .Object("ResponseFilters", HttpRouteResponseFilters.Fields, static s => s.ResponseFilters, static (s, v) => s.ResponseFilters = v,
-            FieldStyle.Shown | FieldStyle.OneWord)
-        .Object("TLS", IngressServiceTls.Fields, static s => s.Tls, static (s, v) => s.Tls = v)
-        .Object("Limits", GatewayLimits.Fields, static s => s.Limits, static (s, v) => s.Limits = v);
-
     /// <summary>Its part, relative to the weights of the others; 0 for none. One service of a rule has more.</summary>
-    public long Weight { get; internal set; } = 1;
+    [Field(Default = "1")] public long Weight { get; internal set; } = 1;
 
     /// <summary>Changes of its requests. Optional.</summary>
     public HttpRouteFilters? Filters { get; internal set; }
 
     /// <summary>Changes of its responses. Optional.</summary>
-    public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
+    [Field(FieldStyle.OneWord)] public HttpRouteResponseFilters? ResponseFilters { get; internal set; }
 }

@@ -3,53 +3,36 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Changes of requests on their way to a service (mesh 4.11). All fields are shown, null when they are not set.</summary>
-public sealed class HttpRouteFilters
+[EnterpriseFields("ExtProc", "ExtAuthz")]
+public sealed partial class HttpRouteFilters : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRouteFilters> Fields = new ObjectFields<HttpRouteFilters>()
-        .ObjectList("Headers", HttpHeaderFilter.Fields, static f => f.Headers, static (f, v) => f.Headers = v, FieldStyle.Shown)
-        .Object("URLRewrite", HttpUrlRewrite.Fields, static f => f.UrlRewrite, static (f, v) => f.UrlRewrite = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
-        .Object("RetryFilter", HttpRetryFilter.Fields, static f => f.RetryFilter, static (f, v) => f.RetryFilter = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
-        .Object("TimeoutFilter", HttpTimeoutFilter.Fields, static f => f.TimeoutFilter, static (f, v) => f.TimeoutFilter = v, FieldStyle.ShownAsNull | FieldStyle.OneWord)
-        .Object("JWT", IntentionJwt.Fields, static f => f.Jwt, static (f, v) => f.Jwt = v, FieldStyle.ShownAsNull)
-        .Enterprise("ExtProc", "ExtAuthz");
-
     /// <summary>Changes of headers; null if there are none.</summary>
-    public IReadOnlyList<HttpHeaderFilter>? Headers { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<HttpHeaderFilter>? Headers { get; internal set; }
 
     /// <summary>Another path. Optional.</summary>
-    public HttpUrlRewrite? UrlRewrite { get; internal set; }
+    [Field("URLRewrite", FieldStyle.ShownAsNull | FieldStyle.OneWord)] public HttpUrlRewrite? UrlRewrite { get; internal set; }
 
     /// <summary>Retries. Optional.</summary>
-    public HttpRetryFilter? RetryFilter { get; internal set; }
+    [Field(FieldStyle.ShownAsNull | FieldStyle.OneWord)] public HttpRetryFilter? RetryFilter { get; internal set; }
 
     /// <summary>Time limits. Optional.</summary>
-    public HttpTimeoutFilter? TimeoutFilter { get; internal set; }
+    [Field(FieldStyle.ShownAsNull | FieldStyle.OneWord)] public HttpTimeoutFilter? TimeoutFilter { get; internal set; }
 
     /// <summary>The token that requests must have (mesh 14). Optional.</summary>
-    public IntentionJwt? Jwt { get; internal set; }
+    [Field("JWT", FieldStyle.ShownAsNull)] public IntentionJwt? Jwt { get; internal set; }
 }
 
 /// <summary>Changes of responses on their way back.</summary>
-public sealed class HttpRouteResponseFilters
+public sealed partial class HttpRouteResponseFilters : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRouteResponseFilters> Fields = new ObjectFields<HttpRouteResponseFilters>()
-        .ObjectList("Headers", HttpHeaderFilter.Fields, static f => f.Headers, static (f, v) => f.Headers = v, FieldStyle.Shown);
-
     /// <summary>Changes of headers; null if there are none.</summary>
-    public IReadOnlyList<HttpHeaderFilter>? Headers { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<HttpHeaderFilter>? Headers { get; internal set; }
 }
 
 /// <summary>Changes of headers.</summary>
-public sealed class HttpHeaderFilter
+[Field(FieldStyle.Shown)]
+public sealed partial class HttpHeaderFilter : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpHeaderFilter> Fields = new ObjectFields<HttpHeaderFilter>()
-        .StringMap("Add", static f => f.Add, static (f, v) => f.Add = v, FieldStyle.Shown)
-        .StringList("Remove", static f => f.Remove, static (f, v) => f.Remove = v, FieldStyle.Shown)
-        .StringMap("Set", static f => f.Set, static (f, v) => f.Set = v, FieldStyle.Shown);
-
     /// <summary>Values to add; null if there are none.</summary>
     public IReadOnlyDictionary<string, string>? Add { get; internal set; }
 
@@ -61,26 +44,16 @@ public sealed class HttpHeaderFilter
 }
 
 /// <summary>Another path for a request.</summary>
-public sealed class HttpUrlRewrite
+public sealed partial class HttpUrlRewrite : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpUrlRewrite> Fields = new ObjectFields<HttpUrlRewrite>()
-        .String("Path", static r => r.Path, static (r, v) => r.Path = v, FieldStyle.Shown);
-
     /// <summary>Replaces the matched part of the path.</summary>
-    public string Path { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Path { get; internal set; } = "";
 }
 
 /// <summary>Retries of a request.</summary>
-public sealed class HttpRetryFilter
+[Field(FieldStyle.Shown | FieldStyle.OneWord)]
+public sealed partial class HttpRetryFilter : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRetryFilter> Fields = new ObjectFields<HttpRetryFilter>()
-        .Int("NumRetries", static f => f.NumRetries, static (f, v) => f.NumRetries = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .StringList("RetryOn", static f => f.RetryOn, static (f, v) => f.RetryOn = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .IntList("RetryOnStatusCodes", static f => f.RetryOnStatusCodes, static (f, v) => f.RetryOnStatusCodes = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .Bool("RetryOnConnectFailure", static f => f.RetryOnConnectFailure, static (f, v) => f.RetryOnConnectFailure = v, FieldStyle.Shown | FieldStyle.OneWord);
-
     /// <summary>Maximum number.</summary>
     public long NumRetries { get; internal set; }
 
@@ -95,18 +68,13 @@ public sealed class HttpRetryFilter
 }
 
 /// <summary>Time limits of a request.</summary>
-public sealed class HttpTimeoutFilter
+public sealed partial class HttpTimeoutFilter : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpTimeoutFilter> Fields = new ObjectFields<HttpTimeoutFilter>()
-        .Add("RequestTimeout", FieldTypes.AlwaysSentTimeout, static f => f.RequestTimeoutNs, static (f, v) => f.RequestTimeoutNs = v,
-            FieldStyle.Shown | FieldStyle.OneWord).Default("15s")
-        .Add("IdleTimeout", FieldTypes.AlwaysSentTimeout, static f => f.IdleTimeoutNs, static (f, v) => f.IdleTimeoutNs = v,
-            FieldStyle.Shown | FieldStyle.OneWord).Default("5m");
-
     /// <summary>Time for the whole request in nanoseconds; 0 for the default, negative for no limit.</summary>
+    [Field(FieldStyle.Shown | FieldStyle.OneWord, Type = nameof(FieldTypes.AlwaysSentTimeout), Default = "15s")]
     public long RequestTimeoutNs { get; internal set; }
 
     /// <summary>Time without any byte in nanoseconds; 0 for the default, negative for no limit.</summary>
+    [Field(FieldStyle.Shown | FieldStyle.OneWord, Type = nameof(FieldTypes.AlwaysSentTimeout), Default = "5m")]
     public long IdleTimeoutNs { get; internal set; }
 }

@@ -4,19 +4,13 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Conditions for requests (mesh 4.11). All of them must hold.</summary>
-public sealed class HttpRouteMatch
+[Field(FieldStyle.Shown)]
+public sealed partial class HttpRouteMatch : IDocument
 {
     private const string Regex = "regex";
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpRouteMatch> Fields = new ObjectFields<HttpRouteMatch>()
-        .ObjectList("Headers", HttpNamedMatch.HeaderFields, static m => m.Headers, static (m, v) => m.Headers = v, FieldStyle.Shown)
-        .String("Method", static m => m.Method, static (m, v) => m.Method = v, FieldStyle.Shown)
-        .Object("Path", HttpPathMatch.Fields, static m => m.Path, static (m, v) => m.Path = v, FieldStyle.Shown)
-        .ObjectList("Query", HttpNamedMatch.Fields, static m => m.Query, static (m, v) => m.Query = v, FieldStyle.Shown);
-
     /// <summary>Headers; null if there are no conditions.</summary>
-    public IReadOnlyList<HttpNamedMatch>? Headers { get; internal set; }
+    public IReadOnlyList<HttpHeaderMatch>? Headers { get; internal set; }
 
     /// <summary>Method in upper case; empty for all.</summary>
     public string Method { get; internal set; } = "";
@@ -57,15 +51,9 @@ public sealed class HttpRouteMatch
 }
 
 /// <summary>A condition for a header or a query parameter.</summary>
-public sealed class HttpNamedMatch
+[Field(FieldStyle.Shown)]
+public partial class HttpNamedMatch : IDocument
 {
-    /// <summary>Its fields for a query parameter.</summary>
-    public static readonly ObjectFields<HttpNamedMatch> Fields = CreateFields();
-
-    /// <summary>Its fields for a header.</summary>
-    public static readonly ObjectFields<HttpNamedMatch> HeaderFields = CreateFields()
-        .Bool("Invert", static m => m.Invert, static (m, v) => m.Invert = v);
-
     /// <summary>exact, present or regex; for headers also prefix and suffix.</summary>
     public string Match { get; internal set; } = "";
 
@@ -74,34 +62,28 @@ public sealed class HttpNamedMatch
 
     /// <summary>What its value is compared with.</summary>
     public string Value { get; internal set; } = "";
+}
 
+/// <summary>A condition for a header.</summary>
+public sealed partial class HttpHeaderMatch : HttpNamedMatch
+{
     /// <summary>True if the condition is negated.</summary>
     public bool Invert { get; internal set; }
-
-    private static ObjectFields<HttpNamedMatch> CreateFields() => new ObjectFields<HttpNamedMatch>()
-        .String("Match", static m => m.Match, static (m, v) => m.Match = v, FieldStyle.Shown)
-        .String("Name", static m => m.Name, static (m, v) => m.Name = v, FieldStyle.Shown)
-        .String("Value", static m => m.Value, static (m, v) => m.Value = v, FieldStyle.Shown);
 }
 
 /// <summary>A condition for the path.</summary>
-public sealed class HttpPathMatch
+public sealed partial class HttpPathMatch : IDocument
 {
     internal const string Prefix = "prefix";
 
     private const string Exact = "exact";
     private const string Regex = "regex";
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<HttpPathMatch> Fields = new ObjectFields<HttpPathMatch>()
-        .String("Match", static m => m.Match, static (m, v) => m.Match = v, FieldStyle.Shown)
-        .String("Value", static m => m.Value, static (m, v) => m.Value = v, FieldStyle.Shown);
-
     /// <summary>exact, prefix or regex.</summary>
-    public string Match { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Match { get; internal set; } = "";
 
     /// <summary>What the path is compared with.</summary>
-    public string Value { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Value { get; internal set; } = "";
 
     internal void Validate(string prefix, EntryProblems problems)
     {

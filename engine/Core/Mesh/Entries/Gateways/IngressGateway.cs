@@ -5,16 +5,10 @@ using Praetor.Core.State;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>Listeners through which clients outside the mesh reach services (mesh 4.6).</summary>
-public sealed class IngressGateway : ConfigEntry
+public sealed partial class IngressGateway() : ConfigEntry(Description), IDocument
 {
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<IngressGateway> Description = new("ingress-gateway", EntryRights.Gateway, new ObjectFields<IngressGateway>()
-        .Object("TLS", IngressTls.Fields, static e => e.Tls, static (e, v) => e.Tls = v, FieldStyle.Shown)
-        .ObjectList("Listeners", IngressListener.Fields, static e => e.Listeners, static (e, v) => e.Listeners = v, FieldStyle.Shown)
-        .Object("Defaults", IngressDefaults.Fields, static e => e.Defaults, static (e, v) => e.Defaults = v));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<IngressGateway> Description = new("ingress-gateway", EntryRights.Gateway, Fields);
 
     /// <inheritdoc/>
     public override int Level => (Listeners ?? []).SelectMany(static listener => listener.Services ?? [])
@@ -22,10 +16,10 @@ public sealed class IngressGateway : ConfigEntry
         .Any(static check => check?.IsOfConsul2 == true) ? FeatureLevel.Consul2 : 0;
 
     /// <summary>TLS of all listeners. Optional.</summary>
-    public IngressTls? Tls { get; internal set; }
+    [Field("TLS", FieldStyle.Shown)] public IngressTls? Tls { get; internal set; }
 
     /// <summary>The listeners; null if there are none.</summary>
-    public IReadOnlyList<IngressListener>? Listeners { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<IngressListener>? Listeners { get; internal set; }
 
     /// <summary>Limits for services without their own. Optional.</summary>
     public IngressDefaults? Defaults { get; internal set; }
@@ -56,28 +50,21 @@ public sealed class IngressGateway : ConfigEntry
 }
 
 /// <summary>A port with its services.</summary>
-public sealed class IngressListener
+public sealed partial class IngressListener : IDocument
 {
     internal const string Tcp = "tcp";
 
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<IngressListener> Fields = new ObjectFields<IngressListener>()
-        .Int("Port", static l => l.Port, static (l, v) => l.Port = v, FieldStyle.Shown)
-        .String("Protocol", static l => l.Protocol, static (l, v) => l.Protocol = v, FieldStyle.Shown).Default("tcp")
-        .Object("TLS", IngressTls.Fields, static l => l.Tls, static (l, v) => l.Tls = v)
-        .ObjectList("Services", IngressService.Fields, static l => l.Services, static (l, v) => l.Services = v, FieldStyle.Shown);
-
     /// <summary>Port.</summary>
-    public long Port { get; internal set; }
+    [Field(FieldStyle.Shown)] public long Port { get; internal set; }
 
     /// <summary>tcp, http, http2 or grpc.</summary>
-    public string Protocol { get; internal set; } = "";
+    [Field(FieldStyle.Shown, Default = "tcp")] public string Protocol { get; internal set; } = "";
 
     /// <summary>TLS of this listener. Optional.</summary>
-    public IngressTls? Tls { get; internal set; }
+    [Field("TLS")] public IngressTls? Tls { get; internal set; }
 
     /// <summary>The services; null if there are none, which is refused.</summary>
-    public IReadOnlyList<IngressService>? Services { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<IngressService>? Services { get; internal set; }
 
     internal void Validate(IngressTls? gatewayTls, EntryProblems problems)
     {
@@ -90,7 +77,7 @@ public sealed class IngressListener
         var hosts = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         foreach (IngressService service in Services ?? [])
         {
-            service.Validate(Protocol == Tcp, where, problems);
+            service.Validate(Protocol == Tcp, Port, problems);
             problems.AddIf(!names.Add(service.Name), $"Service {service.Name} cannot be added multiple times{where}");
             foreach (string host in service.Hosts ?? [])
             {
@@ -114,29 +101,16 @@ public sealed class IngressListener
 }
 
 /// <summary>A service behind a listener.</summary>
-public sealed class IngressService
+public sealed partial class IngressService : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<IngressService> Fields = new ObjectFields<IngressService>()
-        .String("Name", static s => s.Name, static (s, v) => s.Name = v, FieldStyle.Shown)
-        .StringList("Hosts", static s => s.Hosts, static (s, v) => s.Hosts = v, FieldStyle.Shown)
-        .Object("TLS", IngressServiceTls.Fields, static s => s.Tls, static (s, v) => s.Tls = v)
-        .Object("RequestHeaders", HeaderChanges.Fields, static s => s.RequestHeaders, static (s, v) => s.RequestHeaders = v)
-        .Object("ResponseHeaders", HeaderChanges.Fields, static s => s.ResponseHeaders, static (s, v) => s.ResponseHeaders = v)
-        .Int("MaxConnections", static s => s.MaxConnections, static (s, v) => s.MaxConnections = v)
-        .Int("MaxPendingRequests", static s => s.MaxPendingRequests, static (s, v) => s.MaxPendingRequests = v)
-        .Int("MaxConcurrentRequests", static s => s.MaxConcurrentRequests, static (s, v) => s.MaxConcurrentRequests = v)
-        .Object("PassiveHealthCheck", Entries.PassiveHealthCheck.Fields, static s => s.PassiveHealthCheck, static (s, v) => s.PassiveHealthCheck = v)
-        .StringMap("Meta", static s => s.Meta, static (s, v) => s.Meta = v);
-
     /// <summary>The service, or <c>*</c> for all with the listener's protocol.</summary>
-    public string Name { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
     /// <summary>Hosts of its requests; null for the default.</summary>
-    public IReadOnlyList<string>? Hosts { get; internal set; }
+    [Field(FieldStyle.Shown)] public IReadOnlyList<string>? Hosts { get; internal set; }
 
     /// <summary>TLS for its hosts. Optional.</summary>
-    public IngressServiceTls? Tls { get; internal set; }
+    [Field("TLS")] public IngressServiceTls? Tls { get; internal set; }
 
     /// <summary>Changes of the headers of requests. Optional.</summary>
     public HeaderChanges? RequestHeaders { get; internal set; }
@@ -159,9 +133,9 @@ public sealed class IngressService
     /// <summary>The client's own pairs; null if there are none.</summary>
     public IReadOnlyDictionary<string, string>? Meta { get; internal set; }
 
-    internal void Validate(bool isTcp, string where, EntryProblems problems)
+    internal void Validate(bool isTcp, long port, EntryProblems problems)
     {
-        string whose = $"(service {GoQuote.Quote(Name)} on{where.Replace(" (", " ", StringComparison.Ordinal)}";
+        string where = $" (listener on port {port})", whose = $"(service {GoQuote.Quote(Name)} on listener on port {port})";
         // Nomad always sends both objects, also without changes.
         problems.AddIf(isTcp && RequestHeaders?.Count > 0, $"request headers only valid for http, http2 and grpc protocols {whose}");
         problems.AddIf(isTcp && ResponseHeaders?.Count > 0, $"response headers only valid for http, http2 and grpc protocols {whose}");
@@ -175,23 +149,16 @@ public sealed class IngressService
 }
 
 /// <summary>Limits for services without their own.</summary>
-public sealed class IngressDefaults
+public sealed partial class IngressDefaults : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<IngressDefaults> Fields = new ObjectFields<IngressDefaults>()
-        .Int("MaxConnections", static d => d.MaxConnections, static (d, v) => d.MaxConnections = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .Int("MaxPendingRequests", static d => d.MaxPendingRequests, static (d, v) => d.MaxPendingRequests = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .Int("MaxConcurrentRequests", static d => d.MaxConcurrentRequests, static (d, v) => d.MaxConcurrentRequests = v, FieldStyle.Shown | FieldStyle.OneWord)
-        .Object("PassiveHealthCheck", Entries.PassiveHealthCheck.Fields, static d => d.PassiveHealthCheck, static (d, v) => d.PassiveHealthCheck = v);
-
     /// <summary>Maximum number of connections; 0 for the default.</summary>
-    public long MaxConnections { get; internal set; }
+    [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxConnections { get; internal set; }
 
     /// <summary>Maximum number of requests that wait for a connection; 0 for the default.</summary>
-    public long MaxPendingRequests { get; internal set; }
+    [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxPendingRequests { get; internal set; }
 
     /// <summary>Maximum number of requests at the same time; 0 for the default.</summary>
-    public long MaxConcurrentRequests { get; internal set; }
+    [Field(FieldStyle.Shown | FieldStyle.OneWord)] public long MaxConcurrentRequests { get; internal set; }
 
     /// <summary>Passive health check. Optional.</summary>
     public PassiveHealthCheck? PassiveHealthCheck { get; internal set; }

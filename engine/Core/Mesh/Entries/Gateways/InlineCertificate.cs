@@ -6,23 +6,18 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>A certificate with its key for API gateways (mesh 4.11).</summary>
-public sealed class InlineCertificate : ConfigEntry
+public sealed partial class InlineCertificate() : ConfigEntry(Description), IDocument
 {
     private const string SubjectAlternativeNames = "2.5.29.17";
 
     /// <summary>The kind.</summary>
-    public static readonly EntryKind<InlineCertificate> Description = new("inline-certificate", EntryRights.Mesh, new ObjectFields<InlineCertificate>()
-        .String("Certificate", static e => e.Certificate, static (e, v) => e.Certificate = v, FieldStyle.Shown)
-        .String("PrivateKey", static e => e.PrivateKey, static (e, v) => e.PrivateKey = v, FieldStyle.Shown | FieldStyle.OneWord));
-
-    /// <inheritdoc/>
-    public override EntryKind Kind => Description;
+    public static readonly EntryKind<InlineCertificate> Description = new("inline-certificate", EntryRights.Mesh, Fields);
 
     /// <summary>The certificate and its intermediates in PEM.</summary>
-    public string Certificate { get; internal set; } = "";
+    [Field(FieldStyle.Shown)] public string Certificate { get; internal set; } = "";
 
     /// <summary>Its key in PEM.</summary>
-    public string PrivateKey { get; internal set; } = "";
+    [Field(FieldStyle.Shown | FieldStyle.OneWord)] public string PrivateKey { get; internal set; } = "";
 
     internal override void Validate(EntryProblems problems)
     {

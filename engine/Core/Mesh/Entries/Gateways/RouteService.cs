@@ -1,16 +1,18 @@
+using Praetor.Core.Mesh.Fields;
+
 namespace Praetor.Core.Mesh.Entries.Gateways;
 
 /// <summary>What HTTP and TCP routes both say about a service (mesh 4.11).</summary>
-public abstract class RouteService
+public abstract class RouteService : IDocument
 {
     /// <summary>Its name.</summary>
-    public string Name { get; internal set; } = "";
-
-    /// <summary>Take the place of the gateway's defaults. Optional.</summary>
-    public GatewayLimits? Limits { get; internal set; }
+    [Field(FieldStyle.Shown)] public string Name { get; internal set; } = "";
 
     /// <summary>A further certificate for the listeners of the route. Optional.</summary>
-    public IngressServiceTls? Tls { get; internal set; }
+    [Field("TLS", FieldStyle.Last)] public IngressServiceTls? Tls { get; internal set; }
+
+    /// <summary>Take the place of the gateway's defaults. Optional.</summary>
+    [Field(FieldStyle.Last)] public GatewayLimits? Limits { get; internal set; }
 
     /// <summary>True if it has a field that needs <see cref="State.FeatureLevel.Consul2"/>.</summary>
     internal bool IsOfConsul2 => Limits is not null || Tls is not null;

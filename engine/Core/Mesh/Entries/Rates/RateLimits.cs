@@ -3,28 +3,21 @@ using Praetor.Core.Mesh.Fields;
 namespace Praetor.Core.Mesh.Entries.Rates;
 
 /// <summary>How many requests a service takes (dataplane 12.10).</summary>
-public sealed class RateLimits
+public sealed partial class RateLimits : IDocument
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<RateLimits> Fields = new ObjectFields<RateLimits>()
-        .Object("InstanceLevel", InstanceRate.Fields, static l => l.InstanceLevel, static (l, v) => l.InstanceLevel = v, FieldStyle.Shown);
-
     /// <summary>The limits of each instance. Optional.</summary>
-    public InstanceRate? InstanceLevel { get; private set; }
+    [Field(FieldStyle.Shown)] public InstanceRate? InstanceLevel { get; private set; }
 }
 
 /// <summary>A rate with its burst.</summary>
-public abstract class RequestRate
+[Field(FieldStyle.Shown | FieldStyle.Last)]
+public abstract class RequestRate : IDocument
 {
     /// <summary>0 for no limit.</summary>
-    public long RequestsPerSecond { get; private set; }
+    public long RequestsPerSecond { get; internal set; }
 
     /// <summary>Requests that pass at once after a pause; 0 for as many as in one second.</summary>
-    public long RequestsMaxBurst { get; private set; }
-
-    private protected static ObjectFields<T> WithRate<T>(ObjectFields<T> fields) where T : RequestRate, new() => fields
-        .Int("RequestsPerSecond", static r => r.RequestsPerSecond, static (r, v) => r.RequestsPerSecond = v, FieldStyle.Shown)
-        .Int("RequestsMaxBurst", static r => r.RequestsMaxBurst, static (r, v) => r.RequestsMaxBurst = v, FieldStyle.Shown);
+    public long RequestsMaxBurst { get; internal set; }
 
     internal void ValidateRate(string prefix, bool isRequired, EntryProblems problems)
     {
@@ -34,14 +27,10 @@ public abstract class RequestRate
 }
 
 /// <summary>The rate of the requests to one instance that no route limits.</summary>
-public sealed class InstanceRate : RequestRate
+public sealed partial class InstanceRate : RequestRate
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<InstanceRate> Fields = WithRate(new ObjectFields<InstanceRate>())
-        .ObjectList("Routes", RouteRate.Fields, static r => r.Routes, static (r, v) => r.Routes = v, FieldStyle.Shown);
-
     /// <summary>Paths with rates of their own; null if there are none.</summary>
-    public IReadOnlyList<RouteRate>? Routes { get; private set; }
+    [Field(FieldStyle.Shown | FieldStyle.Last)] public IReadOnlyList<RouteRate>? Routes { get; private set; }
 
     internal void Validate(EntryProblems problems)
     {
@@ -59,14 +48,8 @@ public sealed class InstanceRate : RequestRate
 }
 
 /// <summary>The rate of the requests for some paths. Exactly one of the conditions is given.</summary>
-public sealed class RouteRate : RequestRate
+public sealed partial class RouteRate : RequestRate
 {
-    /// <summary>Its fields.</summary>
-    public static readonly ObjectFields<RouteRate> Fields = WithRate(new ObjectFields<RouteRate>()
-        .String("PathExact", static r => r.PathExact, static (r, v) => r.PathExact = v)
-        .String("PathPrefix", static r => r.PathPrefix, static (r, v) => r.PathPrefix = v)
-        .String("PathRegex", static r => r.PathRegex, static (r, v) => r.PathRegex = v));
-
     /// <summary>The whole path.</summary>
     public string PathExact { get; private set; } = "";
 

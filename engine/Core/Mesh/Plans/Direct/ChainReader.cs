@@ -2,7 +2,6 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Core.Mesh.Fields;
-using Part = Praetor.Core.Mesh.Plans.PlanReader.Part;
 
 namespace Praetor.Core.Mesh.Plans.Direct;
 
@@ -14,26 +13,26 @@ public static class ChainReader
     public static DiscoveryChain Read(ReadOnlySpan<byte> answer)
     {
         var reader = new DocumentReader(DocumentSource.State);
-        DiscoveryChain? chain = new Part(new GoJsonReader(answer).ReadAny(), reader).One("Chain", Chain);
+        DiscoveryChain? chain = new DocumentPart(new GoJsonReader(answer).ReadAny(), reader).One("Chain", Chain);
         return reader.Problems.Count == 0 && chain is not null && chain.Nodes.ContainsKey(chain.StartNode)
             ? chain
             : throw new GoJsonException($"not a discovery chain: {string.Join(", ", reader.Problems)}");
     }
 
-    private static DiscoveryChain Chain(Part chain) => new()
+    private static DiscoveryChain Chain(DocumentPart chain) => new()
     {
         Service = chain.Text("ServiceName"),
         Datacenter = chain.Text("Datacenter"),
         CustomizationHash = chain.Text("CustomizationHash"),
         IsDefault = chain.Flag("Default"),
         Protocol = chain.Text("Protocol"),
-        EnvoyExtensions = chain.Items("EnvoyExtensions", static each => EnvoyExtensionSettings.Fields.Read(each.Members, "", each.Reader)!),
+        EnvoyExtensions = chain.Items("EnvoyExtensions", EnvoyExtensionSettings.Fields),
         StartNode = chain.Text("StartNode"),
         Nodes = Map(chain, "Nodes", Node),
         Targets = Map(chain, "Targets", Target),
     };
 
-    private static ChainNode Node(Part node) => new(node.Text("Name"))
+    private static ChainNode Node(DocumentPart node) => new(node.Text("Name"))
     {
         Routes = node.Has("Routes") ? node.Items("Routes", Route) : null,
         Splits = node.Has("Splits") ? node.Items("Splits", Split) : null,
@@ -41,20 +40,21 @@ public static class ChainReader
         LoadBalancer = node.One("LoadBalancer", LoadBalancer.Fields),
     };
 
-    private static ChainRoute Route(Part route) => new(route.One("Definition", ServiceRoute.Fields) ?? new(), route.Text("NextNode"));
+    private static ChainRoute Route(DocumentPart route) =>
+        new(route.One("Definition", ServiceRoute.Fields) ?? new(), route.Text("NextNode"));
 
-    private static ChainSplit Split(Part split) => new(
+    private static ChainSplit Split(DocumentPart split) => new(
         split.One("Definition", ServiceSplit.Fields) ?? new(),
         Documents.Real(split.Members.GetValueOrDefault("Weight"), "Weight", split.Reader),
         split.Text("NextNode"));
 
-    private static ChainResolver Resolver(Part resolver) =>
+    private static ChainResolver Resolver(DocumentPart resolver) =>
         new(resolver.Text("Target"), resolver.Flag("Default"), resolver.Duration("ConnectTimeout"), resolver.Duration("RequestTimeout"))
         {
             Failover = resolver.One("Failover", static failover => failover.Texts("Targets")),
         };
 
-    private static ChainTarget Target(Part target) =>
+    private static ChainTarget Target(DocumentPart target) =>
         new(new TargetName(target.Text("Service"), target.Text("ServiceSubset"), target.Text("Datacenter"), target.Text("Peer")))
         {
             ConnectTimeoutNs = target.Duration("ConnectTimeout"),
@@ -66,12 +66,12 @@ public static class ChainReader
             ClusterName = target.Text("Name"),
         };
 
-    private static SortedList<string, T> Map<T>(Part owner, string name, Func<Part, T> read)
+    private static SortedList<string, T> Map<T>(DocumentPart owner, string name, Func<DocumentPart, T> read)
         where T : class
     {
         var map = new SortedList<string, T>(StringComparer.Ordinal);
         foreach ((string key, object? value) in owner.One(name, static each => each.Members) ?? [])
-            map.Add(key, read(new Part(value, owner.Reader)));
+            map.Add(key, read(new DocumentPart(value, owner.Reader)));
         return map;
     }
 }

@@ -1,3 +1,4 @@
+using Praetor.Core.Mesh.Fields;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Core.Mesh.Plans.Envoy;
@@ -6,7 +7,7 @@ namespace Praetor.Core.Mesh.Plans.Envoy;
 public sealed record PlanEnvoy
 {
     /// <summary>The proxy's free-form settings, merged with the central ones, as a JSON object.</summary>
-    public string ConfigJson { get; init; } = "{}";
+    [Field("Config", FieldStyle.Shown)] public string ConfigJson { get; init; } = "{}";
 
     /// <summary>The upstreams that have listeners of their own.</summary>
     public IReadOnlyList<PlanUpstream> Upstreams { get; init; } = [];
@@ -31,22 +32,25 @@ public sealed record PlanEnvoy
 /// <param name="Address">The first address of its entrance.</param>
 /// <param name="Upstream">Its id (dataplane 4).</param>
 /// <param name="HasRules">True if a router, splitter or resolver decides. Only older agents use it, so it stays on the wire.</param>
-public sealed record PlanRedirected(string Address, string Upstream, bool HasRules);
+public sealed record PlanRedirected([Field(FieldStyle.Shown)] string Address, [Field(FieldStyle.Shown)] string Upstream, bool HasRules);
 
 /// <summary>A certificate that Envoy reads by itself.</summary>
 /// <param name="Name">As in <see cref="PlanServerTls"/>.</param>
 /// <param name="CertificateFile">File with the certificate and its intermediates.</param>
 /// <param name="KeyFile">File with its key.</param>
+[Field(FieldStyle.Shown)]
 public sealed record PlanCertificateFiles(string Name, string CertificateFile, string KeyFile);
 
 /// <summary>An upstream with a listener of its own.</summary>
 /// <param name="Listener">Name of that listener.</param>
 /// <param name="Cluster">Name of its only cluster. Empty if a router, splitter or resolver decides.</param>
 /// <param name="ConfigJson">Its free-form settings, merged with the central ones, as a JSON object.</param>
-public sealed record PlanUpstream(string Listener, string Cluster, string ConfigJson);
+public sealed record PlanUpstream(
+    [Field(FieldStyle.Shown)] string Listener, string Cluster, [Field("Config", FieldStyle.Shown)] string ConfigJson);
 
 /// <summary>A service that a proxy calls.</summary>
 /// <param name="Service">Its name.</param>
 /// <param name="Clusters">Names of the clusters that lead to it; the first one is where its chain starts.</param>
 /// <param name="Extensions">Those of its extensions that callers apply.</param>
-public sealed record PlanCalled(string Service, IReadOnlyList<string> Clusters, IReadOnlyList<EnvoyExtension> Extensions);
+public sealed record PlanCalled(
+    [Field(FieldStyle.Shown)] string Service, IReadOnlyList<string> Clusters, IReadOnlyList<EnvoyExtension> Extensions);

@@ -16,7 +16,7 @@ public sealed class PlanCopy
     public ProxyPlan Apply(ReadOnlySpan<byte> json)
     {
         (string held, Version) = (Version, "");
-        var answer = new PlanReader.Part(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State));
+        var answer = new DocumentPart(new GoJsonReader(json).ReadAny(), new DocumentReader(DocumentSource.State));
         if (!answer.Has("Version"))
             return _plan = PlanReader.Read(answer);
         ProxyPlan? before = held.Length > 0 ? _plan : null;
@@ -30,7 +30,7 @@ public sealed class PlanCopy
                 sets[cluster.Name] = cluster.Endpoints;
         }
 
-        foreach (PlanReader.Part set in answer.Items("EndpointSets", static set => set))
+        foreach (DocumentPart set in answer.Items("EndpointSets", static set => set))
         {
             string name = set.Text("Name");
             sets[name] = EndpointSet.Of(Edited(sets.GetValueOrDefault(name) ?? [], set.Items("Edits", static edit => edit)));
@@ -46,17 +46,17 @@ public sealed class PlanCopy
     private static PlanCluster With(PlanCluster cluster, IReadOnlyList<PlanEndpoint> endpoints) =>
         ReferenceEquals(cluster.Endpoints, endpoints) ? cluster : cluster with { Endpoints = endpoints };
 
-    private static List<PlanEndpoint> Edited(IReadOnlyList<PlanEndpoint> before, PlanReader.Part[] edits)
+    private static List<PlanEndpoint> Edited(IReadOnlyList<PlanEndpoint> before, DocumentPart[] edits)
     {
         var after = new List<PlanEndpoint>(before.Count);
         int next = 0;
-        foreach (PlanReader.Part edit in edits)
+        foreach (DocumentPart edit in edits)
         {
             (long at, long removed) = (edit.Number("At"), edit.Number("Remove"));
             if (at < next || at > before.Count || removed < 0 || removed > before.Count - at)
                 throw Refusal("an edit is outside its endpoint set");
             after.AddRange(before.Skip(next).Take((int)at - next));
-            after.AddRange(edit.Items("Add", PlanReader.Endpoint));
+            after.AddRange(edit.Items("Add", PlanJson.ReadPlanEndpoint));
             next = (int)(at + removed);
         }
 
