@@ -50,7 +50,7 @@ public sealed class ApiServices(ServerRuntime? runtime, HttpOptions options, Tim
     public AuthorityControl Authority { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
 
     /// <summary>Signs certificates of the mesh. Only on a server, as <see cref="Runtime"/>.</summary>
-    public ICertificateIssuer Issuer { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
+    public CertificateIssuer Issuer { get => field ?? throw new InvalidOperationException("this agent has no state"); init; }
 
     /// <summary>Creates and deletes peerings. Only on a server with <c>peering.enabled</c>.</summary>
     [AllowNull]

@@ -116,19 +116,8 @@ internal sealed class ExtAuthz : Extension
         return Named("envoy.filters.http.ext_authz", "envoy.extensions.filters.http.ext_authz.v3.ExtAuthz", config);
     }
 
-    private static JsonObject? Response(Arguments? response)
-    {
-        if (response is null)
-            return null;
-        var lists = new JsonObject();
-        foreach (string name in s_responseLists)
-        {
-            if (Patterns(response, name) is { } patterns)
-                lists[FieldOf(name)] = patterns;
-        }
-
-        return lists;
-    }
+    private static JsonObject? Response(Arguments? response) =>
+        response is null ? null : Message([.. s_responseLists.Select(name => (FieldOf(name), (JsonNode?)Patterns(response, name)))]);
 
     private static JsonObject? Patterns(Arguments parent, string name) =>
         Messages.Repeated(parent.Parts(name).Select(Pattern)) is { } patterns ? Message(("patterns", patterns)) : null;

@@ -84,17 +84,14 @@ internal sealed class FieldPatch
 
         var probe = new JsonObject();
         Set(probe, value);
-        JsonNode normal;
         try
         {
-            normal = ProtoJson.Parse(type, probe.ToJsonString());
+            return _fields.Aggregate((JsonNode)ProtoJson.Checked(type, probe), static (parent, step) => parent[step.JsonName]!);
         }
         catch (FormatException error)
         {
             throw patch.Error("Value", $"does not fit: {error.Message}");
         }
-
-        return _fields.Aggregate(normal, static (parent, step) => parent[step.JsonName]!);
     }
 
     private static bool IsPlain(JsonNode? value) =>
@@ -117,15 +114,11 @@ internal sealed class FieldPatch
     {
         try
         {
-            return ProtoJson.FieldsAt(type, path);
+            return ProtoJson.FieldsAt(type, path, debug ? int.MaxValue : FieldsListed);
         }
         catch (FormatException error)
         {
-            // The cause comes first, then the names of the fields.
-            string[] parts = GoQuote.Printable(error.Message).Split(", ");
-            throw patch.Error("Path", debug || parts.Length <= FieldsListed + 1
-                ? string.Join(", ", parts)
-                : $"{string.Join(", ", parts[..(FieldsListed + 1)])} and more, which Debug lists");
+            throw patch.Error("Path", GoQuote.Printable(error.Message));
         }
     }
 }

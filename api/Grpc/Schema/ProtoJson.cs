@@ -20,17 +20,20 @@ internal static class ProtoJson
     /// Checks a user's text. The result has names in lowerCamelCase, enums by name, no null and no <c>@type</c> at its top.
     /// What our files lack inside an Any stays as it was written.
     /// </summary>
-    public static JsonObject Parse(string typeName, string json)
+    public static JsonObject Parse(string typeName, string json) =>
+        Checked(typeName, Read(json) as JsonObject ?? throw new FormatException("must be a JSON object"));
+
+    /// <summary>The same for a message that has been read already.</summary>
+    public static JsonObject Checked(string typeName, JsonObject message)
     {
         ProtoMessage type = TypeNamed(typeName);
-        JsonObject message = Read(json) as JsonObject ?? throw new FormatException("must be a JSON object");
         ProtoEncoder.Encode(type, message);
         message.Remove(TypeKey);
         return Normal(type, message);
     }
 
     /// <summary>The field of each step of a path, in either spelling. A path cannot lead into a list, a map or a well-known type.</summary>
-    public static IReadOnlyList<ProtoField> FieldsAt(string typeName, IEnumerable<string> path)
+    public static IReadOnlyList<ProtoField> FieldsAt(string typeName, IEnumerable<string> path, int mostListed = int.MaxValue)
     {
         ProtoMessage? type = TypeNamed(typeName);
         var fields = new List<ProtoField>();
@@ -40,8 +43,9 @@ internal static class ProtoJson
             if (type is null)
                 throw new FormatException($"{walked}: can only be set as a whole");
             walked += "/" + name;
-            ProtoField field = type.Find(name) ?? throw new FormatException(
-                $"{walked}: unknown field of {type.Name}, which has {string.Join(", ", type.Fields.Select(static each => each.Name))}");
+            ProtoField field = type.Find(name) ?? throw new FormatException($"{walked}: unknown field of {type.Name}, which has "
+                + string.Join(", ", type.Fields.Take(mostListed).Select(static each => each.Name))
+                + (type.Fields.Count > mostListed ? " and more, which Debug lists" : ""));
             fields.Add(field);
             type = field is { IsRepeated: false, IsMap: false, Message.Form: JsonForm.Plain } ? field.Message : null;
         }

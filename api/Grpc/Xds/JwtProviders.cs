@@ -81,9 +81,7 @@ internal sealed class JwtProviders
     {
         if (names.Length == 0)
             return null;
-        var providers = new JsonObject();
-        foreach (string name in names)
-            providers[name] = provider(name);
+        JsonObject providers = Message([.. names.Select(name => (name, (JsonNode?)provider(name)))]);
         JsonObject[] each = [.. names.Select(static name =>
             Requires("requiresAny", [Message(("providerName", name)), Message(("allowMissingOrFailed", Message()))]))];
         JsonObject rule =

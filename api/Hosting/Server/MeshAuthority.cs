@@ -57,7 +57,7 @@ internal sealed class MeshAuthority : IDisposable
     public AuthorityControl Control { get; }
 
     /// <summary>Signs certificates.</summary>
-    public ICertificateIssuer Issuer { get; }
+    public CertificateIssuer Issuer { get; }
 
     /// <summary>Does the leader's work and follows the settings for Vault, until cancelled or until one of the two fails.</summary>
     public async Task RunAsync(CancellationToken cancellation)

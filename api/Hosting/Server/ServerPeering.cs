@@ -20,7 +20,7 @@ internal static class ServerPeering
     /// <summary>Binds the port and starts the leader's duty. Returns null if peering is off.</summary>
     /// <exception cref="AgentStartException">The configured port is in use.</exception>
     public static Peerings? Start(
-        AgentContext context, ServerRuntime server, ICertificateIssuer issuer, ServerRpcHandler callee, GrpcApi grpc)
+        AgentContext context, ServerRuntime server, CertificateIssuer issuer, ServerRpcHandler callee, GrpcApi grpc)
     {
         AgentConfig config = context.Config;
         ILogger log = context.LogOf("agent.server.peering");

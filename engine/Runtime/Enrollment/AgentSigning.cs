@@ -12,7 +12,7 @@ namespace Praetor.Runtime.Enrollment;
 /// <param name="server">The server.</param>
 /// <param name="issuer">Signs certificates.</param>
 /// <param name="time">Clock.</param>
-public sealed class AgentSigning(ServerRuntime server, ICertificateIssuer issuer, TimeProvider time)
+public sealed class AgentSigning(ServerRuntime server, CertificateIssuer issuer, TimeProvider time)
 {
     /// <summary>Returns the trust domain, and a certificate if the request asks for one.</summary>
     /// <exception cref="PermissionDeniedException">The caller has no right to the node.</exception>

@@ -12,14 +12,20 @@ namespace Praetor.Runtime.Mesh;
 /// <param name="datacenter">This datacenter.</param>
 /// <param name="providers">The providers by name.</param>
 /// <param name="time">Clock.</param>
-public sealed class CertificateIssuer(Func<StateRoot> state, string datacenter, IReadOnlyDictionary<string, IAuthorityProvider> providers, TimeProvider time) : ICertificateIssuer
+public sealed class CertificateIssuer(
+    Func<StateRoot> state, string datacenter, IReadOnlyDictionary<string, IAuthorityProvider> providers, TimeProvider time)
 {
     private readonly SigningLimits _limits = new(time);
 
-    /// <inheritdoc/>
+    /// <summary>Checks a request and the rights of the caller, and signs the certificate.</summary>
+    /// <param name="csr">The certificate signing request, in DER (PKCS #10).</param>
+    /// <param name="caller">The client that asks.</param>
+    /// <param name="cancellation">Ends the wait for a turn.</param>
+    /// <exception cref="PermissionDeniedException">The caller lacks the right to the identity.</exception>
+    /// <exception cref="SigningRefusedException">The request is not acceptable, or the authority cannot sign now.</exception>
     public Task<IssuedCertificate> SignAsync(byte[] csr, Caller caller, CancellationToken cancellation) => SignForAsync(csr, caller, cancellation);
 
-    /// <inheritdoc/>
+    /// <summary>The same for this server itself, which may also identify the servers of the datacenter.</summary>
     public Task<IssuedCertificate> SignOwnAsync(byte[] csr, CancellationToken cancellation) => SignForAsync(csr, null, cancellation);
 
     /// <param name="csr">The request.</param>

@@ -9,9 +9,9 @@ internal sealed class SigningLimits(TimeProvider time)
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
+    private readonly ChangeSignal _finished = new();
     private long _nextTurn;
     private long _running;
-    private TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Waits for a turn, at most half a second, and signs.</summary>
     /// <exception cref="SigningRefusedException">There is no turn in time.</exception>
@@ -32,7 +32,9 @@ internal sealed class SigningLimits(TimeProvider time)
         }
         finally
         {
-            Leave();
+            lock (_gate)
+                _running--;
+            _finished.Raise();
         }
     }
 
@@ -65,7 +67,7 @@ internal sealed class SigningLimits(TimeProvider time)
                     return;
                 }
 
-                finished = _finished.Task;
+                finished = _finished.Next;
             }
 
             TimeSpan left = s_patience - time.GetElapsedTime(begun);
@@ -80,19 +82,6 @@ internal sealed class SigningLimits(TimeProvider time)
                 throw Refusal();
             }
         }
-    }
-
-    private void Leave()
-    {
-        TaskCompletionSource finished;
-        lock (_gate)
-        {
-            _running--;
-            finished = _finished;
-            _finished = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-
-        finished.SetResult();
     }
 
     private static SigningRefusedException Refusal() => new("Rate limit reached, try again later") { IsRateLimit = true };

@@ -11,7 +11,7 @@ using Praetor.Runtime.Server;
 namespace Praetor.Runtime.Peering;
 
 /// <summary>The certificate by which peers recognize this server (mesh 1). It is signed at the first connection, and again after half its life or a change of the roots. Thread-safe.</summary>
-public sealed class PeeringCertificate(ServerRuntime server, ICertificateIssuer issuer, TimeProvider time)
+public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer issuer, TimeProvider time)
 {
     internal const string NoAuthority = "Connect CA is not yet initialized";
 

@@ -37,7 +37,7 @@ public sealed class TestAuthority : IDisposable
     public AuthorityControl Control { get; }
 
     /// <summary>Signs.</summary>
-    public ICertificateIssuer Issuer { get; }
+    public CertificateIssuer Issuer { get; }
 
     /// <summary>The state.</summary>
     public CertificateAuthority Now => _server.Root.CertificateAuthority;

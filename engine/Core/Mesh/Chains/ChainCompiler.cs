@@ -36,8 +36,14 @@ public sealed class ChainCompiler
         return refusal.Length == 0 ? chain : null;
     }
 
-    /// <summary>The protocol of a service (mesh 5): tcp, http, http2 or grpc.</summary>
-    public static string ProtocolOf(IConfigEntries entries, string service) => ChainContext.ProtocolOf(entries, service);
+    /// <summary>The protocol of a service (mesh 5): that of its service-defaults, else that of all services, else tcp.</summary>
+    public static string ProtocolOf(IConfigEntries entries, string service)
+    {
+        string? protocol = entries.Find(ServiceDefaults.Description, service) is { } defaults
+            ? defaults.Protocol
+            : entries.Find(ProxyDefaults.Description, ProxyDefaults.Global)?.Protocol;
+        return string.IsNullOrEmpty(protocol) ? "tcp" : protocol;
+    }
 
     private DiscoveryChain? Compile()
     {

@@ -63,19 +63,10 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request,
     /// <summary>Checks that a service has the protocol of those before it.</summary>
     public bool Visit(string service)
     {
-        string protocol = ProtocolOf(entries, service);
+        string protocol = ChainCompiler.ProtocolOf(entries, service);
         if (Protocol.Length == 0)
             Protocol = protocol;
         return protocol == Protocol || Refuse(
             $"discovery chain {GoQuote.Quote(Request.Service)} uses inconsistent protocols; service {GoQuote.Quote(service)} has {GoQuote.Quote(protocol)} which is not {GoQuote.Quote(Protocol)}");
-    }
-
-    /// <summary>The protocol of a service: that of its service-defaults, else that of all services, else tcp.</summary>
-    public static string ProtocolOf(IConfigEntries entries, string service)
-    {
-        string? protocol = entries.Find(ServiceDefaults.Description, service) is { } defaults
-            ? defaults.Protocol
-            : entries.Find(ProxyDefaults.Description, ProxyDefaults.Global)?.Protocol;
-        return string.IsNullOrEmpty(protocol) ? "tcp" : protocol;
     }
 }

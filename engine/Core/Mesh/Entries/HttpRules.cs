@@ -55,7 +55,7 @@ internal static class HttpRules
 }
 
 /// <summary>The conditions for requests that routes and intentions both have. All of them must hold.</summary>
-public abstract class RequestMatch : IDocument
+public abstract class HttpConditions : IDocument
 {
     /// <summary>The whole path. Optional.</summary>
     public string PathExact { get; internal set; } = "";

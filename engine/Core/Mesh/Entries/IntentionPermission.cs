@@ -27,7 +27,7 @@ public sealed partial class IntentionPermission : IDocument
 }
 
 /// <summary>Conditions for HTTP requests. All of them must hold.</summary>
-public sealed partial class IntentionHttpMatch : RequestMatch
+public sealed partial class IntentionHttpMatch : HttpConditions
 {
     /// <summary>Headers; null if there are no conditions.</summary>
     public IReadOnlyList<IntentionHeaderMatch>? Header { get; private set; }

@@ -141,15 +141,19 @@ public sealed partial class ResolverSubset : IDocument
     internal static ResolverSubset Of(string filter, bool onlyPassing) => new() { Filter = filter, OnlyPassing = onlyPassing };
 }
 
-/// <summary>Another service that answers instead.</summary>
-public sealed partial class ResolverRedirect : IDocument
+/// <summary>The instances that a route, a redirect or a failover leads to.</summary>
+public abstract class SubsetReference : IDocument
 {
-    /// <summary>The service; empty for the same one.</summary>
-    public string Service { get; private set; } = "";
+    /// <summary>The service; empty for that of the entry.</summary>
+    public string Service { get; internal set; } = "";
 
     /// <summary>A subset of it. Optional.</summary>
-    public string ServiceSubset { get; private set; } = "";
+    public string ServiceSubset { get; internal set; } = "";
+}
 
+/// <summary>Another service that answers instead.</summary>
+public sealed partial class ResolverRedirect : SubsetReference
+{
     /// <summary>Always refused.</summary>
     public string Namespace { get; private set; } = "";
 
@@ -167,14 +171,8 @@ public sealed partial class ResolverRedirect : IDocument
 }
 
 /// <summary>What answers when no instance is healthy: one service, the same one in other datacenters, or a list of targets.</summary>
-public sealed partial class ResolverFailover : IDocument
+public sealed partial class ResolverFailover : SubsetReference
 {
-    /// <summary>The service; empty for the same one.</summary>
-    public string Service { get; private set; } = "";
-
-    /// <summary>A subset of it. Optional.</summary>
-    public string ServiceSubset { get; private set; } = "";
-
     /// <summary>Always refused.</summary>
     public string Namespace { get; private set; } = "";
 
@@ -192,14 +190,8 @@ public sealed partial class ResolverFailover : IDocument
 }
 
 /// <summary>One target of a failover. Empty fields are those of the service itself.</summary>
-public sealed partial class FailoverTarget : IDocument
+public sealed partial class FailoverTarget : SubsetReference
 {
-    /// <summary>The service.</summary>
-    public string Service { get; private set; } = "";
-
-    /// <summary>A subset of it.</summary>
-    public string ServiceSubset { get; private set; } = "";
-
     /// <summary>Always refused.</summary>
     public string Partition { get; private set; } = "";
 

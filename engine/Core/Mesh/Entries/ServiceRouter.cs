@@ -64,7 +64,7 @@ public sealed partial class RouteMatch : IDocument
 }
 
 /// <summary>Conditions for HTTP requests. All of them must hold.</summary>
-public sealed partial class RouteHttpMatch : RequestMatch
+public sealed partial class RouteHttpMatch : HttpConditions
 {
     /// <summary>True if the case of the path does not matter.</summary>
     public bool CaseInsensitive { get; internal set; }
@@ -118,14 +118,8 @@ public partial class RouteHeaderMatch : NamedValueMatch
 public sealed partial class RouteQueryMatch : NamedValueMatch;
 
 /// <summary>Where the requests of a route go, and how.</summary>
-public sealed partial class RouteDestination : IDocument
+public sealed partial class RouteDestination : SubsetReference
 {
-    /// <summary>The service; empty for the one that is routed.</summary>
-    public string Service { get; internal set; } = "";
-
-    /// <summary>A subset of its instances. Optional.</summary>
-    public string ServiceSubset { get; internal set; } = "";
-
     /// <summary>Only for compatibility.</summary>
     public string Namespace { get; internal set; } = "";
 

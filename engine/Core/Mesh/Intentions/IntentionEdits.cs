@@ -167,13 +167,8 @@ public static class IntentionEdits
 
     private static IntentionEdit Write(ServiceIntentions? stored, string name, List<IntentionSource> sources)
     {
-        var entry = new ServiceIntentions
-        {
-            Name = stored?.Name ?? name,
-            Meta = stored?.Meta,
-            Jwt = stored?.Jwt,
-            Sources = sources.Count == 0 ? null : sources.ConvertAll(static source => source.Copy()),
-        };
+        ServiceIntentions entry = (stored ?? new ServiceIntentions { Name = name })
+            .With(sources.Count == 0 ? null : sources.ConvertAll(static source => source.Copy()));
         entry.Normalize();
         return new IntentionEdit(entry);
     }

@@ -24,10 +24,6 @@ internal sealed class ChainPlans(PlanBuilder builder, DiscoveryChain chain, stri
     /// <summary>The named port that is called at each target, in lower case; empty for the default one.</summary>
     public string Port { get; init; } = "";
 
-    /// <summary>Returns the entrance for the calls of a sidecar that follow a chain, and adds its clusters.</summary>
-    public static PlanEntrance EntranceTo(PlanBuilder builder, DiscoveryChain chain, string caller, UpstreamSettings? settings = null) =>
-        new ChainPlans(builder, chain, caller, settings?.Limits, settings?.PassiveHealthCheck).Entrance();
-
     /// <summary>Returns the entrance for the chain, and adds its clusters.</summary>
     public PlanEntrance Entrance()
     {

@@ -38,7 +38,8 @@ internal sealed partial class GatewayConfig : IDocument
 
     /// <summary>Time to connect to the instances of a service, or to those without a resolver.</summary>
     public long ConnectTimeoutNs(ServiceResolver? resolver = null) => resolver is { ConnectTimeoutNs: > 0 } ? resolver.ConnectTimeoutNs
-        : ConnectTimeoutMs is > 0 and <= int.MaxValue ? ConnectTimeoutMs * NanosecondsPerMillisecond : DiscoveryChain.DefaultConnectTimeoutNs;
+        : ConnectTimeoutMs is > 0 and <= int.MaxValue ? ConnectTimeoutMs * NanosecondsPerMillisecond
+        : DiscoveryChain.DefaultConnectTimeoutNs;
 
     /// <summary>What an API gateway does to the header <c>server</c> of responses; null for nothing (dataplane 7.3).</summary>
     public HeaderChanges? ServerHeader(Action<string> report)
@@ -70,7 +71,8 @@ internal sealed partial class GatewayConfig : IDocument
         if (!HasNoDefault)
             all["default"] = new ServiceAddress(gateway.Address, gateway.Port);
         // The virtual addresses of linked services belong to no machine.
-        foreach (string name in (BindsTagged ? gateway.TaggedAddresses?.Keys : null)?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
+        foreach (string name in (BindsTagged ? gateway.TaggedAddresses?.Keys : null)
+            ?.Where(static name => !name.StartsWith("consul-virtual", StringComparison.Ordinal)) ?? [])
             all[name] = gateway.TaggedAddresses![name];
         foreach (string name in Binds?.Keys.Where(name => Binds[name] is { Port: > 0 and <= ushort.MaxValue }) ?? [])
             all[name] = new ServiceAddress(Binds![name].Address, (int)Binds[name].Port);

@@ -42,7 +42,8 @@ internal sealed class PeerPlans(PlanBuilder builder)
     /// Returns those peers whose callers a proxy can tell apart: one for each trust domain. The first to claim a domain counts, so that a later claim cannot cut its calls.
     /// </summary>
     public string[] Recognized(IEnumerable<string> peers) => [.. peers.Where(Trusts).GroupBy(peer => _trusted[peer].TrustDomain)
-        .Select(same => same.FirstOrDefault(peer => builder.Ask(new PeerTrustRead(peer, mustOwnDomain: true)) is not null) ?? same.First())];
+        .Select(same => same.FirstOrDefault(peer => builder.Ask(TableRead.TrustIn(peer, mustOwnDomain: true)) is not null)
+            ?? same.First())];
 
     /// <summary>Adds the roots of a peer to the plan. False if proxies trust none.</summary>
     public bool Trusts(string peer)
@@ -101,5 +102,5 @@ internal sealed class PeerPlans(PlanBuilder builder)
         bool IsService(string name) => string.Equals(name, service, StringComparison.OrdinalIgnoreCase);
     }
 
-    private PeerTrust TrustIn(string peer) => (PeerTrust)builder.Ask(new PeerTrustRead(peer))!;
+    private PeerTrust TrustIn(string peer) => (PeerTrust)builder.Ask(TableRead.TrustIn(peer))!;
 }

@@ -32,7 +32,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         Registration = request.Unregistered ?? (ServiceRecord?)Ask(new RegistrationRead(request.Node, request.Id, _rights));
         IsDualStack = Registration is not null
             && (Hosts.IsIPv6(Registration.Address) || Ask(new NodeFamilyRead(request.Node, request.Id)) is true);
-        Ask(new AuthorityRead());
+        Ask(TableRead.Authority);
         TrustDomain = root.CertificateAuthority.TrustDomain;
         Mesh = this.Find(MeshSettings.Description, MeshSettings.Mesh);
         Envoy = request.IsForEnvoy ? new EnvoyPlanner(this, _rights) : null;
@@ -104,7 +104,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     /// <summary>Visits the other datacenters with their mesh gateways.</summary>
     public void ForEachDatacenter(Action<string, ServiceInstance[]> visit)
     {
-        Ask(new FederationStatesRead());
+        Ask(TableRead.FederationStates);
         foreach (FederationState other in _root.FederationStates.ByDatacenter.Values.Where(state => state.Datacenter != Request.Datacenter))
             visit(other.Datacenter, other.VisibleIn(_root));
     }
@@ -112,7 +112,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     /// <summary>Returns the addresses of all services in the mesh, sorted by name.</summary>
     public IEnumerable<VirtualIp> VirtualAddresses()
     {
-        Ask(new VirtualAddressesRead());
+        Ask(TableRead.VirtualAddresses);
         return _root.Viewer is { } viewer ? _root.Catalog.VirtualIps.All().Where(address => viewer.Rights.ServiceRead(address.Service)) : _root.Catalog.VirtualIps.All();
     }
 
@@ -132,7 +132,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
     /// <summary>Returns all peerings.</summary>
     public IEnumerable<PeeringRecord> Peerings()
     {
-        Ask(new PeeringsRead());
+        Ask(TableRead.Peerings);
         return _root.Peerings.All();
     }
 
@@ -178,7 +178,7 @@ internal sealed class PlanBuilder : PlanReads, IConfigEntries
         if (!calls.PassesOthers)
             return calls.Exceptions.Items;
         var denied = calls.Exceptions.Items.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        Ask(new VirtualAddressesRead());
+        Ask(TableRead.VirtualAddresses);
         return _root.Catalog.VirtualIps.All().Select(static address => address.Service).Where(name => !denied.Contains(name));
     }
 

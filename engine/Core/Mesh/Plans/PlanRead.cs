@@ -108,18 +108,13 @@ internal sealed class RegistrationRead(string node, string id, Authorizer rights
 }
 
 /// <summary>Whether the node of a proxy has an IPv6 address. A change of the family wakes the topics of all its proxies.</summary>
-internal sealed class NodeFamilyRead : PlanRead
+internal sealed class NodeFamilyRead(string node, string id) : PlanRead(WatchTopic.Proxy(node, id).Bit)
 {
-    private readonly string _node;
-    private readonly string _id;
+    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Proxy(node, id));
 
-    public NodeFamilyRead(string node, string id) => (_node, _id, Bit) = (node, id, WatchTopic.Proxy(node, id).Bit);
+    public override object Ask(StateRoot root) => Hosts.IsIPv6(root.Catalog.Complete.FindNode(node)?.Address);
 
-    public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Proxy(_node, _id));
-
-    public override object Ask(StateRoot root) => Hosts.IsIPv6(root.Catalog.Complete.FindNode(_node)?.Address);
-
-    public override long IndexOf(StateRoot root) => root.Catalog.Complete.FindNode(_node)?.ModifyIndex ?? 0;
+    public override long IndexOf(StateRoot root) => root.Catalog.Complete.FindNode(node)?.ModifyIndex ?? 0;
 }
 
 /// <summary>The instances of a service, or its endpoints in the mesh, with their checks. Null if there are none.</summary>
@@ -283,39 +278,26 @@ internal sealed class LinksRead(string name) : EntriesRead
         new([.. root.ConfigEntries.Links.To(name)]));
 }
 
-/// <summary>What has the topic of one table.</summary>
-internal abstract class TableRead(WatchTable table) : PlanRead
+/// <summary>What has the topic of one table. Without a question of its own, the answer is the index.</summary>
+internal sealed class TableRead(WatchTable table, Func<StateRoot, long> indexOf, Func<StateRoot, object?>? ask = null) : PlanRead
 {
+    public static readonly TableRead Peerings = new(WatchTable.Peerings, static root => root.Peerings.Index);
+    public static readonly TableRead VirtualAddresses = new(WatchTable.VirtualIps, static root => root.Catalog.VirtualIps.Index);
+    public static readonly TableRead FederationStates = new(WatchTable.FederationStates, static root => root.FederationStates.Index);
+
+    /// <summary>Trust domain and roots.</summary>
+    public static readonly TableRead Authority = new(WatchTable.CertificateAuthority, static root => root.CertificateAuthority.RootsIndex,
+        static root => (root.CertificateAuthority.TrustDomain, root.CertificateAuthority.RootsIndex));
+
+    /// <summary>Trust domain and roots of a peer.</summary>
+    public static TableRead TrustIn(string peer, bool mustOwnDomain = false) => new(WatchTable.Peerings, static root => root.Peerings.Index,
+        root => mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerTrust.Of(root, peer));
+
     public override void AddTopics(object? answer, HashSet<WatchTopic> topics) => topics.Add(WatchTopic.Table(table));
 
-    public override object? Ask(StateRoot root) => IndexOf(root);
-}
+    public override object? Ask(StateRoot root) => ask is null ? indexOf(root) : ask(root);
 
-/// <summary>All peerings.</summary>
-internal class PeeringsRead() : TableRead(WatchTable.Peerings)
-{
-    public override long IndexOf(StateRoot root) => root.Peerings.Index;
-}
-
-/// <summary>Trust domain and roots of a peer.</summary>
-internal sealed class PeerTrustRead(string peer, bool mustOwnDomain = false) : PeeringsRead
-{
-    public override object? Ask(StateRoot root) =>
-        mustOwnDomain && root.Peerings.Find(peer)?.OwnsTrustDomain != true ? null : PeerTrust.Of(root, peer);
-}
-
-/// <summary>Trust domain and roots.</summary>
-internal sealed class AuthorityRead() : TableRead(WatchTable.CertificateAuthority)
-{
-    public override object Ask(StateRoot root) => (root.CertificateAuthority.TrustDomain, root.CertificateAuthority.RootsIndex);
-
-    public override long IndexOf(StateRoot root) => root.CertificateAuthority.RootsIndex;
-}
-
-/// <summary>The virtual addresses of all services.</summary>
-internal sealed class VirtualAddressesRead() : TableRead(WatchTable.VirtualIps)
-{
-    public override long IndexOf(StateRoot root) => root.Catalog.VirtualIps.Index;
+    public override long IndexOf(StateRoot root) => indexOf(root);
 }
 
 /// <summary>The virtual addresses of one service, or null.</summary>
@@ -357,10 +339,4 @@ internal sealed class ServiceNamesRead(string key, WatchTopic topic, Func<Servic
             .Select(static service => service.Name).Distinct(StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal)]));
 
     public override long IndexOf(StateRoot root) => root.Catalog.ServicesIndex;
-}
-
-/// <summary>The mesh gateways of all datacenters.</summary>
-internal sealed class FederationStatesRead() : TableRead(WatchTable.FederationStates)
-{
-    public override long IndexOf(StateRoot root) => root.FederationStates.Index;
 }

@@ -57,7 +57,8 @@ internal sealed class TransparentPlanner(PlanBuilder builder, CentralConfig cent
             return;
         string[] tagged = (builder.AboutEndpoints(address.Service, TaggedAddresses) as Sequence<string>)?.Items ?? [];
         string[] all = [.. Own(address), .. address.Manual.Union(tagged.Where(each => MayBeClaimed(each, address.Ranges)))];
-        _entrances.Add(ChainPlans.EntranceTo(builder, chain, service, settings.Known) with { Addresses = all });
+        var plans = new ChainPlans(builder, chain, service, settings.Known.Limits, settings.Known.PassiveHealthCheck);
+        _entrances.Add(plans.Entrance() with { Addresses = all });
         builder.Envoy?.AddRedirected(address.Address, address.Service, hasRules: !chain.IsDefault);
         foreach (ChainTarget target in chain.Targets.Values.Where(target => target.DialedDirectly && target.Name.Datacenter == builder.Request.Datacenter))
             AddDirect(target);

@@ -144,7 +144,7 @@ internal sealed class ChainTopic : ComputedTopic
     public override object Compute(StateRoot visible, string name, PlanRequest settings, out PlanAnswer[] answers)
     {
         var reads = new PlanReads(visible);
-        reads.Ask(new AuthorityRead());
+        reads.Ask(TableRead.Authority);
         var compiled = (CompiledChain)reads.Ask(new ChainRead(new(name, settings.Datacenter, visible.CertificateAuthority.TrustDomain)))!;
         answers = reads.Answers;
         return compiled.Chain ?? (object)compiled.Refusal;

@@ -32,8 +32,8 @@ internal sealed class IntentionsTopic : ComputedTopic
         var reads = new PlanReads(visible);
         reads.Ask(new SingleEntryRead(ServiceIntentions.Description, name));
         reads.Ask(new SingleEntryRead(ServiceIntentions.Description, ServiceIntentions.Wildcard));
-        reads.Ask(new PeeringsRead());
-        reads.Ask(new AuthorityRead());
+        reads.Ask(TableRead.Peerings);
+        reads.Ask(TableRead.Authority);
         answers = reads.Answers;
         return new InboundIntentions(IntentionMatches.OfDestination(visible.ConfigEntries, name), InboundIntentions.PeerDomainsOf(visible));
     }

@@ -1,25 +1,6 @@
-using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Identities;
 
 namespace Praetor.Runtime.Mesh;
-
-/// <summary>Signs leaf certificates of the mesh. Any server can (mesh 1.5). Thread-safe.</summary>
-public interface ICertificateIssuer
-{
-    /// <summary>Checks a request and the rights of the caller, and signs the certificate.</summary>
-    /// <param name="csr">The certificate signing request, in DER (PKCS #10).</param>
-    /// <param name="caller">The client that asks.</param>
-    /// <param name="cancellation">Ends the wait for a turn.</param>
-    /// <exception cref="PermissionDeniedException">The caller lacks the right to the identity.</exception>
-    /// <exception cref="SigningRefusedException">The request is not acceptable, or the authority cannot sign now.</exception>
-    Task<IssuedCertificate> SignAsync(byte[] csr, Caller caller, CancellationToken cancellation);
-
-    /// <summary>Signs a certificate for this server itself, which may also identify the servers of the datacenter.</summary>
-    /// <param name="csr">The certificate signing request, in DER (PKCS #10).</param>
-    /// <param name="cancellation">Ends the wait for a turn.</param>
-    /// <exception cref="SigningRefusedException">The request is not acceptable, or the authority cannot sign now.</exception>
-    Task<IssuedCertificate> SignOwnAsync(byte[] csr, CancellationToken cancellation);
-}
 
 /// <summary>A signed leaf certificate. Immutable.</summary>
 /// <param name="Identity">What it identifies.</param>
