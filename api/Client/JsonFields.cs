@@ -22,6 +22,9 @@ internal static class JsonFields
     public static long Number(this JsonElement element, string name) =>
         long.TryParse(element.Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : 0;
 
+    /// <summary>True if a field is <c>true</c>.</summary>
+    public static bool IsSet(this JsonElement element, string name) => element.Field(name).ValueKind == JsonValueKind.True;
+
     /// <summary>Elements of an array; none for null or anything else.</summary>
     public static IEnumerable<JsonElement> Elements(this JsonElement value) =>
         value.ValueKind == JsonValueKind.Array ? value.EnumerateArray() : [];

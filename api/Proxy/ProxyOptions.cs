@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Praetor.Api.Proxy.Requests;
 
 namespace Praetor.Api.Proxy;
 
@@ -8,4 +9,7 @@ internal sealed record ProxyOptions(TimeSpan TcpIdleTimeout)
 {
     /// <summary>Listening sockets of the last process. A listener takes the one with its address, under the lock of the list.</summary>
     public List<Socket> Inherited { get; init; } = [];
+
+    /// <summary>Gets each response that the proxy gives itself, before it is sent. Optional.</summary>
+    public Action<Answer>? OnAnswer { get; init; }
 }

@@ -108,6 +108,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         {
             SourcePeer = from.Peer,
             DestinationPeer = to.Peer,
+            Node = request.Query.Has("local") ? request.AgentNode : "",
         };
         StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
         var plans = new PlanRequest("", "", call.Datacenter, otherwise.IsAllowed, domain);
@@ -120,9 +121,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             CallExplanation explained = CallExplainer.Explain(visible, call with { Send = example.Send }, FilterTime.Regexes);
             json.BeginObject();
             new CallVerdict(explained, example, _live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
-            CallWay? way = CallWay.Of(explained, example.Entry, visible, plans);
-            CallTimeouts.WriteMember(json, way);
-            way?.WriteMember(json);
+            CallWay.WriteMembers(json, explained, example.Entry, visible, plans);
             json.EndObject();
         }).ConfigureAwait(false);
     }

@@ -54,14 +54,14 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         get
         {
             DateTimeOffset start = time.GetUtcNow() - Now;
-            (long calls, long failures) = Calls.Totals;
+            (long failures, long forbidden) = (Calls[Outcome.Failed], Calls[Outcome.Forbidden]);
             lock (_gate)
             {
                 return new(Plan.Name, [.. _instances.Select(each => new InstanceStatus(each.Address, each.Endpoint.IsHealthy, start + each.Errors.EjectedUntil, each.Active))], _lastError, _lastErrorAt)
                 {
                     Failures = failures,
-                    Calls = calls,
-                    Forbidden = Calls.Forbidden,
+                    Calls = Calls[Outcome.Good] + failures + forbidden,
+                    Forbidden = forbidden,
                     LastCause = _lastCause,
                 };
             }
@@ -121,7 +121,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         }
 
         // Reports have only the members of a failover.
-        (_members is [var first, ..] ? first : this).Calls.Add(hasFailed: true);
+        (_members is [var first, ..] ? first : this).Calls.Add(Outcome.Failed);
         NoteError("no healthy upstream", TroubleCause.Instances);
         return null;
     }
@@ -150,7 +150,8 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     /// <summary>A counted TCP session has failed after all. That ejects no instance, because an intention may be the cause.</summary>
     public void NoteUndelivered(Instance instance)
     {
-        Calls.AddFailure();
+        Calls.Add(Outcome.Good, -1);
+        Calls.Add(Outcome.Failed);
         NoteError($"{instance.Address}: the connection was accepted, and closed without a byte", TroubleCause.Errors);
     }
 
@@ -168,7 +169,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     public void NoteOverflow()
     {
         stats.Overflows.Add(1);
-        Calls.Add(hasFailed: true);
+        Calls.Add(Outcome.Failed);
         NoteError("overflow: a limit of connections or requests is reached", TroubleCause.Errors);
     }
 

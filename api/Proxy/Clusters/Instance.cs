@@ -71,6 +71,24 @@ internal sealed class Instance
         Leave();
     }
 
+    /// <summary>Connects a socket. With port 0, the address is the path of a Unix socket.</summary>
+    public static async Task<Socket> DialAsync(string address, int port, CancellationToken cancellation)
+    {
+        EndPoint target = port == 0 ? new UnixDomainSocketEndPoint(address) : SystemResolver.EndPointOf(address, port);
+        Socket socket = target is DnsEndPoint ? new(SocketType.Stream, ProtocolType.Tcp)
+            : new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Opens a connection, with the cluster's TLS.</summary>
     /// <exception cref="UpstreamException">That failed or took too long.</exception>
     public async Task<Link> ConnectAsync(bool isHttp2, CancellationToken cancellation)
@@ -80,27 +98,21 @@ internal sealed class Instance
         IDisposable? opened = null;
         try
         {
-            EndPoint target = Endpoint.Port == 0 ? new UnixDomainSocketEndPoint(Address)
-                : SystemResolver.EndPointOf(Endpoint.Address, Endpoint.Port);
-            Socket socket = HostName is null ? new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified) : new(SocketType.Stream, ProtocolType.Tcp);
-            opened = socket;
+            Socket socket;
             try
             {
-                await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
+                opened = socket = await DialAsync(Endpoint.Address, Endpoint.Port, either.Token).ConfigureAwait(false);
             }
             catch (SocketException) when (Cluster.Plan.SecondAddress is { Length: > 0 } second)
             {
-                socket.Dispose();
-                target = new IPEndPoint(GoAddress.Parse(second), Endpoint.Port);
-                opened = socket = new(target.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
-                await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
+                opened = socket = await DialAsync(second, Endpoint.Port, either.Token).ConfigureAwait(false);
             }
 
             if (Endpoint.Port > 0)
                 socket.NoDelay = true;
             var link = new Link(socket);
             opened = link;
-            Cluster.DeadPeers.Watch(socket, HostName is null ? target : socket.RemoteEndPoint);
+            Cluster.DeadPeers.Watch(socket, socket.RemoteEndPoint);
             if (Cluster.Tls is { } tls)
                 await tls.ConnectAsync(link, isHttp2, either.Token).ConfigureAwait(false);
             Cluster.Stats.Connections.Add(1);
@@ -111,7 +123,8 @@ internal sealed class Instance
             opened?.Dispose();
             cancellation.ThrowIfCancellationRequested();
             Cluster.Stats.ConnectFailures.Add(1);
-            throw late.Reason == Expiry.None ? new UpstreamException(Failure.Connect, error.Message, error is AuthenticationException) : new UpstreamException(Failure.ConnectTimeout, "connection timeout");
+            throw late.Reason == Expiry.None ? new UpstreamException(Failure.Connect, error.Message, error as AuthenticationException)
+                : new UpstreamException(Failure.ConnectTimeout, "connection timeout");
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Security.Authentication;
+
 namespace Praetor.Api.Proxy.Clusters;
 
 /// <summary>Why an upstream gave no response.</summary>
@@ -14,7 +16,7 @@ internal enum Failure
 }
 
 /// <summary>An instance could not be reached, or gave no response.</summary>
-internal sealed class UpstreamException(Failure failure, string message, bool isTls = false) : IOException(message)
+internal sealed class UpstreamException(Failure failure, string message, AuthenticationException? ofTls = null) : IOException(message)
 {
     public Failure Failure => failure;
 
@@ -22,5 +24,10 @@ internal sealed class UpstreamException(Failure failure, string message, bool is
     public bool IsOfConnect => failure is Failure.Connect or Failure.ConnectTimeout;
 
     /// <summary>What went wrong in the TLS handshake; null if the failure was elsewhere.</summary>
-    public string? TlsReason => isTls ? Message : null;
+    public string? TlsReason => ofTls?.Message;
+
+    /// <summary>True if the connection has ended within the handshake, without an objection from either side.</summary>
+    public bool IsHandshakeCut => ofTls?.InnerException is IOException;
+
+    public UpstreamException Copy() => new(failure, Message, ofTls);
 }

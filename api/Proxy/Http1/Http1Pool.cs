@@ -145,7 +145,7 @@ internal sealed class Http1Pool(Instance instance)
             if (_fastestOpening is null || took < _fastestOpening)
                 _fastestOpening = took;
             while (failure is not null && NextWaiter() is { } waiter)
-                waiter.SetException(new UpstreamException(failure.Failure, failure.Message, failure.TlsReason is not null));
+                waiter.SetException(failure.Copy());
             for (; _openings < MaxOpenings && NextWaiter() is { } waiter; _openings++)
                 waiter.SetResult(null);
         }

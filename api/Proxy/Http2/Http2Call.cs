@@ -9,7 +9,7 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Proxy.Http2;
 
 /// <summary>One request to an instance over HTTP/2.</summary>
-internal sealed class Http2Call(Lane lane) : IUpstreamCall
+internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
 {
     private const int ProtocolErrorCode = 1, RefusedStreamCode = 7;
 
@@ -48,13 +48,13 @@ internal sealed class Http2Call(Lane lane) : IUpstreamCall
             cancellation.ThrowIfCancellationRequested();
             throw error.GetBaseException() switch
             {
-                UpstreamException known => new UpstreamException(known.Failure, known.Message, known.TlsReason is not null),
+                UpstreamException known => known.Copy(),
                 HttpProtocolException { ErrorCode: RefusedStreamCode } refused => new UpstreamException(Failure.RefusedStream, refused.Message),
                 _ when lane.Greeting.IsForeign =>
                     new UpstreamException(Failure.NoHttp2, "protocol mismatch: HTTP/2 was expected, but it answered with something else"),
                 var other when _received is null && OddRequests.StatusOf(
-                    request, lane.Greeting.MaxHeadBytes, other is HttpProtocolException { ErrorCode: ProtocolErrorCode }) is { } status =>
-                    (IOException)new OddRequestException(status),
+                    request, lane.Greeting.MaxHeadBytes, other is HttpProtocolException { ErrorCode: ProtocolErrorCode }) is { } status
+                    && !await HasCrashedAsync(other, cancellation).ConfigureAwait(false) => (IOException)new OddRequestException(status),
                 var other => new UpstreamException(other is BadMessageException ? Failure.Protocol : Failure.Reset, other.Message),
             };
         }
@@ -65,6 +65,21 @@ internal sealed class Http2Call(Lane lane) : IUpstreamCall
         _received?.Dispose();
         if (_sent?.Content is Upload upload)
             await upload.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>A server may also drop the connection for an odd request. But it then still listens.</summary>
+    private async Task<bool> HasCrashedAsync(Exception error, CancellationToken cancellation)
+    {
+        try
+        {
+            if (error is not (HttpProtocolException or HttpRequestException))
+                (await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).Dispose();
+            return false;
+        }
+        catch (UpstreamException)
+        {
+            return true;
+        }
     }
 
     private HttpRequestMessage MessageOf(RequestHead request, RequestBody? body)

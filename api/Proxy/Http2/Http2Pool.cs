@@ -21,7 +21,7 @@ internal sealed class Http2Pool(Instance instance)
             foreach (Lane lane in _lanes)
             {
                 if (lane.Waiting == 0)
-                    return new Http2Call(lane);
+                    return new Http2Call(lane, instance);
                 best = best?.Waiting <= lane.Waiting ? best : lane;
             }
 
@@ -31,7 +31,7 @@ internal sealed class Http2Pool(Instance instance)
                 _lanes.Add(best = new Lane(NewClient(greeting), greeting));
             }
 
-            return new Http2Call(best!);
+            return new Http2Call(best!, instance);
         }
     }
 

@@ -23,14 +23,14 @@ internal static class TcpSession
             connection.Watchdog.Watch(connection.Services.Options.TcpIdleTimeout is { Ticks: > 0 } idle ? idle : ProxyLimits.Never);
             using Link upstream = await instance.ConnectAsync(isHttp2: false, connection.Watchdog.Token).ConfigureAwait(false);
             instance.Cluster.Report(instance, isSuccess: true);
-            instance.Cluster.Calls.Add(hasFailed: false);
+            instance.Cluster.Calls.Add(Outcome.Good);
             record.UpstreamSource = upstream.Socket.LocalEndPoint;
             await Tunnel.RunAsync(connection.Link, upstream, connection.Watchdog, Received, Sent).ConfigureAwait(false);
         }
         catch (UpstreamException error)
         {
             instance!.Cluster.Report(instance, error);
-            instance.Cluster.Calls.Add(hasFailed: true);
+            instance.Cluster.Calls.Add(Outcome.Failed);
             (record.Flags, record.TlsFailure) = ("UF", error.TlsReason);
         }
         finally

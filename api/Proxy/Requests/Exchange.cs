@@ -70,6 +70,7 @@ internal abstract class Exchange
             if (answer is null)
                 return;
             (Record.Flags, Record.Details) = (answer.Flags, answer.Details);
+            Connection.Services.Options.OnAnswer?.Invoke(answer);
             Watchdog.Watch(ProxyLimits.IdleRequest);
             await RespondAsync(answer.For(Request, out IBody? text), text).ConfigureAwait(false);
         }

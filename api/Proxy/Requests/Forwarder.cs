@@ -17,7 +17,7 @@ internal sealed class Forwarder(Exchange exchange)
     private RequestBody? _body;
 
     // How the call counts at its end. Null if it does not: its caller has left or is at fault, or its cluster has refused and counted it.
-    private bool? _hasFailed;
+    private Outcome? _outcome;
     private long? _stream;
 
     // What the current try holds.
@@ -32,6 +32,8 @@ internal sealed class Forwarder(Exchange exchange)
     private Watchdog Watchdog => exchange.Watchdog;
 
     private CallRecord Record => exchange.Record;
+
+    private bool IsProbe => Request.Headers.First(CallCounts.ProbeHeader) is not null;
 
     private TimeProvider Time => exchange.Connection.Services.Time;
 
@@ -59,7 +61,7 @@ internal sealed class Forwarder(Exchange exchange)
         share.RequestRules.Apply(Request, Record);
         ulong? hash = RequestHash.Of(route.HashPolicies, Request, exchange.Connection.Source, out string? cookie);
         Cluster tried = cluster;
-        (_hasFailed, _stream) = (null, null);
+        (_outcome, _stream) = (null, null);
         try
         {
             Begin(route, body);
@@ -101,8 +103,8 @@ internal sealed class Forwarder(Exchange exchange)
         {
             if (Watchdog.Reason is Expiry.Deadline or Expiry.Idle)
                 NoteCut(route, tried);
-            if (_hasFailed is { } hasFailed)
-                tried.Calls.Add(hasFailed, _stream);
+            if (_outcome is { } outcome && !IsProbe && (_stream is not { } began || tried.Calls.EndStream(began) || outcome != Outcome.Good))
+                tried.Calls.Add(outcome);
             await LeaveAsync().ConfigureAwait(false);
             ReturnRetry();
             _body?.Release();
@@ -112,10 +114,10 @@ internal sealed class Forwarder(Exchange exchange)
     /// <summary>Counts a request above the rate limit as a failed call to the cluster that it was meant for.</summary>
     public Answer RefuseForRate()
     {
-        if (exchange.Entrance.Routes!.Find(Request, out _)?.Draw()?.Cluster is { } cluster)
+        if (!IsProbe && exchange.Entrance.Routes!.Find(Request, out _)?.Draw()?.Cluster is { } cluster)
         {
             cluster.NoteError(ResponseVerdict.RateLimited, TroubleCause.RateLimit);
-            cluster.Calls.Add(hasFailed: true);
+            cluster.Calls.Add(Outcome.Failed);
         }
 
         return Answer.RateLimited;
@@ -219,7 +221,7 @@ internal sealed class Forwarder(Exchange exchange)
     {
         (ResponseHead response, IBody? body) = (call.Response, call.Body);
         bool isGrpc = Request.IsGrpc;
-        _hasFailed = ResponseVerdict.FailsByHead(_instance!, response, isGrpc);
+        _outcome = ResponseVerdict.OfHead(_instance!, response, isGrpc);
         Watchdog.Touch();
         if (route.TimeoutEndsWithHead)
             Watchdog.Unlimit();
@@ -241,11 +243,11 @@ internal sealed class Forwarder(Exchange exchange)
             await expectation.EndAsync().ConfigureAwait(false);
         ValueTask sending = exchange.RespondAsync(response, body);
         bool mayBeEndless = !sending.IsCompleted && (route.TimeoutEndsWithHead || route.Timeout == ProxyLimits.Never);
-        if (_hasFailed == false && (mayBeEndless || response.Upgrade is not null))
+        if (_outcome == Outcome.Good && (mayBeEndless || response.Upgrade is not null) && !IsProbe)
             _stream = _instance!.Cluster.Calls.BeginStream();
         await sending.ConfigureAwait(false);
-        if (isGrpc && _hasFailed == false)
-            _hasFailed = ResponseVerdict.FailsByGrpcStatus(_instance!, call.Body?.Trailers);
+        if (isGrpc && _outcome == Outcome.Good && ResponseVerdict.FailsByGrpcStatus(_instance!, call.Body?.Trailers))
+            _outcome = Outcome.Failed;
         if (response.Upgrade is not null)
             await exchange.TunnelAsync(call.Link!).ConfigureAwait(false);
         return null;
@@ -253,7 +255,7 @@ internal sealed class Forwarder(Exchange exchange)
 
     private Answer Fail(Answer answer)
     {
-        _hasFailed = true;
+        _outcome = Outcome.Failed;
         return answer;
     }
 
@@ -263,14 +265,14 @@ internal sealed class Forwarder(Exchange exchange)
         bool hasBegun = Record.Status != 0;
         if (Watchdog.Reason == Expiry.None && (!hasBegun || exchange.WasReading))
         {
-            _hasFailed = true;
+            _outcome = Outcome.Failed;
             string reason = error.GetBaseException().Message;
             _instance?.Cluster.NoteError($"{_instance.Address}: the response broke off: {reason}", TroubleCause.Errors);
         }
         else if (Watchdog.Reason == Expiry.Deadline
             || (Watchdog.Reason == Expiry.Idle && (hasBegun ? exchange.WasReading : _body?.IsComplete != false)))
         {
-            _hasFailed = true;
+            _outcome = Outcome.Failed;
         }
     }
 

@@ -9,18 +9,18 @@ internal static class ResponseVerdict
 {
     public const string RateLimited = "the rate limit is reached, as set by RateLimits of the service-defaults";
 
-    public static bool FailsByHead(Instance instance, ResponseHead response, bool isGrpc)
+    public static Outcome OfHead(Instance instance, ResponseHead response, bool isGrpc)
     {
         if (response.Status == 403 || (isGrpc && response.Headers.First("grpc-status") == "7"))
-            instance.Cluster.Calls.AddForbidden();
+            return Outcome.Forbidden;
         // A local service can only pass that header on, from a call of its own.
         if ((isGrpc || response.Status == 429) && !instance.Cluster.IsLocal && response.Headers.First(Answer.RateLimitHeader) is not null)
         {
             instance.Cluster.NoteError($"{instance.Address}: {RateLimited}", TroubleCause.RateLimit);
-            return true;
+            return Outcome.Failed;
         }
 
-        return response.Status >= 500 || (isGrpc && FailsByGrpcStatus(instance, response.Headers));
+        return response.Status >= 500 || (isGrpc && FailsByGrpcStatus(instance, response.Headers)) ? Outcome.Failed : Outcome.Good;
     }
 
     /// <summary>The message of the status may hold the caller's data, and is left out.</summary>

@@ -42,7 +42,7 @@ internal sealed class ClientTls(PlanClientTls plan, Credential? credential, Mesh
         {
             // The operator may have replaced the files.
             _files = null;
-            throw new AuthenticationException(fault ?? error.GetBaseException().Message);
+            throw new AuthenticationException(fault ?? error.GetBaseException().Message, fault is null ? error : null);
         }
 
         if (!isVerified)

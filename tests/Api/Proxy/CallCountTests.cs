@@ -34,6 +34,18 @@ public sealed class CallCountTests : ProxyTest
         await AssertCountsAsync(1, 1, "the response broke off");
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(403)]
+    [InlineData(500)]
+    public async Task A_probe_is_not_counted(int status)
+    {
+        await StartAsync("http", await ServeAsync("db", status));
+        await AskAsync(header: $"{CallCounts.ProbeHeader}: true");
+        await AskAsync();
+        await AssertCountsAsync(1, status == 500 ? 1 : 0);
+    }
+
     [Fact]
     public async Task A_forbidden_call_is_counted_apart()
     {

@@ -32,6 +32,22 @@ public sealed class OddRequestTests : ProxyTest
         Assert.All(Web.Proxy.Status.Clusters.Concat(Db.Proxy.Status.Clusters), static cluster => Assert.Equal(0, cluster.Failures));
     }
 
+    [Theory]
+    [InlineData(true, 503)]
+    [InlineData(false, 400)]
+    public async Task A_dropped_connection_is_the_fault_of_an_instance_that_no_longer_listens(bool crashes, int status)
+    {
+        await StartAsync("grpc");
+        Task<int> answer = StatusOfAsync("GET / HTTP/1.1\r\nHost: db\r\nx: odd\u00ff\r\n\r\n");
+        Wire served = await App.AcceptAsync();
+        await served.SendAsync("\0\0\0\u0004\0\0\0\0\0");
+        await served.ReadAsync("odd");
+        if (crashes)
+            App.Dispose();
+        served.Dispose();
+        Assert.Equal(status, await answer);
+    }
+
     private static IEnumerable<string> OddHeads()
     {
         static string Head(string target = "/", string host = "db", string headers = "", string method = "PUT") =>

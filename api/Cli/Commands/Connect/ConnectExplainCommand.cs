@@ -4,7 +4,7 @@ using Praetor.Api.Cli.Commands.Connect.Probe;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Http.Mesh.Troubles;
-using Praetor.Api.Proxy.Observing;
+using Praetor.Core;
 using Praetor.Core.Json;
 using Praetor.Transport.Http1;
 using static Praetor.Api.Cli.CliOutput;
@@ -72,7 +72,7 @@ internal sealed class ConnectExplainCommand : ClientCommand
             return ExitCode.Failure;
         ApiQuery query = new ApiQuery("/v1/internal/mesh/explain").With("source", source).With("destination", destination)
             .With("path", _path.Get(call.Flags)).With("method", _method.Get(call.Flags)).WithFlag("stale", Client.IsStale(call.Flags));
-        query.WithFlag("exact", _path.IsSet(call.Flags) || _method.IsSet(call.Flags));
+        query.WithFlag("exact", _path.IsSet(call.Flags) || _method.IsSet(call.Flags)).WithFlag("local", _probe.Get(call.Flags));
         Array.ForEach(_header.Get(call.Flags), header => query.With("header", header));
         ApiAnswer answer = await AskAsync(client, query, call.Io.Time, cancellation).ConfigureAwait(false);
         using JsonDocument? json = answer.ReadJson(out string? error);
@@ -82,18 +82,18 @@ internal sealed class ConnectExplainCommand : ClientCommand
             return call.Io.Fail("Error explaining the call: the leader is of a release without -header");
         List<JsonElement> callers = await LiveProxyText.ReadAsync(client, source, cancellation).ConfigureAwait(false);
         List<JsonElement> proxies = [.. callers];
-        IEnumerable<string> called = LiveObstacles.GatewaysOf(json.RootElement).Prepend(destination);
-        foreach (string service in called.Except([source], StringComparer.OrdinalIgnoreCase))
+        var explained = new ExplainedCall(json.RootElement);
+        IEnumerable<string> called = explained.Instances.Select(static each => each.Text("Gateway")).Prepend(destination);
+        foreach (string service in called.Except([source, ""], StringComparer.OrdinalIgnoreCase))
             proxies.AddRange(await LiveProxyText.ReadAsync(client, service, cancellation).ConfigureAwait(false));
-        using JsonDocument? hindered = json.RootElement.Text("Verdict").Length > 0 ? null
-            : new LiveObstacles(callers, proxies).AddTo(json.RootElement, source, destination);
-        JsonElement explained = (hindered ?? json).RootElement;
+        if (explained.Verdict.Length == 0)
+            new LiveObstacles(callers, proxies, explained).Add(source, destination);
         ProbeResult? probed = null;
         if (_probe.Get(call.Flags))
         {
             var probe = new CallProbe(client, explained, call.Io.Time);
             // At a gateway, the servers choose what the user has left open.
-            string Chosen(string name, string given) => explained.Field("Way").Text(name) is { Length: > 0 } chosen ? chosen : given;
+            string Chosen(string name, string given) => Texts.FirstOf(explained.Answer.Field("Way").Text(name), given);
             RequestHead request = ExampleHead.Of(Chosen("Method", _method.Get(call.Flags).ToUpperInvariant()),
                 Chosen("Path", _path.Get(call.Flags)), Chosen("Host", destination.Split('/')[^1]), headers);
             bool isUnasked = !_method.IsSet(call.Flags) && request.Method is not ("GET" or "HEAD" or "OPTIONS");
@@ -104,12 +104,12 @@ internal sealed class ConnectExplainCommand : ClientCommand
                 string? why = isUnasked ? $"the gateway's rule is for {request.Method}; name it with -method and -path" : probe.Error;
                 return call.Io.Fail(Plain($"Error making the probe: {why}"));
             }
+
+            explained.Revise(probed);
         }
 
-        using JsonDocument? revised = probed is null ? null : Revised(explained, probed);
-        explained = revised?.RootElement ?? explained;
         Print(call, format, explained, proxies, probed);
-        return !Arrives(explained) ? ExitCode.Special : explained.Text("Verdict") is "degraded" or "unknown" ? Degraded : ExitCode.Success;
+        return !explained.Arrives ? ExitCode.Special : explained.Verdict is "degraded" or "unknown" ? Degraded : ExitCode.Success;
     }
 
     private static async Task<ApiAnswer> AskAsync(ConsulClient client, ApiQuery query, TimeProvider time, CancellationToken cancellation)
@@ -118,52 +118,13 @@ internal sealed class ConnectExplainCommand : ClientCommand
         {
             ApiAnswer answer = await client.GetAsync(query, cancellation).ConfigureAwait(false);
             using JsonDocument? json = answer.ReadJson(out _);
-            if (json is null || pauses == MaxPauses || !DoubtsOf(json.RootElement).Exists(CallSummary.IsOfSilence))
+            if (json is null || pauses == MaxPauses || !new ExplainedCall(json.RootElement).Doubts.Exists(CallSummary.IsOfSilence))
                 return answer;
             await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
         }
     }
 
-    private static List<string> DoubtsOf(JsonElement call) => [.. call.Field("Doubts").Elements().Select(static each => each.AsText())];
-
-    private static bool Arrives(JsonElement item) => LiveObstacles.IsSet(item, "Arrives");
-
-    private static string Reaches(JsonElement call, bool arrives) =>
-        $"{call.Text("Source")} {(arrives ? "reaches" : "does not reach")} {call.Text("Destination")}";
-
-    /// <summary>A real call outweighs what the servers assume. Returns null if their verdict stands.</summary>
-    private static JsonDocument? Revised(JsonElement call, ProbeResult probed)
-    {
-        List<string> doubts = DoubtsOf(call);
-        if (call.Text("Verdict") == "failing" || (!probed.HasFailed && doubts.Count == 0))
-            return null;
-        // The real requests may have the header or token that the probe lacks.
-        if (probed.Hop == TroubleCause.Intention && doubts.Contains(CallSummary.Allow))
-            return null;
-        if (probed.Hop == ProbeResult.Listener && doubts.Contains(CallSummary.Gateway))
-            return Rejudged(call, Harm.None, [.. doubts.Union([CallSummary.Allow])]);
-        bool othersWork = probed.IsLimited || (call.Text("Verdict") == "degraded" && LiveObstacles.IsSet(call, "GoodCalls"));
-        Harm harm = probed.HasFailed ? (othersWork ? Harm.Partial : Harm.Outage)
-            : call.Field("Troubles").Elements().Any() ? Harm.Risk : Harm.None;
-        // The probe has not passed the caller's own proxy, and has tried only one part.
-        if (!probed.HasFailed && call.Field("Parts").Elements().Count() != 1)
-            return null;
-        doubts.RemoveAll(each => probed.HasFailed
-            || each is CallSummary.End or CallSummary.Allow or CallSummary.Deny or CallSummary.Datacenter);
-        return Rejudged(call, harm, doubts);
-    }
-
-    private static JsonDocument Rejudged(JsonElement call, Harm harm, List<string> doubts) =>
-        JsonDocument.Parse(LiveObstacles.Replaced(call, name => name switch
-        {
-            "Arrives" => harm == Harm.Outage ? "false" : "true",
-            "Verdict" => $"\"{CallSummary.VerdictOf(harm, doubts)}\"",
-            "Summary" => CompactJson.Of(json => json.String(CallSummary.Of(call.Text("Source"), call.Text("Destination"), harm, doubts))),
-            "Doubts" => CompactJson.Of(json => json.StringListOrEmpty([.. doubts])),
-            _ => null,
-        }));
-
-    private static void Print(CliCall call, string format, JsonElement explained, List<JsonElement> proxies, ProbeResult? probed)
+    private static void Print(CliCall call, string format, ExplainedCall explained, List<JsonElement> proxies, ProbeResult? probed)
     {
         if (format != "json")
         {
@@ -176,18 +137,24 @@ internal sealed class ConnectExplainCommand : ClientCommand
             json.BeginObject();
             json.Member("Hop"u8, probed.Hop);
             json.Member("Text"u8, probed.Text);
+            json.Member("Via"u8, probed.Via);
             json.EndObject();
         });
         string reports = string.Join(',', proxies.Select(static proxy => proxy.GetRawText()));
-        call.Io.Out.WriteExactLine(IndentedJson.Format($"{explained.GetRawText()[..^1]},\"Proxies\":[{reports}]{probe}}}", "    "));
+        call.Io.Out.WriteExactLine(IndentedJson.Format($"{explained.ToJson()[..^1]},\"Proxies\":[{reports}]{probe}}}", "    "));
     }
 
-    private static string TextOf(JsonElement call, List<JsonElement> proxies, ProbeResult? probed)
+    private static string TextOf(ExplainedCall explained, List<JsonElement> proxies, ProbeResult? probed)
     {
         var page = new AclPage(withMeta: false) { LabelWidth = 10 };
-        page.Line(call.Text("Summary") is { Length: > 0 } summary ? summary : Reaches(call, Arrives(call)));
+        JsonElement call = explained.Answer;
+        string verb = explained.Arrives ? "reaches" : "does not reach";
+        page.Line(Texts.FirstOf(explained.Summary, $"{call.Text("Source")} {verb} {call.Text("Destination")}"));
         page.FieldIfSet("Probe", probed?.Line ?? "");
-        page.Section("Obstacles:", [.. call.Field("Obstacles").Elements()], obstacle => page.Line(obstacle.AsText()));
+        page.FieldIfSet("Via", probed?.Via ?? "");
+        if (explained.Verdict == "well" && explained.Doubts.Contains(CallSummary.Envoy))
+            page.FieldIfSet("Unknown", "whether calls fail, because Envoy does not report on them");
+        page.Section("Obstacles:", [.. explained.Obstacles.Distinct()], obstacle => page.Line(obstacle));
         page.FieldIfSet("Protocol", call.Text("Protocol"));
         page.FieldIfSet("Route", call.Text("Route"));
         page.FieldIfSet("Entries", string.Join(", ", call.Field("Entries").Elements().Select(static entry => entry.AsText())));

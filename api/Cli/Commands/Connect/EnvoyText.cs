@@ -22,7 +22,7 @@ internal static class EnvoyText
         JsonElement envoy = proxy.Field("Envoy"), details = envoy.Field("Details");
         string name = $"Envoy {envoy.Text("Version")}".TrimEnd();
         string agent = envoy.Text("Agent") is { Length: > 0 } known ? $"agent {known}" : "an agent";
-        page.Line(Plain(LiveObstacles.IsSet(envoy, "Connected")
+        page.Line(Plain(envoy.IsSet("Connected")
             ? $"{name} is connected to {agent} since {envoy.Text("Since")}"
             : $"{name} is not connected; {agent} last reported it at {proxy.Text("ReportedAt")}"));
         if (details.Text("EndCause") is { Length: > 0 } cause)

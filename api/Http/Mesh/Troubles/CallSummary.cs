@@ -27,7 +27,7 @@ internal static class CallSummary
     /// <summary>The gateway asks for something that the example does not show.</summary>
     public const string Gateway = "gateway";
 
-    /// <summary>The caller's proxy counts no failed calls.</summary>
+    /// <summary>The caller's proxy counts no failed calls. That is so in a healthy mesh, and leaves the first line alone.</summary>
     public const string Envoy = "envoy";
 
     /// <summary>True for a doubt that the next report may end.</summary>
@@ -40,8 +40,7 @@ internal static class CallSummary
     {
         // Scripts look for "web reaches db", so no other line contains it.
         _ when IsUnknown(harm, doubts) => $"it is not known whether calls of {source} to {destination} arrive",
-        Harm.None => $"{source} reaches {destination}{(doubts.Count > 0 ? ", as far as is known" : "")}"
-            + (doubts.Contains(Envoy) ? ": Envoy does not report on its calls" : ""),
+        Harm.None => $"{source} reaches {destination}{(doubts.Any(static each => each != Envoy) ? ", as far as is known" : "")}",
         Harm.Risk => $"a proxy between {source} and {destination} has a problem, but no call is known to fail",
         Harm.Partial => $"some calls of {source} to {destination} fail",
         _ => $"{source} does not reach {destination}",

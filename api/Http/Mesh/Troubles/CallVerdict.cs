@@ -31,10 +31,10 @@ internal sealed class CallVerdict
         Harm stopped = Keep(reports.Stopped(explained.Proxies) is { } trouble ? [trouble] : []);
         var parts = new List<CallPart>();
         var open = new List<CallPart>();
-        foreach (CallPart part in explained.Parts.Select(each => example.IsOpen ? ForAnyRequest(callers, each) : each))
+        foreach (CallPart part in explained.Parts.Select(each => example.IsUnnamed ? ForAnyRequest(callers, each) : each))
         {
             Harm harm = part.Percent == 0 ? Harm.None
-                : Worse(Worse(stopped, AtCaller(callers, part)), Worse(AtGateways(explained, part), AtEnd(part)));
+                : Worse(Worse(stopped, AtCaller(callers, part, example)), Worse(AtGateways(explained, part), AtEnd(part)));
             parts.Add(harm == Harm.Outage ? part with { Arrives = false } : part);
             bool isOpen = harm != Harm.Outage && part is { Arrives: true } or { HasWay: true, IsUndecided: true };
             if (part.Percent > 0 && isOpen)
@@ -52,7 +52,10 @@ internal sealed class CallVerdict
             NoteDoubts(explained, example.Doubt, callers, open);
         else if (_harm == Harm.Partial && explained.Proxies.All(each => reports.LifeOf(each) >= Life.Unknown))
             NoteSilent(explained.Proxies, CallSummary.Caller, CallSummary.Callers);
-        bool arrives = _harm == Harm.Partial || (_harm != Harm.Outage && open.Exists(static part => part.Arrives));
+        bool arrives = _harm != Harm.Outage && (open.Exists(static part => part.Arrives) || (_harm == Harm.Partial && _hasGoodCalls));
+        // That some calls fail for another reason does not show that the intentions allow the rest.
+        if (_harm == Harm.Partial && !arrives)
+            _doubts.Add(CallSummary.Allow);
         _judged = explained with { Arrives = arrives, Parts = parts, Obstacles = [.. _obstacles.Distinct()] };
     }
 
@@ -135,7 +138,7 @@ internal sealed class CallVerdict
         : fault.Called.Length == 0 || IsSame(fault.Called, _call.Destination)
             || IsSame(fault.Called, LiveReports.ServiceOf(part.Cluster) ?? ""));
 
-    private Harm AtCaller(List<ProxyReport> callers, CallPart part)
+    private Harm AtCaller(List<ProxyReport> callers, CallPart part, ExampleRequest example)
     {
         string upstream = _call.DestinationPeer.Length > 0 ? $"{_call.Destination}?peer={_call.DestinationPeer}" : _call.Destination;
         List<Trouble> found = Find(callers, callers.Count, part, fault => LeadsTo(fault, part)
@@ -144,8 +147,8 @@ internal sealed class CallVerdict
             _obstacles.Add("the caller's proxies report that they cannot listen for this upstream");
         else if (found.Exists(static each => each is { Harm: Harm.Outage, Fault.LacksLeaf: true }))
             _obstacles.Add($"the caller's proxies report that they have no certificate for {_call.Source}");
-        // If the example is allowed, the refused requests are others.
-        if (part is { IsAllowed: true })
+        // If a named request is allowed, the refused requests are others. At a gateway, visitors choose them.
+        if (part is { IsAllowed: true } && example is not { IsUnnamed: true, Entry: null })
             found = found.ConvertAll(static each => each.Fault.Cause == TroubleCause.Intention ? each with { Harm = Harm.Partial } : each);
         return Worse(Keep(found), AtNamedPorts(callers, part));
     }

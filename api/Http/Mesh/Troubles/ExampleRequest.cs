@@ -28,6 +28,9 @@ internal sealed class ExampleRequest(CallQuestion call, Header[] headers, StateR
     /// <summary>True if the user has named no request. At a gateway, any that leads to the service will do then.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>True if the user has named no header either, and so asks about the real requests.</summary>
+    public bool IsUnnamed => IsOpen && Array.TrueForAll(headers, static header => header.Is("host"));
+
     /// <summary>Where the request enters a gateway; null if the caller is none, or does not take it.</summary>
     public GatewayEntry? Entry { get; private set; }
 

@@ -26,6 +26,9 @@ public sealed record CallQuestion(string Source, string Destination, string Path
     /// <summary>The peer of the called service. Optional.</summary>
     public string DestinationPeer { get; init; } = "";
 
+    /// <summary>If the caller has a sidecar on this node, the way of that one is told. Optional.</summary>
+    public string Node { get; init; } = "";
+
     /// <summary>Takes the request through a caller's proxy, given the routes of the chain. Without it, it meets no condition.</summary>
     public Func<ServiceRecord?, IReadOnlyList<PlanRoute>, RoutedRequest>? Send { get; init; }
 
@@ -176,7 +179,8 @@ public sealed class CallExplainer
         List<ServiceRecord> gateways = [.. _root.Catalog.Service(_call.Source).Instances.Select(static instance => instance.Service)
             .Where(static each => each.Kind is ServiceKinds.IngressGateway or ServiceKinds.ApiGateway)];
         _proxies = _call.SourcePeer.Length > 0 ? [] : gateways.Count > 0 ? gateways
-            : [.. proxies.Select(static instance => instance.Service).Where(each => each.Kind == ServiceKinds.ConnectProxy && Leads(each))];
+            : [.. proxies.Select(static instance => instance.Service).Where(each => each.Kind == ServiceKinds.ConnectProxy && Leads(each))
+                .OrderBy(each => each.Node == _call.Node ? 0 : 1)];
         if (_call.SourcePeer.Length > 0)
             CheckExport();
         else if (gateways.Count > 0)

@@ -80,6 +80,20 @@ public sealed class BrokenMeshTests : IAsyncLifetime
             Client.RunAsync("connect", "explain", "-probe", $"-token={token}", call.Source, call.Destination);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_probe_dials_the_callers_listener_only_on_its_node(bool isHttp)
+    {
+        using var call = new MeshCall(_cluster.Agents[0], Client, "dialed");
+        await call.StartAsync(isHttp);
+        await UntilAsync(async () => $"{await call.WorksAsync()}", "True");
+        string[] words = ["connect", "explain", "-probe", call.Source, call.Destination];
+
+        Assert.Matches($"\nProbe:    (?!fails).*\nVia: +the listener {Client.Address}:", (await Client.RunAsync(words)).Output);
+        Assert.Matches("\nProbe:    (?!fails).*\nVia: +a connection of this command", (await _cluster.Agents[0].RunAsync(words)).Output);
+    }
+
     private static Task Tcp(MeshCall call) => call.StartAsync();
 
     private static Task Http(MeshCall call) => call.StartAsync(isHttp: true);

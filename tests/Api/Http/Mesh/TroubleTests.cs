@@ -128,7 +128,7 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     }
 
     [Fact]
-    public async Task The_first_line_admits_that_a_token_cannot_see_the_proxies()
+    public async Task The_second_line_admits_that_a_token_cannot_see_the_proxies()
     {
         string token = Guid.NewGuid().ToString();
         await mesh.Server.WriteAsync("/v1/acl/policy", $@"{{'Name':'{_web}','Rules':'service_prefix \'\' {{ policy = \'read\' }}'}}");
@@ -232,7 +232,8 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
     {
         await ReportAsync(null, "", "", "");
         await mesh.Client.WriteAsync($"/v1/internal/mesh/envoy/a?node={_node}", "{'Connected':true}");
-        Assert.Equal((0, "WEB reaches DB, as far as is known: Envoy does not report on its calls"), await VerdictAsync());
+        (int code, string output, _) = await ExplainAsync();
+        Assert.StartsWith("0 WEB reaches DB\nUnknown:  whether calls fail", $"{code} {Neutral(output)}", StringComparison.Ordinal);
     }
 
     [Theory]
@@ -261,6 +262,21 @@ public sealed class TroubleTests(EnvoyMesh mesh) : IClassFixture<EnvoyMesh>, IAs
             $"'Sources':[{{'Name':'{_web}','Permissions':[{{'Action':'allow','HTTP':{{'PathPrefix':'/api'}} }}]}}]");
         await ReportAsync(report, "", "", "");
         Assert.Equal((2, line), await VerdictAsync(flag));
+    }
+
+    [Theory]
+    [InlineData("deny", "'Forbidden':'all'", "-format=pretty", "WEB does not reach DB")]
+    [InlineData("deny", "'Forbidden':'all'", "-header=x-role: guest", "some calls of WEB to DB fail")]
+    [InlineData("deny", "'Failing':'some'", "-header=x-role: admin", "WEB does not reach DB")]
+    [InlineData("allow", "'Failing':'some','Forbidden':'some'", "-path=/", NotKnown)]
+    public async Task Requests_denied_by_a_header_are_not_said_to_work_in_part(string action, string calls, string flag, string line)
+    {
+        await mesh.Server.EntryAsync("service-defaults", _db, "'Protocol':'http'");
+        await mesh.Server.EntryAsync("service-intentions", _db, $"'Sources':[{{'Name':'{_web}','Permissions':["
+            + $"{{'Action':'{action}','HTTP':{{'Header':[{{'Name':'x-role','Exact':'admin'}}]}} }},"
+            + $"{{'Action':'{(action == "deny" ? "allow" : "deny")}','HTTP':{{'PathPrefix':'/'}} }}]}}]");
+        await ReportAsync($"'Upstreams':[{{'Name':'DB.default.dc1','Service':'DB','CallsPerSecond':2,{calls} }}]", "", "", "");
+        Assert.Equal(line, (await VerdictAsync(flag)).Line);
     }
 
     private async Task<(int Code, string Line)> VerdictAsync(string flag = "-path=/")

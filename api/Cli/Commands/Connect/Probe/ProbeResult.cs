@@ -14,6 +14,12 @@ internal sealed record ProbeResult(string Hop, string Text)
     /// <summary>True if a rate limit has refused it. Other calls then pass.</summary>
     public bool IsLimited { get; init; }
 
+    /// <summary>True if it has passed the caller's running proxy.</summary>
+    public bool IsReal { get; init; }
+
+    /// <summary>The way that it has taken, for the user; empty if it has made no connection.</summary>
+    public string Via { get; init; } = "";
+
     public bool HasFailed => Hop.Length > 0;
 
     public string Line => Hop switch
