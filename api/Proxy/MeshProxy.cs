@@ -47,14 +47,7 @@ internal sealed class MeshProxy : IAsyncDisposable
     public IReadOnlyList<StatGroup> Stats => _parts.Stats;
 
     /// <summary>True while a connection that drains is open.</summary>
-    public bool HasDraining
-    {
-        get
-        {
-            lock (_gate)
-                return _listeners.All.Concat(_closed).Any(static listener => listener.HasDraining);
-        }
-    }
+    public bool HasDraining => Array.Exists(Listeners(), static listener => listener.HasDraining);
 
     /// <summary>
     /// Puts a setup into force for the next connection and the next request (dataplane 11.4). A listener that cannot be opened does not fail the rest: see <see cref="Status"/>.
@@ -90,23 +83,10 @@ internal sealed class MeshProxy : IAsyncDisposable
     }
 
     /// <summary>Drains the present connections, and goes on serving new ones.</summary>
-    public void DrainPresent()
-    {
-        lock (_gate)
-        {
-            foreach (Listener listener in _listeners.All)
-                listener.DrainPresent();
-        }
-    }
+    public void DrainPresent() => Array.ForEach(Listeners(), static listener => listener.DrainPresent());
 
     /// <summary>Resets the connections that drain, and leaves the others.</summary>
-    public void AbortDraining()
-    {
-        Listener[] listeners;
-        lock (_gate)
-            listeners = [.. _listeners.All, .. _closed];
-        Array.ForEach(listeners, static listener => listener.AbortDraining(DrainSetting));
-    }
+    public void AbortDraining() => Array.ForEach(Listeners(), static listener => listener.AbortDraining(DrainSetting));
 
     /// <summary>Stops accepting, and adds the listening sockets to a list. Only <see cref="DrainAsync"/> may follow.</summary>
     public async Task ReleaseAsync(List<Socket> sockets)
@@ -124,17 +104,15 @@ internal sealed class MeshProxy : IAsyncDisposable
     /// <summary>Stops listening, lets running requests and TCP sessions finish within <paramref name="limit"/>, and then resets what is left.</summary>
     public async Task DrainAsync(TimeSpan limit)
     {
-        Listener[] listeners;
         lock (_gate)
         {
             _isStopping = true;
             _listeners.Complete();
-            listeners = [.. _closed];
         }
 
-        Task ended = Task.WhenAll(listeners.Select(static listener => listener.Ended));
+        Task ended = Task.WhenAll(Listeners().Select(static listener => listener.Ended));
         await ended.WaitAsync(limit, _services.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Array.ForEach(listeners, static listener => listener.Abort(DrainSetting));
+        AbortDraining();
         await ended.ConfigureAwait(false);
     }
 
@@ -146,6 +124,13 @@ internal sealed class MeshProxy : IAsyncDisposable
         await _services.Http2.StopAsync().ConfigureAwait(false);
         lock (_gate)
             _parts.Complete();
+    }
+
+    /// <summary>With the closed ones that still have connections.</summary>
+    private Listener[] Listeners()
+    {
+        lock (_gate)
+            return [.. _listeners.All, .. _closed];
     }
 
     private void Tick()
@@ -163,7 +148,7 @@ internal sealed class MeshProxy : IAsyncDisposable
             foreach (Listener listener in _closed)
             {
                 if (!_isStopping && _services.Time.GetElapsedTime(listener.ClosedAt) >= ProxyLimits.RemovedListener)
-                    listener.Abort($"{ProxyLimits.RemovedListener.TotalMinutes} minutes for a removed listener");
+                    listener.AbortDraining($"{ProxyLimits.RemovedListener.TotalMinutes} minutes for a removed listener");
             }
         }
     }

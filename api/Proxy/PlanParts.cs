@@ -83,7 +83,7 @@ internal sealed class PlanParts(ProxyServices services)
         _patterns.Complete();
         _limiters.Complete();
         _entranceStats.Complete();
-        _stats = [.. _entranceStats.All, .. Clusters.Select(static cluster => cluster.Stats)];
+        _stats = [.. _entranceStats.All.Select(static each => each.Group), .. Clusters.Select(static cluster => cluster.Stats.Group)];
     }
 
     public Cluster? Cluster(string name) => _clustersByName.GetValueOrDefault(name);
@@ -103,8 +103,8 @@ internal sealed class PlanParts(ProxyServices services)
 
     public EntranceStats StatsOf(PlanListener listener, PlanEntrance entrance)
     {
-        string[] labels = StatLabels.Of(Plan, listener, entrance);
-        return _entranceStats.Get(string.Join('\0', labels), () => new EntranceStats(entrance.Hosts is null ? "tcp" : "http", labels));
+        StatGroup group = StatLabels.Of(Plan, listener, entrance);
+        return _entranceStats.Get(group.Labels, () => new EntranceStats(group));
     }
 
     private TextTest TestOf(string expression)
@@ -120,8 +120,7 @@ internal sealed class PlanParts(ProxyServices services)
 
     private void Add(PlanCluster plan)
     {
-        Cluster cluster = _clusters.Get(plan.Name, () =>
-            new Cluster(plan, new ClusterStats(StatLabels.Of(Plan, plan.Name)), services.Time, services.Log, services.DeadPeers));
+        Cluster cluster = _clusters.Get(plan.Name, () => new Cluster(plan, new ClusterStats(StatLabels.Of(Plan, plan.Name)), services));
         Cluster[] members = [.. plan.Members.Select(Cluster).OfType<Cluster>()];
         cluster.Update(plan, plan.Tls is { } tls ? new ClientTls(tls, Credential(tls.Certificate), TrustOf(tls)) : null, members);
         _clustersByName[plan.Name] = cluster;

@@ -42,14 +42,7 @@ internal static partial class ProxyLog
 /// <summary>Lets one log line through every ten seconds, for events that each request can cause. Thread-safe.</summary>
 internal sealed class LogPace(TimeProvider time)
 {
-    private const int PauseSeconds = 10;
+    private readonly Core.LogPace _pace = new(kinds: 1, pauseMs: 10_000);
 
-    private long _next = long.MinValue;
-
-    public bool IsDue()
-    {
-        long next = Volatile.Read(ref _next);
-        long now = time.GetTimestamp();
-        return now >= next && Interlocked.CompareExchange(ref _next, now + (PauseSeconds * time.TimestampFrequency), next) == next;
-    }
+    public bool IsDue() => _pace.MayWrite(0, (long)time.GetElapsedTime(0).TotalMilliseconds, out _);
 }

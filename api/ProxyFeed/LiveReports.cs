@@ -1,6 +1,6 @@
-using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Proxy;
+using Praetor.Api.Proxy.Clusters;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -8,7 +8,6 @@ using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Runtime.Datacenters;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -116,12 +115,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         try
         {
-            using Socket socket = app.Port == 0
-                ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-                : new(SocketType.Stream, ProtocolType.Tcp);
-            EndPoint target = app.Port == 0 ? new UnixDomainSocketEndPoint(app.Address)
-                : SystemResolver.EndPointOf(app.Address, app.Port);
-            await socket.ConnectAsync(target, either.Token).ConfigureAwait(false);
+            (await Instance.DialAsync(app.Address, app.Port, either.Token).ConfigureAwait(false)).Dispose();
             return true;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException or ArgumentException)

@@ -46,7 +46,7 @@ public abstract class AsyncStream : Stream
     public sealed override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
     /// <inheritdoc/>
-    public sealed override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
     /// <inheritdoc/>
     public sealed override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();

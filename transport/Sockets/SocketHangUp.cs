@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Praetor.Transport.Sockets;
 
 /// <summary>Distinguishes a client that has gone from one that has only stopped sending. No state.</summary>
-internal static unsafe partial class SocketHangUp
+public static unsafe partial class SocketHangUp
 {
     /// <summary>POLLERR and POLLHUP: reset, or closed by both sides. The kernel reports them unasked.</summary>
     private const short Gone = 0x08 | 0x10;

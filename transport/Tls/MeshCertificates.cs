@@ -6,31 +6,36 @@ using Praetor.Core.State.Mesh;
 namespace Praetor.Transport.Tls;
 
 /// <summary>Recognises the certificates that the mesh has issued. Their holders chose the DNS names, so only the URI proves anything (mesh 1.1).</summary>
-internal static class MeshCertificates
+public static class MeshCertificates
 {
-    private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
+    /// <summary>Kinds of alternative names (RFC 5280 4.2.1.6).</summary>
+    public const int DnsTag = 2, UriTag = 6;
 
     /// <summary>Returns the URI in a trust domain of any mesh; null for other certificates. Empty if the names are unreadable, which proves nothing.</summary>
-    public static string? UriOf(X509Certificate2 certificate)
+    public static string? UriOf(X509Certificate2 certificate) => NamesOf(certificate, UriTag) is { } uris ? uris.Find(IsOfMesh) : "";
+
+    /// <summary>Returns the alternative names of one kind; null if they are unreadable.</summary>
+    public static List<string>? NamesOf(X509Certificate2 certificate, int kind)
     {
-        if (certificate.Extensions["2.5.29.17"] is not { } extension)
-            return null;
+        var names = new List<string>();
+        if (certificate.Extensions["2.5.29.17"] is not { } alternatives)
+            return names;
+        var wanted = new Asn1Tag(TagClass.ContextSpecific, kind);
         try
         {
-            AsnReader names = new AsnReader(extension.RawData, AsnEncodingRules.BER).ReadSequence();
-            while (names.HasData)
+            for (AsnReader all = new AsnReader(alternatives.RawData, AsnEncodingRules.BER).ReadSequence(); all.HasData;)
             {
-                if (!names.PeekTag().HasSameClassAndValue(s_uri))
-                    names.ReadEncodedValue();
-                else if (names.ReadCharacterString(UniversalTagNumber.IA5String, s_uri) is var uri && IsOfMesh(uri))
-                    return uri;
+                if (all.PeekTag().HasSameClassAndValue(wanted))
+                    names.Add(all.ReadCharacterString(UniversalTagNumber.IA5String, wanted));
+                else
+                    all.ReadEncodedValue();
             }
 
-            return null;
+            return names;
         }
         catch (AsnContentException)
         {
-            return "";
+            return null;
         }
     }
 

@@ -9,6 +9,7 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Runtime.Server;
+using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -81,36 +82,28 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
         return new IntentionName(text, "", "", "");
     }
 
-    private async ValueTask ExplainAsync(ApiRequest request)
+    private ValueTask ExplainAsync(ApiRequest request)
     {
         string source = request.Query.Get("source"), destination = request.Query.Get("destination"), path = request.Query.Get("path"), method = request.Query.Get("method");
         if (source.Length == 0 || destination.Length == 0)
-        {
-            await request.RespondErrorAsync(400, "Missing source or destination").ConfigureAwait(false);
-            return;
-        }
-
+            return request.RespondErrorAsync(400, "Missing source or destination");
         IntentionName from = ServiceOf(request, source), to = ServiceOf(request, destination);
         if (from.Peer.Length > 0 && to.Peer.Length > 0)
-        {
-            await request.RespondErrorAsync(400, "Source or destination must belong to this cluster").ConfigureAwait(false);
-            return;
-        }
-
+            return request.RespondErrorAsync(400, "Source or destination must belong to this cluster");
         if (ExampleHead.HeadersOf(request.Query.All("header")) is not { } headers)
-        {
-            await request.RespondErrorAsync(400, ExampleHead.Form).ConfigureAwait(false);
-            return;
-        }
-
-        StateRoot root = await request.ReadStateAsync().ConfigureAwait(false);
+            return request.RespondErrorAsync(400, ExampleHead.Form);
         var call = new CallQuestion(from.Name, to.Name, path.StartsWith('/') ? path : "/" + path, method.Length > 0 ? method.ToUpperInvariant() : "GET", request.Options.Datacenter, otherwise)
         {
             SourcePeer = from.Peer,
             DestinationPeer = to.Peer,
             Node = request.Query.Has("local") ? request.AgentNode : "",
         };
-        StateRoot visible = root.VisibleTo(request.Caller.Authorizer);
+        return ExplainAsync(request, call, headers);
+    }
+
+    private async ValueTask ExplainAsync(ApiRequest request, CallQuestion call, Header[] headers)
+    {
+        StateRoot visible = (await request.ReadStateAsync().ConfigureAwait(false)).VisibleTo(request.Caller.Authorizer);
         var plans = new PlanRequest("", "", call.Datacenter, otherwise.IsAllowed, domain);
         // Commands of older releases always send path and method.
         bool isOpen = call is { Path: "/", Method: "GET" } && !request.Query.Has("exact");

@@ -12,7 +12,9 @@ internal sealed class Balancer(Instance[] instances, LoadBalancer? settings)
     private uint _turn = (uint)Random.Shared.Next();
 
     /// <summary>Each instance as often as its weight says, interleaved.</summary>
-    private Instance[] Turns => field ??= _isEven ? instances : Interleave();
+    private Instance[] Turns => field ??= _isEven ? instances
+        : [.. Enumerable.Range(0, Math.Max(1, instances.Max(static each => each.Endpoint.Weight)))
+            .SelectMany(round => instances.Where(each => round == 0 || each.Endpoint.Weight > round))];
 
     /// <summary>FNV-1a. It is the same in every process, so that all proxies pick the same instance for a key.</summary>
     public static ulong Hash(ReadOnlySpan<char> text, ulong? before = null)
@@ -58,19 +60,6 @@ internal sealed class Balancer(Instance[] instances, LoadBalancer? settings)
         }
 
         return best!;
-    }
-
-    private Instance[] Interleave()
-    {
-        List<Instance> turns = [];
-        List<Instance> left = [.. instances];
-        for (int round = 1; left.Count > 0; round++)
-        {
-            turns.AddRange(left);
-            left.RemoveAll(instance => instance.Endpoint.Weight <= round);
-        }
-
-        return [.. turns];
     }
 
     /// <summary>The final step of SplitMix64.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
@@ -9,16 +8,16 @@ using Praetor.Core.Mesh.Proxies;
 namespace Praetor.Api.Proxy.Clusters;
 
 /// <summary>The live side of a <see cref="PlanCluster"/>. It outlasts plans, so that a change keeps connections, counts and ejections. Thread-safe.</summary>
-internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvider time, ILogger log, DeadPeers deadPeers)
+internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServices services)
 {
     private readonly Lock _gate = new();
-    private readonly LogPace _pace = new(time);
+    private readonly LogPace _pace = new(services.Time);
+    private readonly LogPace _cutPace = new(services.Time);
     private volatile Instance[] _instances = [];
     private volatile Cluster[] _members = [];
     private volatile Balancer _balancer = new([], null);
-    private LogPace? _cutPace;
     private PassiveHealth? _health;
-    private TimeSpan _reviewedAt = time.GetElapsedTime(0);
+    private TimeSpan _reviewedAt = services.Time.GetElapsedTime(0);
     private string _lastError = "";
     private string _lastCause = "";
     private DateTimeOffset? _lastErrorAt;
@@ -27,9 +26,9 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
 
     public ClientTls? Tls { get; private set; }
 
-    public TimeProvider Time => time;
+    public TimeProvider Time => services.Time;
 
-    public DeadPeers DeadPeers => deadPeers;
+    public DeadPeers DeadPeers => services.DeadPeers;
 
     public ClusterStats Stats => stats;
 
@@ -53,7 +52,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     {
         get
         {
-            DateTimeOffset start = time.GetUtcNow() - Now;
+            DateTimeOffset start = Time.GetUtcNow() - Now;
             (long failures, long forbidden) = (Calls[Outcome.Failed], Calls[Outcome.Forbidden]);
             lock (_gate)
             {
@@ -68,7 +67,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         }
     }
 
-    private TimeSpan Now => time.GetElapsedTime(0);
+    private TimeSpan Now => Time.GetElapsedTime(0);
 
     /// <summary>Takes a new plan. The <paramref name="members"/> have theirs already, and have no members themselves.</summary>
     public void Update(PlanCluster plan, ClientTls? tls, Cluster[] members)
@@ -160,10 +159,8 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     {
         cuts.Add(1);
         KeepError(error, TroubleCause.Errors);
-        lock (_gate)
-            _cutPace ??= new LogPace(time);
         if (_cutPace.IsDue())
-            ProxyLog.Cut(log, Plan.Name, error, cuts.Value);
+            ProxyLog.Cut(services.Log, Plan.Name, error, cuts.Value);
     }
 
     public void NoteOverflow()
@@ -177,7 +174,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     public void KeepError(string error, string cause)
     {
         lock (_gate)
-            (_lastError, _lastCause, _lastErrorAt) = (error, cause, time.GetUtcNow());
+            (_lastError, _lastCause, _lastErrorAt) = (error, cause, Time.GetUtcNow());
     }
 
     /// <summary>Keeps the reason of a failure, and logs it.</summary>
@@ -185,7 +182,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
     {
         KeepError(error, cause);
         if (_pace.IsDue())
-            ProxyLog.UpstreamFailed(log, Plan.Name, error);
+            ProxyLog.UpstreamFailed(services.Log, Plan.Name, error);
     }
 
     public void Tick()
@@ -236,7 +233,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, TimeProvide
         if (ejectedFor == TimeSpan.Zero)
             return;
         stats.Ejections.Add(1);
-        ProxyLog.Ejected(log, Plan.Name, instance.Address, (long)ejectedFor.TotalSeconds);
+        ProxyLog.Ejected(services.Log, Plan.Name, instance.Address, (long)ejectedFor.TotalSeconds);
     }
 
     private static string CauseOf(UpstreamException error) => error switch

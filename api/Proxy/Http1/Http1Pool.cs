@@ -1,4 +1,5 @@
 using Praetor.Api.Proxy.Clusters;
+using Praetor.Api.Proxy.Links;
 
 namespace Praetor.Api.Proxy.Http1;
 
@@ -52,21 +53,16 @@ internal sealed class Http1Pool(Instance instance)
         }
 
         long began = instance.Cluster.Time.GetTimestamp();
-        (TimeSpan? took, UpstreamException? failure) = (null, null);
         try
         {
-            var call = new Http1Call(await instance.ConnectAsync(isHttp2: false, cancellation).ConfigureAwait(false), this);
-            took = instance.Cluster.Time.GetElapsedTime(began);
-            return call;
+            Link link = await instance.ConnectAsync(isHttp2: false, cancellation).ConfigureAwait(false);
+            EndOpening(instance.Cluster.Time.GetElapsedTime(began), null);
+            return new Http1Call(link, this);
         }
-        catch (UpstreamException error)
+        catch (Exception error)
         {
-            failure = error;
+            EndOpening(null, error as UpstreamException);
             throw;
-        }
-        finally
-        {
-            EndOpening(took, failure);
         }
     }
 

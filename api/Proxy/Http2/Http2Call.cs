@@ -22,10 +22,6 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
 
     public IBody? Body { get; private set; }
 
-    public Link? Link => null;
-
-    public bool MayBeStale => false;
-
     public async ValueTask SendAsync(RequestHead request, RequestBody? body, CancellationToken cancellation)
     {
         try

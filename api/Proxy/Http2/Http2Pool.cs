@@ -1,6 +1,4 @@
-using System.Text;
 using Praetor.Api.Proxy.Clusters;
-using Praetor.Runtime.Outbound;
 
 namespace Praetor.Api.Proxy.Http2;
 
@@ -26,11 +24,7 @@ internal sealed class Http2Pool(Instance instance)
             }
 
             if (_lanes.Count < MaxLanes)
-            {
-                var greeting = new Greeting();
-                _lanes.Add(best = new Lane(NewClient(greeting), greeting));
-            }
-
+                _lanes.Add(best = new Lane(instance, new Greeting()));
             return new Http2Call(best!, instance);
         }
     }
@@ -46,17 +40,4 @@ internal sealed class Http2Pool(Instance instance)
             _lanes.Clear();
         }
     }
-
-    private HttpMessageInvoker NewClient(Greeting greeting) => new HttpClientFactory(ProxyUse.Never)
-    {
-        Connect = async (_, cancellation) =>
-            greeting.Watch((await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).AsStream()),
-        Tune = static handler =>
-        {
-            handler.EnableMultipleHttp2Connections = true;
-            handler.Expect100ContinueTimeout = ProxyLimits.Continue;
-            handler.PooledConnectionIdleTimeout = ProxyLimits.IdleConnection;
-            handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
-        },
-    }.CreateInvoker();
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Numerics;
 using Microsoft.AspNetCore.Http.Features;
@@ -9,11 +10,10 @@ namespace Praetor.Api.Proxy.Http2;
 /// <summary>Serves the connections of the proxy that speak HTTP/2. Thread-safe.</summary>
 internal sealed class Http2Server
 {
-    /// <summary>A Kestrel has one limit for all heads: the default, or a power of two from 64 KiB to 8 MiB.</summary>
-    private const int HeadLimits = 9;
+    private const int LargestHeadBytes = 8 * 1024 * 1024;
 
-    /// <summary>One for each limit, then the same for visitors.</summary>
-    private readonly KestrelHost?[] _kestrels = new KestrelHost?[2 * HeadLimits];
+    /// <summary>A Kestrel has one limit for all heads: the default, or a power of two. Visitors have others than the mesh.</summary>
+    private readonly ConcurrentDictionary<(int HeadBytes, int StalledStreams), KestrelHost> _kestrels = new();
 
     /// <summary>Each stream's watchdog limits its time.</summary>
     private static KestrelHost NewKestrel(int maxHeadBytes, int stalledStreams) => new(limits =>
@@ -40,28 +40,22 @@ internal sealed class Http2Server
         KestrelHost kestrel = KestrelFor(connection.Entrance!.HeadPolicy.MaxHeadBytes, connection.Entrance.IsEdge);
         var streams = new Streams(connection, new GoAwayStream(connection.Link.AsStream()));
         Task served = kestrel.ServeAsync(streams);
-        if (await Task.WhenAny(served, streams.Drained.Task).ConfigureAwait(false) != served)
+        if (await Task.WhenAny(served, Task.WhenAll(streams.Started.Task, connection.Draining)).ConfigureAwait(false) != served)
             await streams.DrainAsync(served).ConfigureAwait(false);
         await served.ConfigureAwait(false);
         await connection.LingerAsync().ConfigureAwait(false);
     }
 
     /// <summary>Call this after all connections have ended.</summary>
-    public Task StopAsync() => Task.WhenAll(_kestrels.Select(static each => each?.StopAsync() ?? Task.CompletedTask));
+    public Task StopAsync() => Task.WhenAll(_kestrels.Values.Select(static each => each.StopAsync()));
 
     private KestrelHost KestrelFor(int maxHeadBytes, bool isEdge)
     {
-        int size = maxHeadBytes <= ProxyLimits.MaxHeadBytes ? 0 : Math.Min(BitOperations.Log2((uint)maxHeadBytes - 1) - 14, HeadLimits - 1);
-        int at = isEdge ? HeadLimits + size : size;
-        if (_kestrels[at] is null)
-        {
-            int headBytes = size == 0 ? ProxyLimits.MaxHeadBytes : (32 * 1024) << size;
-            // One that loses the race has started nothing.
-            KestrelHost made = NewKestrel(headBytes, isEdge ? ProxyLimits.StalledStreamsOfVisitor : ProxyLimits.Concurrency);
-            Interlocked.CompareExchange(ref _kestrels[at], made, null);
-        }
-
-        return _kestrels[at]!;
+        int headBytes = maxHeadBytes <= ProxyLimits.MaxHeadBytes ? ProxyLimits.MaxHeadBytes
+            : (int)Math.Min(BitOperations.RoundUpToPowerOf2((uint)maxHeadBytes), LargestHeadBytes);
+        int stalled = isEdge ? ProxyLimits.StalledStreamsOfVisitor : ProxyLimits.Concurrency;
+        // One that loses the race has started nothing.
+        return _kestrels.GetOrAdd((headBytes, stalled), _ => NewKestrel(headBytes, stalled));
     }
 
     private sealed class Streams(Connection connection, GoAwayStream bytes) : IHttp2Connection
@@ -72,12 +66,12 @@ internal sealed class Http2Server
 
         public PipeWriter Output { get; } = PipeWriter.Create(bytes, new StreamPipeWriterOptions(leaveOpen: true));
 
-        /// <summary>Completes at the start of a drain, with the action that lets Kestrel close after its last stream.</summary>
-        public TaskCompletionSource<Action> Drained { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Completes with the action that lets Kestrel close after its last stream.</summary>
+        public TaskCompletionSource<Action> Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public CancellationToken Gone => CancellationToken.None;
 
-        public void OnDrain(Action requestClose) => connection.OnDrain(() => Drained.TrySetResult(requestClose));
+        public void OnDrain(Action requestClose) => Started.TrySetResult(requestClose);
 
         public Task AnswerAsync(IFeatureCollection stream)
         {
@@ -95,7 +89,7 @@ internal sealed class Http2Server
             Task warning = bytes.GoAwayAsync(ended.Token);
             await Briefly(served).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!served.IsCompleted)
-                (await Drained.Task.ConfigureAwait(false)).Invoke();
+                (await Started.Task.ConfigureAwait(false)).Invoke();
             await served.ConfigureAwait(false);
             await ended.CancelAsync().ConfigureAwait(false);
             await warning.ConfigureAwait(false);

@@ -1,17 +1,32 @@
+using System.Text;
+using Praetor.Api.Proxy.Clusters;
+using Praetor.Runtime.Outbound;
+
 namespace Praetor.Api.Proxy.Http2;
 
 /// <summary>
 /// Calls that share their connections to an instance. Many servers give all streams of a connection one small window, which an upload that
 /// is not read fills. New calls therefore take another lane. Thread-safe.
 /// </summary>
-internal sealed class Lane(HttpMessageInvoker client, Greeting greeting)
+internal sealed class Lane(Instance instance, Greeting greeting)
 {
     /// <summary>Half of the window that HTTP/2 begins with. A smaller upload is not counted.</summary>
     public const int LargeBytes = 32 * 1024;
 
     private int _waiting;
 
-    public HttpMessageInvoker Client => client;
+    public HttpMessageInvoker Client { get; } = new HttpClientFactory(ProxyUse.Never)
+    {
+        Connect = async (_, cancellation) =>
+            greeting.Watch((await instance.ConnectAsync(isHttp2: true, cancellation).ConfigureAwait(false)).AsStream()),
+        Tune = static handler =>
+        {
+            handler.EnableMultipleHttp2Connections = true;
+            handler.Expect100ContinueTimeout = ProxyLimits.Continue;
+            handler.PooledConnectionIdleTimeout = ProxyLimits.IdleConnection;
+            handler.RequestHeaderEncodingSelector = handler.ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1;
+        },
+    }.CreateInvoker();
 
     public Greeting Greeting => greeting;
 

@@ -8,10 +8,8 @@ namespace Praetor.Api.Proxy.Links;
 /// <summary>What only the kernel knows about a connection.</summary>
 internal static class SocketFacts
 {
-    // Linux: SO_ORIGINAL_DST, TCP_INFO, and the state with which the latter begins.
+    // Linux: SO_ORIGINAL_DST.
     private const int OriginalDestinationOption = 80;
-    private const int TcpInfoOption = 11;
-    private const byte Established = 1;
 
     /// <summary>Returns the address that the client has dialed (dataplane 12.12). Null if the connection was not redirected.</summary>
     public static IPEndPoint? OriginalDestination(Socket socket)
@@ -32,19 +30,5 @@ internal static class SocketFacts
 
         var original = new IPEndPoint(new IPAddress(isV4 ? found[4..8] : found[8..24]), BinaryPrimitives.ReadUInt16BigEndian(found[2..]));
         return original.Equals(local) ? null : original;
-    }
-
-    /// <summary>True if the peer has closed its side. Reads nothing. Known for TCP on Linux only.</summary>
-    public static bool IsClosedByPeer(Socket socket)
-    {
-        Span<byte> state = stackalloc byte[1];
-        try
-        {
-            return OperatingSystem.IsLinux() && socket.ProtocolType == ProtocolType.Tcp && socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfoOption, state) == 1 && state[0] != Established;
-        }
-        catch (Exception error) when (Link.IsBreak(error))
-        {
-            return true;
-        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Proxy.Links;
 
@@ -142,7 +143,7 @@ internal sealed class Watchdog : IDisposable
             _firesAt = long.MaxValue;
             if (now >= _deadline || now >= IdleAt)
                 Expire(now >= _deadline ? Expiry.Deadline : Expiry.Idle);
-            else if (_client is not null && SocketFacts.IsClosedByPeer(_client))
+            else if (OperatingSystem.IsLinux() && _client is { ProtocolType: ProtocolType.Tcp } && SocketHangUp.HasEndedSending(_client))
                 Expire(Expiry.Gone);
             else
                 Arm(now);

@@ -16,8 +16,8 @@ internal sealed class Connection : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Listener _listener;
+    private readonly TaskCompletionSource _drain = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Entrance? _entrance;
-    private Action? _onDrain;
     private long _drainBegan;
 
     public Connection(Socket socket, Listener listener)
@@ -56,7 +56,10 @@ internal sealed class Connection : IDisposable
     /// <summary>That of the newest plan, so that each request meets the current intentions and routes (dataplane 11.4).</summary>
     public Entrance? Entrance => _entrance;
 
-    public bool IsDraining { get; private set; }
+    /// <summary>Completes at the start of a drain.</summary>
+    public Task Draining => _drain.Task;
+
+    public bool IsDraining => Draining.IsCompleted;
 
     /// <summary>True once the client has had time to learn that the connection drains. Its rules may be out of date by then.</summary>
     public bool IsOverdue => IsDraining && Services.Time.GetElapsedTime(Volatile.Read(ref _drainBegan)) > ProxyLimits.StreamsWhileDraining;
@@ -86,7 +89,8 @@ internal sealed class Connection : IDisposable
             return TcpSession.RunAsync(this);
         // The first bytes tell the version, with and without TLS.
         Watchdog.Watch(ProxyLimits.IdleRequest, isResting: true);
-        using ITimer silence = Mismatches.WatchSilence(this);
+        using ITimer silence = Services.Time.CreateTimer(
+            NoteSilence, entrance.Stats.Requests.Completed, ProxyLimits.Silence, Timeout.InfiniteTimeSpan);
         while (Link.Unread.Length < Http2Server.Preface.Length && Http2Server.Preface.StartsWith(Link.Unread.Span))
         {
             if (!await Link.FillAsync(Watchdog.Token).ConfigureAwait(false))
@@ -119,19 +123,8 @@ internal sealed class Connection : IDisposable
     {
         if (!IsDraining)
             Volatile.Write(ref _drainBegan, Services.Time.GetTimestamp());
-        Action? notify;
-        lock (_gate)
-            (IsDraining, notify) = (true, _onDrain);
+        _drain.TrySetResult();
         Watchdog.Drain();
-        notify?.Invoke();
-    }
-
-    public void OnDrain(Action notify)
-    {
-        lock (_gate)
-            _onDrain = notify;
-        if (IsDraining)
-            notify();
     }
 
     public void Abort()
@@ -151,7 +144,7 @@ internal sealed class Connection : IDisposable
     }
 
     /// <summary>The client speaks no HTTP. <paramref name="what"/> says what it did.</summary>
-    public void NoteMismatch(string what) => _listener.Mismatches.Note(_listener.Name, Entrance!, what);
+    public void NoteMismatch(string what) => _listener.NoteMismatch(Entrance!, what);
 
     public void NoteDenied()
     {
@@ -164,6 +157,13 @@ internal sealed class Connection : IDisposable
     {
         Watchdog.Dispose();
         Link.Dispose();
+    }
+
+    /// <summary>Browsers and pools open spare connections, so silence counts only while the entrance serves no other request.</summary>
+    private void NoteSilence(object? servedBefore)
+    {
+        if (Entrance!.Stats.Requests.Completed.Equals(servedBefore))
+            NoteMismatch("connected and sent nothing, as if it waited for a greeting");
     }
 
     private async Task<bool> IsSilentAsync()

@@ -34,7 +34,7 @@ internal sealed class Entrance
         Access = plan.Access is { } access ? new AccessRules(access, trust, parts) : null;
         Limiter = plan.RateLimit is { } rates ? parts.LimiterOf(rates) : null;
         Routes = plan.Hosts is { } hosts ? new HostRoutes(hosts, parts) : null;
-        Tokens = RouteTokens.Of(plan, parts);
+        Verifiers = AccessRules.VerifiersOf((plan.Hosts ?? []).SelectMany(host => host.Routes).SelectMany(route => route.Tokens), parts);
         IsEdge = parts.Plan.Kind is ServiceKinds.ApiGateway or ServiceKinds.IngressGateway;
         Forwarded = plan.NamesVisitor(parts.Plan.Kind) ? new ForwardedHeaders(plan.TrustedProxies) : null;
         // At the edge the routes decide what can be reached, so they must see the path that the service will see.
@@ -60,8 +60,8 @@ internal sealed class Entrance
     /// <summary>Null for TCP.</summary>
     public HostRoutes? Routes { get; }
 
-    /// <summary>Null if no route requires a token.</summary>
-    public RouteTokens? Tokens { get; }
+    /// <summary>For the tokens that routes require (mesh 14). A provider that the plan lacks verifies none.</summary>
+    public TokenVerifier[] Verifiers { get; }
 
     /// <summary>Has the limit for the head of a request. A connection keeps the one with which it began.</summary>
     public Http1Policy HeadPolicy { get; }
@@ -90,7 +90,7 @@ internal sealed class Entrance
     /// <summary>Tests the conditions that are known without a byte from the client.</summary>
     public bool FitsAddresses(Connection connection) => (Plan.DestinationPort == 0 || Plan.DestinationPort == connection.Destination?.Port)
         && (_addresses.Count == 0 || (connection.Destination is { } destination && _addresses.Contains(destination.Address)))
-        && (_sources.Length == 0 || (connection.Source is { } source && IsAllowedSource(source.Address)));
+        && (_sources.Length == 0 || IsIn(_sources, connection.Source));
 
     /// <summary>True if a caller asks for a named port, and this entrance has only the default one: one plan is outdated.</summary>
     public bool LacksPort(string? serverName) =>
@@ -99,7 +99,16 @@ internal sealed class Entrance
     /// <summary>Returns where a TCP session goes; null if the plan has no such cluster.</summary>
     public Cluster? ClusterFor(string? serverName) => _byServerName is null ? _cluster : _byServerName.GetValueOrDefault(serverName ?? "");
 
-    private bool IsAllowedSource(IPAddress address) => Array.Exists(_sources, network => network?.Contains(address) == true);
+    public static bool IsIn(IPNetwork?[] networks, IPEndPoint? client)
+    {
+        foreach (IPNetwork? network in networks)
+        {
+            if (client is not null && network?.Contains(client.Address) == true)
+                return true;
+        }
+
+        return false;
+    }
 
     public static IPNetwork? NetworkOf(string text) => GoAddress.TryParseNetwork(text, out IPNetwork network) ? network
         : GoAddress.TryParse(text, out IPAddress? address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8) : null;

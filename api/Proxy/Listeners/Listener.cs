@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
 using Praetor.Api.Proxy.Links;
 using Praetor.Core;
 using Praetor.Transport.Sockets;
@@ -15,6 +16,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     private readonly HashSet<Connection> _connections = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _releasing = new();
+    private readonly LogPace _mismatchPace = new(services.Time);
     private volatile ListenerRules _rules = first;
     private volatile bool _isClosed;
     private volatile bool _isAborted;
@@ -22,6 +24,8 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
     private Socket? _socket;
     private string _address = first.Place;
     private string _error = "";
+    private string _lastMismatch = "";
+    private long _mismatches;
 
     public ProxyServices Services => services;
 
@@ -31,8 +35,6 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
     public LogPace Denials { get; } = new(services.Time);
 
-    public Mismatches Mismatches { get; } = new(services);
-
     /// <summary>When it was closed, as a timestamp.</summary>
     public long ClosedAt { get; private set; }
 
@@ -41,8 +43,8 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
     public ListenerStatus Status => new(Name, _address, Connections().Length, _error)
     {
-        Mismatches = Mismatches.Count,
-        Mismatch = Mismatches.Last,
+        Mismatches = Volatile.Read(ref _mismatches),
+        Mismatch = _lastMismatch,
     };
 
     public bool HasDraining => Array.Exists(Connections(), static connection => connection.IsDraining);
@@ -68,6 +70,18 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
         ThreadPool.UnsafeQueueUserWorkItem(socket => AcceptAsync(socket).Detach("proxy listener"), _socket, preferLocal: false);
     }
 
+    /// <summary>A client does not speak the HTTP that its entrance expects (dataplane 12.1). Any thread may call this.</summary>
+    public void NoteMismatch(Entrance entrance, string what)
+    {
+        string advice = entrance.IsEdge ? "" : "; a service without HTTP needs Protocol = \"tcp\" in its service-defaults";
+        string text = _lastMismatch = $"protocol mismatch: the listener expects HTTP, but a client {what}{advice}";
+        Interlocked.Increment(ref _mismatches);
+        entrance.Stats.ProtocolErrors.Add(1);
+        // Scanners send anything to a public port.
+        if (_mismatchPace.IsDue())
+            ProxyLog.Mismatch(services.Log, entrance.IsEdge ? LogLevel.Debug : LogLevel.Warning, Name, text);
+    }
+
     public void Update(ListenerRules rules)
     {
         _rules = rules;
@@ -76,9 +90,6 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
 
     /// <summary>Drains the present connections. New ones are served as before.</summary>
     public void DrainPresent() => Array.ForEach(Connections(), static connection => connection.Drain());
-
-    /// <summary>Resets the connections that drain, and leaves the others.</summary>
-    public void AbortDraining(string limit) => Cut(Array.FindAll(Connections(), static connection => connection.IsDraining), limit);
 
     /// <summary>Stops accepting, and gives up the socket with the connections in its backlog. Null if it is not open.</summary>
     public async Task<Socket?> ReleaseAsync()
@@ -99,19 +110,14 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
         }
 
         DrainPresent();
-        lock (_connections)
-            EndIfEmpty();
+        EndIfEmpty();
     }
 
-    /// <summary>Resets the connections that are left after <see cref="Close"/>.</summary>
-    public void Abort(string limit)
+    /// <summary>Resets the connections that drain. After <see cref="Close"/> those are all.</summary>
+    public void AbortDraining(string limit)
     {
-        _isAborted = true;
-        Cut(Connections(), limit);
-    }
-
-    private void Cut(Connection[] connections, string limit)
-    {
+        _isAborted = _isClosed;
+        Connection[] connections = Array.FindAll(Connections(), static connection => connection.IsDraining);
         if (connections.Count(static connection => connection.Watchdog.IsBusy) is > 0 and int count)
             ProxyLog.DrainCut(services.Log, Name, count, limit);
         Array.ForEach(connections, static connection => connection.Abort());
@@ -145,11 +151,8 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
             }
         }
 
-        lock (_connections)
-        {
-            _accepting!.SetResult();
-            EndIfEmpty();
-        }
+        _accepting!.SetResult();
+        EndIfEmpty();
     }
 
     private bool TryAdd(Socket accepted)
@@ -180,13 +183,15 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
         lock (_connections)
             _connections.Remove(connection);
         connection.Dispose();
-        lock (_connections)
-            EndIfEmpty();
+        EndIfEmpty();
     }
 
     private void EndIfEmpty()
     {
-        if (_isClosed && _accepting is not { Task.IsCompleted: false } && _connections.Count == 0)
-            _ended.TrySetResult();
+        lock (_connections)
+        {
+            if (_isClosed && _accepting is not { Task.IsCompleted: false } && _connections.Count == 0)
+                _ended.TrySetResult();
+        }
     }
 }

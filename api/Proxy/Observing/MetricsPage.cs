@@ -24,9 +24,8 @@ internal static class MetricsPage
         {
             foreach (Stat stat in group.Stats.Where(stat => isWanted(stat.NameIn(group.Scope), stat.Value)))
                 Family(stat.Name, "counter").Append(CultureInfo.InvariantCulture, $"{stat.Name}{{{group.Labels}{stat.Label}}} {stat.Value}\n");
-            RequestStats requests = group.Requests;
-            if (!requests.IsEmpty && isWanted(Stat.NameIn(group.Scope, requests.HistogramName), requests.Completed))
-                requests.WriteHistogram(Family(requests.HistogramName, "histogram"), group.Labels);
+            if (group.Requests is { Completed: > 0 } times && isWanted(Stat.NameIn(group.Scope, times.HistogramName), times.Completed))
+                times.WriteHistogram(Family(times.HistogramName, "histogram"), group.Labels);
         }
 
         return string.Concat(families.Values);

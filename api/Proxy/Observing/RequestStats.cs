@@ -18,8 +18,6 @@ internal sealed class RequestStats(StatGroup group, string prefix)
 
     public long Completed => _completed.Value;
 
-    public bool IsEmpty => _completed.Value == 0;
-
     /// <summary>The status is 0 for a request without a response.</summary>
     public void Add(int status, TimeSpan time)
     {

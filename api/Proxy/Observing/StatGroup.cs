@@ -39,7 +39,8 @@ internal sealed class Stat(string name, string label, string labelValue)
 
 /// <summary>Counters with the same labels.</summary>
 /// <param name="labels">Names and values in turn. The meter gets the first two labels only, because the agent keeps three for a series.</param>
-internal abstract class StatGroup(string[] labels)
+/// <param name="scope">How the names of its counters begin in Envoy's own form, such as <c>http.public_listener</c>.</param>
+internal sealed class StatGroup(string[] labels, string scope)
 {
     private readonly List<Stat> _stats = [];
     private readonly KeyValuePair<string, object?>[] _tags = [new(labels[0], labels[1]), new(labels[2], labels[3])];
@@ -47,12 +48,15 @@ internal abstract class StatGroup(string[] labels)
     /// <summary>As Prometheus writes them, without braces.</summary>
     public string Labels { get; } = TextOf(labels);
 
-    /// <summary>How the names of its counters begin in Envoy's own form, such as <c>http.public_listener</c>.</summary>
-    public string Scope { get; } = StatLabels.ScopeOf(labels);
+    public string Scope => scope;
 
-    public virtual IEnumerable<Stat> Stats => _stats;
+    /// <summary>An entrance has the counters of both TCP and HTTP, and shows those of its kind.</summary>
+    public IEnumerable<Stat> Stats =>
+        _stats.Where(stat => !stat.Name.StartsWith(IsTcp ? "envoy_http_" : "envoy_tcp_", StringComparison.Ordinal));
 
-    public abstract RequestStats Requests { get; }
+    public bool IsTcp => scope.StartsWith("tcp.", StringComparison.Ordinal);
+
+    public RequestStats? Requests { get; set; }
 
     private static string TextOf(string[] labels) => string.Join(',', labels.Chunk(2).Where(static pair => pair[1].Length > 0).Select(static pair =>
         $"{pair[0]}=\"{pair[1].Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).ReplaceLineEndings("\\n")}\""));
@@ -64,81 +68,49 @@ internal abstract class StatGroup(string[] labels)
         return _stats[^1];
     }
 
-    public void Publish(Meter meter)
-    {
-        foreach (Stat stat in _stats)
-            stat.Publish(meter, _tags);
-    }
+    public void Publish(Meter meter) => _stats.ForEach(stat => stat.Publish(meter, _tags));
 }
 
 /// <summary>What clients do at an entrance.</summary>
-internal sealed class EntranceStats : StatGroup
+internal sealed class EntranceStats(StatGroup group)
 {
-    /// <summary>The start of the names that belong to the other kind.</summary>
-    private readonly string _hidden;
+    public StatGroup Group => group;
 
-    /// <param name="kind"><c>http</c> or <c>tcp</c>.</param>
-    /// <param name="labels">See <see cref="StatGroup"/>.</param>
-    public EntranceStats(string kind, string[] labels) : base(labels)
-    {
-        Connections = NewStat($"envoy_{kind}_downstream_cx_total");
-        Denied = NewStat(kind == "http" ? "envoy_http_rbac_denied" : "envoy_rbac_denied");
-        BytesReceived = NewStat("envoy_tcp_downstream_cx_rx_bytes_total");
-        BytesSent = NewStat("envoy_tcp_downstream_cx_tx_bytes_total");
-        NoRoute = NewStat("envoy_tcp_downstream_cx_no_route");
-        IdleTimeouts = NewStat("envoy_tcp_idle_timeout");
-        ProtocolErrors = NewStat("envoy_http_downstream_cx_protocol_error");
-        Requests = new RequestStats(this, "envoy_http_downstream_rq");
-        _hidden = kind == "http" ? "envoy_tcp_" : "envoy_http_";
-    }
+    public Stat Connections { get; } = group.NewStat($"envoy_{(group.IsTcp ? "tcp" : "http")}_downstream_cx_total");
 
-    public override IEnumerable<Stat> Stats => base.Stats.Where(stat => !stat.Name.StartsWith(_hidden, StringComparison.Ordinal));
+    public Stat Denied { get; } = group.NewStat(group.IsTcp ? "envoy_rbac_denied" : "envoy_http_rbac_denied");
 
-    public Stat Connections { get; }
+    public Stat BytesReceived { get; } = group.NewStat("envoy_tcp_downstream_cx_rx_bytes_total");
 
-    public Stat Denied { get; }
+    public Stat BytesSent { get; } = group.NewStat("envoy_tcp_downstream_cx_tx_bytes_total");
 
-    public Stat BytesReceived { get; }
+    public Stat NoRoute { get; } = group.NewStat("envoy_tcp_downstream_cx_no_route");
 
-    public Stat BytesSent { get; }
+    public Stat IdleTimeouts { get; } = group.NewStat("envoy_tcp_idle_timeout");
 
-    public Stat NoRoute { get; }
+    public Stat ProtocolErrors { get; } = group.NewStat("envoy_http_downstream_cx_protocol_error");
 
-    public Stat IdleTimeouts { get; }
-
-    public Stat ProtocolErrors { get; }
-
-    public override RequestStats Requests { get; }
+    public RequestStats Requests { get; } = group.Requests = new(group, "envoy_http_downstream_rq");
 }
 
 /// <summary>What the proxy does with a cluster.</summary>
-internal sealed class ClusterStats : StatGroup
+internal sealed class ClusterStats(StatGroup group)
 {
-    public ClusterStats(string[] labels) : base(labels)
-    {
-        Connections = NewStat("envoy_cluster_upstream_cx_total");
-        ConnectFailures = NewStat("envoy_cluster_upstream_cx_connect_fail");
-        ProtocolErrors = NewStat("envoy_cluster_upstream_cx_protocol_error");
-        Overflows = NewStat("envoy_cluster_upstream_rq_pending_overflow");
-        Retries = NewStat("envoy_cluster_upstream_rq_retry");
-        Timeouts = NewStat("envoy_cluster_upstream_rq_timeout");
-        Ejections = NewStat("envoy_cluster_outlier_detection_ejections_enforced_total");
-        Requests = new RequestStats(this, "envoy_cluster_upstream_rq");
-    }
+    public StatGroup Group => group;
 
-    public Stat Connections { get; }
+    public Stat Connections { get; } = group.NewStat("envoy_cluster_upstream_cx_total");
 
-    public Stat ConnectFailures { get; }
+    public Stat ConnectFailures { get; } = group.NewStat("envoy_cluster_upstream_cx_connect_fail");
 
-    public Stat ProtocolErrors { get; }
+    public Stat ProtocolErrors { get; } = group.NewStat("envoy_cluster_upstream_cx_protocol_error");
 
-    public Stat Overflows { get; }
+    public Stat Overflows { get; } = group.NewStat("envoy_cluster_upstream_rq_pending_overflow");
 
-    public Stat Retries { get; }
+    public Stat Retries { get; } = group.NewStat("envoy_cluster_upstream_rq_retry");
 
-    public Stat Timeouts { get; }
+    public Stat Timeouts { get; } = group.NewStat("envoy_cluster_upstream_rq_timeout");
 
-    public Stat Ejections { get; }
+    public Stat Ejections { get; } = group.NewStat("envoy_cluster_outlier_detection_ejections_enforced_total");
 
-    public override RequestStats Requests { get; }
+    public RequestStats Requests { get; } = group.Requests = new(group, "envoy_cluster_upstream_rq");
 }

@@ -5,38 +5,31 @@ namespace Praetor.Api.Proxy.Observing;
 /// <summary>The labels that Consul lets Envoy cut out of its names (dataplane 3), which the web UI asks for (ui 5). Names and values in turn.</summary>
 internal static class StatLabels
 {
-    public static string[] Of(ProxyPlan plan, string cluster)
+    public static StatGroup Of(ProxyPlan plan, string cluster)
     {
         Target target = TargetOf(cluster);
-        return WithSource(plan, ["envoy_cluster_name", cluster, .. target.Labels("consul_destination"), "consul_destination_service_subset", target.Subset]);
+        return GroupOf(plan, $"cluster.{cluster}",
+            ["envoy_cluster_name", cluster, .. target.Labels("consul_destination"), "consul_destination_service_subset", target.Subset]);
     }
 
-    public static string[] Of(ProxyPlan plan, PlanListener listener, PlanEntrance entrance)
+    public static StatGroup Of(ProxyPlan plan, PlanListener listener, PlanEntrance entrance)
     {
-        string prefix = entrance.Hosts is null ? "envoy_tcp_prefix" : "envoy_http_conn_manager_prefix";
+        (string kind, string prefix) = entrance.Hosts is null ? ("tcp", "envoy_tcp_prefix") : ("http", "envoy_http_conn_manager_prefix");
+        string name = plan.Kind is "ingress-gateway" or "api-gateway" ? $"ingress_upstream_{listener.Port}" : listener.Id;
         if (listener.IsInbound)
-            return WithSource(plan, [prefix, plan.Kind is "ingress-gateway" or "api-gateway" ? $"ingress_upstream_{listener.Port}" : listener.Id]);
+            return GroupOf(plan, $"{kind}.{name}", [prefix, name]);
         // The last route is the one for all other requests, and leads to the service itself.
         Target target = TargetOf(entrance.Hosts is [{ Routes: [.., { Shares: [var share, ..] }] }] ? share.Cluster : entrance.Cluster);
         if (!listener.IsTransparent)
             target = target with { Service = listener.Id.Split('?')[0] };
-        return WithSource(plan, [.. target.Labels("consul_upstream"), prefix, "upstream"]);
+        string called = target.Service.Length == 0 ? "" : target.Peer.Length > 0 ? $"_peered.{target.Service}.default.{target.Peer}"
+            : $".{target.Service}.default.default.{target.Datacenter}";
+        return GroupOf(plan, $"{kind}.upstream{called}", [.. target.Labels("consul_upstream"), prefix, "upstream"]);
     }
 
-    /// <summary>Puts the labels together again to the start of Envoy's names.</summary>
-    public static string ScopeOf(string[] labels)
-    {
-        string Value(string name) => labels.Chunk(2).FirstOrDefault(pair => pair[0] == name)?[1] ?? "";
-        if (Value("envoy_cluster_name") is { Length: > 0 } cluster)
-            return $"cluster.{cluster}";
-        string scope = Value("envoy_tcp_prefix") is { Length: > 0 } tcp ? $"tcp.{tcp}" : $"http.{Value("envoy_http_conn_manager_prefix")}";
-        return Value("consul_upstream_service") is not { Length: > 0 } service ? scope
-            : Value("consul_upstream_peer") is { Length: > 0 } peer ? $"{scope}_peered.{service}.default.{peer}"
-            : $"{scope}.{service}.default.default.{Value("consul_upstream_datacenter")}";
-    }
-
-    private static string[] WithSource(ProxyPlan plan, string[] labels) =>
-        ["consul_source_service", plan.Service, .. labels, "consul_source_datacenter", plan.Datacenter, "consul_source_namespace", "default", "consul_source_partition", "default", "local_cluster", plan.Service];
+    private static StatGroup GroupOf(ProxyPlan plan, string scope, string[] labels) => new(
+        ["consul_source_service", plan.Service, .. labels, "consul_source_datacenter", plan.Datacenter,
+            "consul_source_namespace", "default", "consul_source_partition", "default", "local_cluster", plan.Service], scope);
 
     /// <summary>Takes the name of a cluster apart (dataplane 4).</summary>
     private static Target TargetOf(string cluster) => cluster[(cluster.LastIndexOf('~') + 1)..].Split('.') switch

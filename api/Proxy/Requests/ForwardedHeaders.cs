@@ -25,7 +25,7 @@ internal sealed class ForwardedHeaders(IReadOnlyList<string>? trusted)
     /// <summary>Removes what a client says about earlier hops, unless it is a trusted proxy.</summary>
     public void DropForged(HeaderList headers, IPEndPoint? client)
     {
-        if (IsTrusted(client))
+        if (_trusted is null || Entrance.IsIn(_trusted, client))
             return;
         for (int at = headers.All.Length - 1; at >= 0; at--)
         {
@@ -38,16 +38,5 @@ internal sealed class ForwardedHeaders(IReadOnlyList<string>? trusted)
                 headers.RemoveAt(at);
             }
         }
-    }
-
-    private bool IsTrusted(IPEndPoint? client)
-    {
-        foreach (IPNetwork? network in _trusted ?? [])
-        {
-            if (client is not null && network?.Contains(client.Address) == true)
-                return true;
-        }
-
-        return _trusted is null;
     }
 }

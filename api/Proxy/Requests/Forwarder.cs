@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Links;
 using Praetor.Api.Proxy.Messages;
 using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Routing;
+using Praetor.Api.Proxy.Security;
 using Praetor.Transport.Http1;
 
 namespace Praetor.Api.Proxy.Requests;
@@ -44,7 +45,7 @@ internal sealed class Forwarder(Exchange exchange)
         if (exchange.Entrance.Routes!.Find(Request, out bool isRefused) is not { } route)
             return Answer.NoRoute;
         if (isRefused
-            || (exchange.Entrance.Tokens is { } tokens && !await tokens.AllowsAsync(route, Request, Watchdog.Token).ConfigureAwait(false)))
+            || (exchange.Entrance.Verifiers.Length + route.Tokens.Count > 0 && !await HasTokensAsync(route).ConfigureAwait(false)))
         {
             exchange.Entrance.Stats.Denied.Add(1);
             return Answer.Denied;
@@ -70,7 +71,7 @@ internal sealed class Forwarder(Exchange exchange)
                 if (cluster.Pick(hash, exchange.Connection.OriginalDestination) is not { } instance)
                     return Answer.NoInstance;
                 tried = instance.Cluster;
-                if (route.RewritesHost && instance.HostName is { } host && HttpSyntax.IsHost(host))
+                if (route.Plan.RewritesHost && instance.HostName is { } host && HttpSyntax.IsHost(host))
                     Request.Host = host;
                 if (!await EnterAsync(instance).ConfigureAwait(false))
                     return Answer.Overflow;
@@ -94,16 +95,16 @@ internal sealed class Forwarder(Exchange exchange)
         }
         catch (Exception error) when (Link.IsBreak(error) && Watchdog.Reason != Expiry.Gone)
         {
-            JudgeBreak(error);
+            Answer answer = JudgeBreak(error);
             if (Record.Status != 0)
                 throw;
-            return AnswerAfterBreak(error);
+            return answer;
         }
         finally
         {
             if (Watchdog.Reason is Expiry.Deadline or Expiry.Idle)
                 NoteCut(route, tried);
-            if (_outcome is { } outcome && !IsProbe && (_stream is not { } began || tried.Calls.EndStream(began) || outcome != Outcome.Good))
+            if (_outcome is { } outcome && !IsProbe && (_stream is not { } tick || tried.Calls.EndStream(tick) || outcome != Outcome.Good))
                 tried.Calls.Add(outcome);
             await LeaveAsync().ConfigureAwait(false);
             ReturnRetry();
@@ -121,6 +122,14 @@ internal sealed class Forwarder(Exchange exchange)
         }
 
         return Answer.RateLimited;
+    }
+
+    /// <summary>Open routes need this too: it removes the headers in which services expect verified claims.</summary>
+    private async Task<bool> HasTokensAsync(Route route)
+    {
+        IReadOnlyList<VerifiedToken> tokens =
+            await TokenVerifier.VerifyAsync(exchange.Entrance.Verifiers, Request, Watchdog.Token, route.Tokens).ConfigureAwait(false);
+        return route.Tokens.All(required => AccessRules.Satisfies(required, tokens));
     }
 
     /// <summary>Starts the time-outs, and prepares the body.</summary>
@@ -260,19 +269,25 @@ internal sealed class Forwarder(Exchange exchange)
     }
 
     /// <summary>A call that broke off has failed, unless its caller has stopped sending or reading.</summary>
-    private void JudgeBreak(Exception error)
+    private Answer JudgeBreak(Exception error)
     {
         bool hasBegun = Record.Status != 0;
-        if (Watchdog.Reason == Expiry.None && (!hasBegun || exchange.WasReading))
+        switch (Watchdog.Reason)
         {
-            _outcome = Outcome.Failed;
-            string reason = error.GetBaseException().Message;
-            _instance?.Cluster.NoteError($"{_instance.Address}: the response broke off: {reason}", TroubleCause.Errors);
-        }
-        else if (Watchdog.Reason == Expiry.Deadline
-            || (Watchdog.Reason == Expiry.Idle && (hasBegun ? exchange.WasReading : _body?.IsComplete != false)))
-        {
-            _outcome = Outcome.Failed;
+            case Expiry.Deadline when !hasBegun && _hasRequest:
+                _instance!.Cluster.Stats.Requests.Add(Answer.Late.Status, Record.Elapsed);
+                _instance.Cluster.Report(_instance, isSuccess: false);
+                return Fail(Answer.Late);
+            case Expiry.Deadline:
+                return Fail(Answer.Late);
+            case Expiry.Idle:
+                return (hasBegun ? exchange.WasReading : _body?.IsComplete != false) ? Fail(Answer.Idle) : Answer.RequestIncomplete;
+            case Expiry.None when !hasBegun || exchange.WasReading:
+                string reason = error.GetBaseException().Message;
+                _instance?.Cluster.NoteError($"{_instance.Address}: the response broke off: {reason}", TroubleCause.Errors);
+                return Fail(Answer.Of(new UpstreamException(Failure.Reset, reason), isRetried: false));
+            default:
+                return Answer.Malformed(400);
         }
     }
 
@@ -283,23 +298,6 @@ internal sealed class Forwarder(Exchange exchange)
             : Record.Status == 0 ? $"no response within {route.RequestLimit.Description}"
             : $"the response was cut after {route.RequestLimit.Description}";
         cluster.NoteCut(_instance is null ? $"time-out: {what}" : $"{_instance.Address}: time-out: {what}", cluster.Stats.Timeouts);
-    }
-
-    private Answer AnswerAfterBreak(Exception error)
-    {
-        if (Watchdog.Reason == Expiry.Deadline && _hasRequest)
-        {
-            _instance!.Cluster.Stats.Requests.Add(Answer.Late.Status, Record.Elapsed);
-            _instance.Cluster.Report(_instance, isSuccess: false);
-        }
-
-        return Watchdog.Reason switch
-        {
-            Expiry.Deadline => Answer.Late,
-            Expiry.Idle => _body?.IsComplete == false ? Answer.RequestIncomplete : Answer.Idle,
-            Expiry.BadRequest => Answer.Malformed(400),
-            _ => Answer.Of(new UpstreamException(Failure.Reset, error.Message), isRetried: false),
-        };
     }
 
     private bool TakeRetry(Cluster cluster)

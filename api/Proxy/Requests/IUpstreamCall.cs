@@ -15,10 +15,10 @@ internal interface IUpstreamCall
     IBody? Body { get; }
 
     /// <summary>The connection; null if other calls share it.</summary>
-    Link? Link { get; }
+    Link? Link => null;
 
     /// <summary>After a reset: true if the instance may have closed the pooled connection just before the request arrived.</summary>
-    bool MayBeStale { get; }
+    bool MayBeStale => false;
 
     /// <summary>Begins to send, and returns with the head of the response.</summary>
     /// <exception cref="UpstreamException">There is no response.</exception>

@@ -13,39 +13,35 @@ internal sealed record Share(Cluster? Cluster, int Weight, HeaderRules RequestRu
 /// <summary>A route, ready for use (dataplane 12.4, 12.5). Immutable.</summary>
 internal sealed class Route
 {
-    private readonly Share[] _shares;
     private readonly int _totalWeight;
     private readonly string _newPrefix;
     private readonly int? _prefixLength;
-    private readonly PlanRoute _plan;
     private readonly string _kind;
 
     public Route(PlanRoute plan, PlanHost host, PlanParts parts)
     {
         RouteDestination? settings = plan.Settings;
-        _shares = [.. plan.Shares.Select(share => new Share(
+        Shares = [.. plan.Shares.Select(share => new Share(
             parts.Cluster(share.Cluster),
             share.Weight,
             new HeaderRules(share.RequestHeaders, settings?.RequestHeaders, host.RequestHeaders),
             new HeaderRules(share.ResponseHeaders, settings?.ResponseHeaders, host.ResponseHeaders)))];
-        _totalWeight = _shares.Sum(static share => share.Weight);
+        _totalWeight = Shares.Sum(static share => share.Weight);
         _newPrefix = HttpSyntax.AsAscii(HttpSyntax.BytesOf(settings?.PrefixRewrite ?? ""), " #");
         // Without a condition on the path, the prefix is the first slash.
         _prefixLength = plan.Match is { PathExact.Length: > 0 } or { PathRegex.Length: > 0 } ? null : Math.Max(1, HttpSyntax.BytesOf(plan.Match?.PathPrefix ?? "").Length);
         Match = RequestMatch.Of(plan.Match, parts.Pattern);
-        (_plan, _kind) = (plan, parts.Plan.Kind);
+        (Plan, _kind) = (plan, parts.Plan.Kind);
         RouteTimeout timeout = RequestLimit;
         (Timeout, TimeoutEndsWithHead) = (ProxyLimits.Of(timeout.Nanoseconds, default), timeout.IsDefault);
         IdleTimeout = ProxyLimits.Of(IdleLimit.Nanoseconds, default);
         Retries = new RetryPolicy(settings);
-        Tokens = plan.Tokens;
-        RewritesHost = plan.RewritesHost;
-        HashPolicies = [.. (plan.HashBalancer ?? _shares.FirstOrDefault()?.Cluster?.Plan.LoadBalancer)?.HashPolicies ?? []];
+        HashPolicies = [.. (plan.HashBalancer ?? Shares.FirstOrDefault()?.Cluster?.Plan.LoadBalancer)?.HashPolicies ?? []];
     }
 
-    public PlanRoute Plan => _plan;
+    public PlanRoute Plan { get; }
 
-    public IReadOnlyList<Share> Shares => _shares;
+    public Share[] Shares { get; }
 
     public RequestMatch Match { get; }
 
@@ -68,15 +64,13 @@ internal sealed class Route
     public TimeSpan IdleTimeout { get; }
 
     /// <summary><see cref="Timeout"/> with its setting. Made on each call, as is <see cref="IdleLimit"/>.</summary>
-    public RouteTimeout RequestLimit => _plan.RequestLimit(_kind);
+    public RouteTimeout RequestLimit => Plan.RequestLimit(_kind);
 
-    public RouteTimeout IdleLimit => _plan.IdleLimit(_kind);
+    public RouteTimeout IdleLimit => Plan.IdleLimit(_kind);
 
     public RetryPolicy Retries { get; }
 
-    public IReadOnlyList<IntentionJwt> Tokens { get; }
-
-    public bool RewritesHost { get; }
+    public IReadOnlyList<IntentionJwt> Tokens => Plan.Tokens;
 
     public HashPolicy[] HashPolicies { get; }
 
@@ -84,7 +78,7 @@ internal sealed class Route
     public Share? Draw()
     {
         int drawn = Random.Shared.Next(_totalWeight);
-        foreach (Share share in _shares)
+        foreach (Share share in Shares)
         {
             if ((drawn -= share.Weight) < 0)
                 return share;

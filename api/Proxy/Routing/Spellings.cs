@@ -42,13 +42,8 @@ internal sealed partial class Spellings(string anyText, string anyPath)
         + $"|%(?i:2[DE]|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F|7E){anyText})";
 
     /// <summary>Returns an expression that matches just this text.</summary>
-    public static string Quote(string text)
-    {
-        var quoted = new StringBuilder();
-        foreach (char each in text)
-            quoted.Append(@"\.+*?()|[]{}^$".Contains(each, StringComparison.Ordinal) ? "\\" : "").Append(each);
-        return quoted.ToString();
-    }
+    public static string Quote(string text) =>
+        string.Concat(text.Select(static each => @"\.+*?()|[]{}^$".Contains(each, StringComparison.Ordinal) ? $@"\{each}" : $"{each}"));
 
     public static bool IsHost(string name) => name is ":authority" || name.Equals("host", StringComparison.OrdinalIgnoreCase);
 
@@ -85,13 +80,7 @@ internal sealed partial class Spellings(string anyText, string anyPath)
     public static bool ExpectsList(TextRule value)
     {
         string[] atoms = Atoms(value);
-        for (int at = 0; at < atoms.Length; at++)
-        {
-            if (atoms[at] == "," && atoms.ElementAtOrDefault(at + 1) != " ")
-                return true;
-        }
-
-        return false;
+        return atoms.Where((atom, at) => atom == "," && atoms.ElementAtOrDefault(at + 1) != " ").Any();
     }
 
     /// <summary>

@@ -1,8 +1,8 @@
-using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Transport.Http1;
+using static Praetor.Transport.Tls.MeshCertificates;
 
 namespace Praetor.Api.Proxy.Security;
 
@@ -10,9 +10,6 @@ namespace Praetor.Api.Proxy.Security;
 internal sealed class Caller
 {
     public const string Header = "x-forwarded-client-cert";
-
-    private const int DnsTag = 2;
-    private const int UriTag = 6;
 
     private Caller(SpiffeId id, string description) => (Id, Description) = (id, description);
 
@@ -27,7 +24,7 @@ internal sealed class Caller
         X509Certificate2 leaf = chain[0];
         string[] pems = [.. chain.Select(static each => Uri.EscapeDataString(each.ExportCertificatePem() + "\n"))];
         string hash = Convert.ToHexStringLower(SHA256.HashData(leaf.RawDataMemory.Span));
-        string names = string.Concat(NamesOf(leaf, DnsTag).Select(static name => $";DNS={Escape(name)}"));
+        string names = string.Concat((NamesOf(leaf, DnsTag) ?? []).Select(static name => $";DNS={Escape(name)}"));
         return new(id, $"By={Escape($"{by}")};Hash={hash};Cert=\"{pems[0]}\";Chain=\"{string.Concat(pems[..^1])}\";Subject=\"{Escape(leaf.Subject)}\";URI={Escape(id.ToString())}{names}");
     }
 
@@ -38,32 +35,9 @@ internal sealed class Caller
     public static SpiffeId? IdentityOf(string header) =>
         Single([.. header.Split(',')[0].Split(';').Where(static part => part.StartsWith("URI=", StringComparison.Ordinal)).Select(static part => part["URI=".Length..])]);
 
-    private static SpiffeId? Single(List<string> uris) => uris is [string only] && SpiffeId.TryParse(only, out SpiffeId? id, out _) ? id : null;
+    private static SpiffeId? Single(List<string>? uris) =>
+        uris is [string only] && SpiffeId.TryParse(only, out SpiffeId? id, out _) ? id : null;
 
     /// <summary>A peer's authority chooses these texts. They must not be able to add a part, an element or a line.</summary>
     private static string Escape(string text) => HttpSyntax.AsAscii(HttpSyntax.BytesOf(text), ",;\"\\");
-
-    private static List<string> NamesOf(X509Certificate2 certificate, int kind)
-    {
-        var names = new List<string>();
-        if (certificate.Extensions["2.5.29.17"] is not { } alternatives)
-            return names;
-        var wanted = new Asn1Tag(TagClass.ContextSpecific, kind);
-        try
-        {
-            for (AsnReader all = new AsnReader(alternatives.RawData, AsnEncodingRules.DER).ReadSequence(); all.HasData;)
-            {
-                if (all.PeekTag() == wanted)
-                    names.Add(all.ReadCharacterString(UniversalTagNumber.IA5String, wanted));
-                else
-                    all.ReadEncodedValue();
-            }
-
-            return names;
-        }
-        catch (AsnContentException)
-        {
-            return [];
-        }
-    }
 }

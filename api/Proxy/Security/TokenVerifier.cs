@@ -115,18 +115,9 @@ internal sealed class TokenVerifier(JwtProvider provider, TimeProvider time, ILo
             && (provider.Audiences is not { Count: > 0 } || HasAudience(claims.Member("aud")));
     }
 
-    private bool HasAudience(JsonElement? claim)
-    {
-        if (claim is not { ValueKind: JsonValueKind.Array } list)
-            return provider.Audiences!.Contains(claim.Text());
-        foreach (JsonElement item in list.EnumerateArray())
-        {
-            if (HasAudience(item))
-                return true;
-        }
-
-        return false;
-    }
+    private bool HasAudience(JsonElement? claim) => claim is { ValueKind: JsonValueKind.Array } list
+        ? list.EnumerateArray().Any(item => HasAudience(item))
+        : provider.Audiences!.Contains(claim.Text());
 
     /// <summary>A claim that is no number fails every comparison.</summary>
     private static double Seconds(JsonElement? claim, long otherwise) =>

@@ -220,5 +220,5 @@ public sealed class BalancingTests : ProxyTest
     [InlineData("exposed_cluster_80.default.dc1.internal.td.consul", false)]
     public void A_service_cannot_escape_limits_and_ejection_by_its_name(string cluster, bool isExempt) =>
         Assert.Equal(isExempt, new Praetor.Api.Proxy.Clusters.Cluster(
-            new(cluster), new(["a", "1", "b", "2"]), Time, NullLogger.Instance, new(Time, NullLogger.Instance)).IsLocal);
+            new(cluster), new(new(["a", "1", "b", "2"], "")), new(Time, NullLogger.Instance)).IsLocal);
 }

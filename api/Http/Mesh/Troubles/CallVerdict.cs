@@ -44,7 +44,7 @@ internal sealed class CallVerdict
 
         if (!explained.CanCall || open.Count == 0)
             _harm = Harm.Outage;
-        _troubles.Sort(Trouble.Compare);
+        _troubles = [.. _troubles.DistinctBy(static each => each.Text).Order(Comparer<Trouble>.Create(Trouble.Compare))];
         _obstacles.AddRange(_troubles.Select(static each => each.Text));
         NoteDisconnected(explained);
         _hasGoodCalls = open.Exists(part => HasGoodCalls(callers, part));
@@ -203,15 +203,8 @@ internal sealed class CallVerdict
 
     private Harm Keep(List<Trouble> found)
     {
-        Harm worst = Harm.None;
-        foreach (Trouble trouble in found)
-        {
-            worst = Worse(worst, trouble.Harm);
-            if (!_troubles.Exists(known => known.Text == trouble.Text))
-                _troubles.Add(trouble);
-        }
-
-        return worst;
+        _troubles.AddRange(found);
+        return found.Aggregate(Harm.None, static (worst, each) => Worse(worst, each.Harm));
     }
 
     /// <summary>Such an Envoy may still run, with the configuration that it has.</summary>

@@ -19,10 +19,6 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
 
     private readonly string _localEnd = $".default.{datacenter}";
 
-    /// <summary>For the service that is being looked at, the reason for each called one; empty if it is allowed.</summary>
-    private readonly Dictionary<string, string> _denials = new(StringComparer.Ordinal);
-    private string _denialsOf = "";
-
     /// <summary>Writes the troubles, the worst first.</summary>
     public void Write(GoJsonWriter json)
     {
@@ -39,23 +35,19 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     {
         bool IsIt(string name) => name.Equals(service, StringComparison.OrdinalIgnoreCase);
         List<string> sources = reports.ServicesWith(
-            report => IsIt(report.Service) || report.Facts.Upstreams.Any(each => IsIt(each.Service)));
+            all => all.Any(report => IsIt(report.Service) || report.Facts.Upstreams.Any(each => IsIt(each.Service))));
         sources.Sort(StringComparer.Ordinal);
         List<Trouble> troubles = Find();
         json.BeginArray();
         foreach (string source in sources)
         {
-            var edges = new SortedList<string, List<ReportedUpstream>>(StringComparer.Ordinal);
-            foreach (ReportedUpstream upstream in reports.Of(source).SelectMany(static report => report.Facts.Upstreams))
-            {
-                // The clusters of exposed paths and of other datacenters' gateways have the proxy's own service, and are no edges.
-                string called = MeshPorts.IsApplication(upstream.Name) ? "" : upstream.Service;
-                if (called != source && (IsIt(source) || IsIt(called)) && reports.Rights.ServiceRead(upstream.Service))
-                    (edges.GetValueOrDefault(called) ?? (edges[called] = [])).Add(upstream);
-            }
-
-            foreach (string called in edges.Keys)
-                WriteEdge(json, called.Length > 0 ? source : "", called.Length > 0 ? called : source, edges[called], troubles);
+            // The clusters of exposed paths and of other datacenters' gateways have the proxy's own service, and are no edges.
+            IEnumerable<IGrouping<string, ReportedUpstream>> edges = reports.Of(source).SelectMany(static report => report.Facts.Upstreams)
+                .Where(each => reports.Rights.ServiceRead(each.Service))
+                .GroupBy(static each => MeshPorts.IsApplication(each.Name) ? "" : each.Service)
+                .Where(edge => edge.Key != source && (IsIt(source) || IsIt(edge.Key)));
+            foreach (IGrouping<string, ReportedUpstream> edge in edges.OrderBy(static edge => edge.Key, StringComparer.Ordinal))
+                WriteEdge(json, edge.Key.Length > 0 ? source : "", edge.Key.Length > 0 ? edge.Key : source, [.. edge], troubles);
         }
 
         json.EndArray();
@@ -64,9 +56,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
     private static void WriteEdge(
         GoJsonWriter json, string source, string destination, List<ReportedUpstream> upstreams, List<Trouble> troubles)
     {
-        (double calls, double failures) = (0, 0);
-        foreach (ReportedUpstream upstream in upstreams)
-            (calls, failures) = (calls + upstream.Calls, failures + upstream.Failures);
+        (double calls, double failures) = (upstreams.Sum(static each => each.Calls), upstreams.Sum(static each => each.Failures));
         Trouble? cause = troubles.Find(each => each.Harm > Harm.Risk && Hits(each, source, destination));
         // The far sidecar answers a denied request with 403, which the caller cannot tell from the service's own.
         if (cause is { Fault.Cause: TroubleCause.Intention })
@@ -150,8 +140,7 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
 
     private bool IsHere(string cluster) => cluster.EndsWith(_localEnd, StringComparison.Ordinal);
 
-    private bool IsTroubled(ProxyReport report) =>
-        report.Facts.Faults.Count > 0 || report.Facts.Upstreams.Any(upstream => DenialOf(report, upstream).Length > 0);
+    private bool IsTroubled(IEnumerable<ProxyReport> all) => all.Any(static each => each.Facts.Faults.Count > 0) || Denials([.. all]).Any();
 
     private List<Trouble> Of(string service)
     {
@@ -166,44 +155,23 @@ internal sealed class MeshTroubles(VisibleReports reports, string datacenter, In
         var healthy = new HashSet<string>(instances.Select(static each => $"{each.Node.Name}/{each.Service.Id}"), StringComparer.Ordinal);
         List<ProxyReport> serving = instances.Count == 0 ? proxies : proxies.FindAll(proxy => healthy.Contains(proxy.Name));
         found.AddRange(Trouble.Of(reports, serving, Math.Max(instances.Count, serving.Count), "", static fault => fault.IsInbound));
-        var denied = new HashSet<string>(StringComparer.Ordinal);
-        foreach (ProxyReport proxy in proxies)
-        {
-            foreach (ReportedUpstream upstream in proxy.Facts.Upstreams)
-            {
-                if (DenialOf(proxy, upstream) is { Length: > 0 } reason && denied.Add(upstream.Service))
-                    found.Add(Denied(proxies, proxy, upstream.Service, reason));
-            }
-        }
-
-        return found;
+        return [.. found, .. Denials(proxies)];
     }
 
-    private static Trouble Denied(List<ProxyReport> proxies, ProxyReport first, string called, string reason)
+    /// <summary>The upstreams of a service's proxies to which intentions deny all calls, as far as the caller may know.</summary>
+    private IEnumerable<Trouble> Denials(List<ProxyReport> proxies)
     {
-        bool hasCalls = proxies.Exists(proxy => proxy.Facts.Upstreams.Any(each => each.Service == called && each.Calls > 0));
-        var fault = new ProxyFault(
-            TroubleCause.Intention, $"is refused, because {called} does not allow {first.Service}: {reason}", Harm.Outage)
-        {
-            Called = called,
-        };
-        return new Trouble(first, fault, hasCalls ? Harm.Outage : Harm.Risk, proxies.Count, proxies.Count);
-    }
-
-    /// <summary>Returns why intentions deny all calls to an upstream. Empty if they do not, or the caller may not know.</summary>
-    private string DenialOf(ProxyReport proxy, ReportedUpstream upstream)
-    {
-        if (proxy.Kind is ServiceKinds.TerminatingGateway or ServiceKinds.MeshGateway || !IsHere(upstream.Name))
-            return "";
-        if (_denialsOf != proxy.Service)
-            _denials.Clear();
-        _denialsOf = proxy.Service;
-        if (_denials.TryGetValue(upstream.Service, out string? known))
-            return known;
-        IntentionDecision decision = IntentionMatches.Decide(reports.Root.ConfigEntries, proxy.Service, upstream.Service, otherwise);
-        bool isDenied = !decision.IsAllowed && (decision.Intention?.Permissions is null || upstream.Protocol == "tcp")
-            && reports.Rights.ServiceRead(upstream.Service)
-            && reports.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, upstream.Service));
-        return _denials[upstream.Service] = isDenied ? decision.Reason : "";
+        var judged = new HashSet<string>(StringComparer.Ordinal);
+        return from proxy in proxies
+               where proxy.Kind is not (ServiceKinds.TerminatingGateway or ServiceKinds.MeshGateway)
+               from upstream in proxy.Facts.Upstreams.Where(each => IsHere(each.Name) && judged.Add(each.Service))
+               let called = upstream.Service
+               let decision = IntentionMatches.Decide(reports.Root.ConfigEntries, proxy.Service, called, otherwise)
+               where !decision.IsAllowed && (decision.Intention?.Permissions is null || upstream.Protocol == "tcp")
+               where reports.Rights.ServiceRead(called) && reports.Rights.Allows(new AclRight(AclResource.Intention, AclLevel.Read, called))
+               let hasCalls = proxies.Exists(other => other.Facts.Upstreams.Any(each => each.Service == called && each.Calls > 0))
+               let text = $"is refused, because {called} does not allow {proxy.Service}: {decision.Reason}"
+               select new Trouble(proxy, new ProxyFault(TroubleCause.Intention, text, Harm.Outage) { Called = called },
+                   hasCalls ? Harm.Outage : Harm.Risk, proxies.Count, proxies.Count);
     }
 }

@@ -31,20 +31,12 @@ internal sealed record Trouble(ProxyReport Proxy, ProxyFault Fault, Harm Harm, i
     /// <param name="cluster">Where the calls go; empty for anywhere.</param>
     /// <param name="concerns">Selects faults.</param>
     public static List<Trouble> Of(
-        VisibleReports reports, List<ProxyReport> proxies, int total, string cluster, Func<ProxyFault, bool> concerns)
-    {
-        var groups = new Dictionary<string, Group>(StringComparer.Ordinal);
-        foreach (ProxyReport proxy in proxies)
-        {
-            foreach (ProxyFault fault in reports.FaultsOf(proxy).Where(concerns))
-            {
-                string key = $"{fault.Cause}\0{fault.Called}\0{fault.Cluster}\0{fault.IsInbound}";
-                (groups.GetValueOrDefault(key) ?? (groups[key] = new Group())).Add(proxy, fault, proxy.Facts.HarmOf(fault, cluster));
-            }
-        }
-
-        return [.. groups.Values.Select(group => group.Sum(proxies, total))];
-    }
+        VisibleReports reports, List<ProxyReport> proxies, int total, string cluster, Func<ProxyFault, bool> concerns) =>
+        [.. from proxy in proxies
+            from fault in reports.FaultsOf(proxy).Where(concerns)
+            group new Trouble(proxy, fault, proxy.Facts.HarmOf(fault, cluster), 1, 1)
+                by $"{fault.Cause}\0{fault.Called}\0{fault.Cluster}\0{fault.IsInbound}" into same
+            select Sum(same, proxies, total)];
 
     public void WriteMembers(GoJsonWriter json)
     {
@@ -62,35 +54,17 @@ internal sealed record Trouble(ProxyReport Proxy, ProxyFault Fault, Harm Harm, i
         json.StringListOrEmpty([.. Callers]);
     }
 
-    /// <summary>Gets the faults of one proxy after the other.</summary>
-    private sealed class Group
+    /// <summary>Sums up one kind of fault. A proxy may have it several times.</summary>
+    private static Trouble Sum(IEnumerable<Trouble> same, List<ProxyReport> proxies, int total)
     {
-        private ProxyReport? _proxy;
-        private ProxyFault? _fault;
-        private ProxyReport? _last;
-        private ProxyReport? _lastStopped;
-        private Harm _worst;
-        private int _affected;
-        private int _stopped;
-
-        public void Add(ProxyReport proxy, ProxyFault fault, Harm harm)
-        {
-            if (harm > _worst)
-                (_proxy, _fault, _worst) = (proxy, fault, harm);
-            if (!ReferenceEquals(proxy, _last))
-                (_last, _affected) = (proxy, _affected + 1);
-            if (harm == Harm.Outage && !ReferenceEquals(proxy, _lastStopped))
-                (_lastStopped, _stopped) = (proxy, _stopped + 1);
-        }
-
-        public Trouble Sum(List<ProxyReport> proxies, int total)
-        {
-            (ProxyReport proxy, ProxyFault fault) = (_proxy!, _fault!);
-            // A dead service is dead for its own sidecar only. Other failures of calls are measured against the proxies that have calls.
-            if (fault.Cluster.Length > 0 && fault.Cause != TroubleCause.LocalService)
-                total = proxies.Count(each => each.Facts.Upstreams.Any(upstream => upstream.Name == fault.Cluster && upstream.Calls > 0));
-            total = Math.Max(total, _affected);
-            return new Trouble(proxy, fault, _worst == Harm.Outage && _stopped < total ? Harm.Partial : _worst, _affected, total);
-        }
+        int Count(Harm least) =>
+            same.Where(each => each.Harm >= least).Select(static each => each.Proxy).Distinct(ReferenceEqualityComparer.Instance).Count();
+        (ProxyReport proxy, ProxyFault fault, Harm worst, _, _) = same.MaxBy(static each => (int)each.Harm)!;
+        // A dead service is dead for its own sidecar only. Other failures of calls are measured against the proxies that have calls.
+        if (fault.Cluster.Length > 0 && fault.Cause != TroubleCause.LocalService)
+            total = proxies.Count(each => each.Facts.Upstreams.Any(upstream => upstream.Name == fault.Cluster && upstream.Calls > 0));
+        int affected = Count(Harm.None);
+        total = Math.Max(total, affected);
+        return new Trouble(proxy, fault, worst == Harm.Outage && Count(worst) < total ? Harm.Partial : worst, affected, total);
     }
 }

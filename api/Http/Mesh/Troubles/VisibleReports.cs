@@ -8,48 +8,37 @@ using Praetor.Core.State.Catalog;
 namespace Praetor.Api.Http.Mesh.Troubles;
 
 /// <summary>The reports that one caller may see, by service. For one request.</summary>
-internal sealed class VisibleReports
+/// <param name="reports">All recent ones.</param>
+/// <param name="lives">Says whether their proxies still run.</param>
+/// <param name="root">The whole state.</param>
+/// <param name="rights">Of the caller.</param>
+/// <param name="now">The time.</param>
+internal sealed class VisibleReports(
+    IEnumerable<ProxyReport> reports, ProxyLives lives, StateRoot root, Authorizer rights, DateTimeOffset now)
 {
-    private readonly Dictionary<string, List<ProxyReport>> _byService = new(StringComparer.OrdinalIgnoreCase);
-    private readonly DateTimeOffset _now;
-    private readonly ProxyLives _lives;
-    private readonly Dictionary<string, Dictionary<string, ProxyReport>> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ILookup<string, ProxyReport> _byService =
+        reports.ToLookup(static each => each.Service, StringComparer.OrdinalIgnoreCase);
 
-    /// <param name="reports">All recent ones.</param>
-    /// <param name="lives">Says whether their proxies still run.</param>
-    /// <param name="root">The whole state.</param>
-    /// <param name="rights">Of the caller.</param>
-    /// <param name="now">The time.</param>
-    public VisibleReports(IEnumerable<ProxyReport> reports, ProxyLives lives, StateRoot root, Authorizer rights, DateTimeOffset now)
-    {
-        (Root, Rights, _now, _lives) = (root, rights, now, lives);
-        foreach (ProxyReport report in reports)
-            (_byService.GetValueOrDefault(report.Service) ?? (_byService[report.Service] = [])).Add(report);
-    }
+    private readonly Dictionary<string, ILookup<string, ProxyReport>> _byName = new(StringComparer.OrdinalIgnoreCase);
 
-    public StateRoot Root { get; }
+    public StateRoot Root => root;
 
-    public Authorizer Rights { get; }
+    public Authorizer Rights => rights;
 
-    /// <summary>Returns the readable services for which a report passes a test. That spares the others all further work.</summary>
-    public List<string> ServicesWith(Func<ProxyReport, bool> test) =>
-        [.. _byService.Keys.Where(service => _byService[service].Exists(each => test(each)) && Rights.ServiceRead(service))];
+    /// <summary>Returns the readable services whose reports pass a test. That spares the others all further work.</summary>
+    public List<string> ServicesWith(Func<IEnumerable<ProxyReport>, bool> test) =>
+        [.. _byService.Where(each => test(each) && Rights.ServiceRead(each.Key)).Select(static each => each.Key)];
 
     /// <summary>Returns the reports of a service's running proxies, sorted by node and id.</summary>
     public List<ProxyReport> Of(string service) => Registered(service).FindAll(report =>
-        IsRunning(report) && _lives.Of(Root, Root.Catalog.FindService(report.Node, report.Id)!, report, _now) == Life.Reports);
+        IsRunning(report) && lives.Of(Root, Root.Catalog.FindService(report.Node, report.Id)!, report, now) == Life.Reports);
 
     public Life LifeOf(ServiceRecord proxy)
     {
         string service = ProxyRights.ServiceOf(proxy);
-        if (!_byName.TryGetValue(service, out Dictionary<string, ProxyReport>? running))
-        {
-            _byName[service] = running = new(StringComparer.Ordinal);
-            foreach (ProxyReport report in (_byService.GetValueOrDefault(service) ?? []).Where(IsRunning))
-                running[report.Name] = report;
-        }
-
-        return _lives.Of(Root, proxy, running.GetValueOrDefault($"{proxy.Node}/{proxy.Id}"), _now);
+        if (!_byName.TryGetValue(service, out ILookup<string, ProxyReport>? running))
+            _byName[service] = running = _byService[service].Where(IsRunning).ToLookup(static each => each.Name);
+        return lives.Of(Root, proxy, running[$"{proxy.Node}/{proxy.Id}"].LastOrDefault(), now);
     }
 
     /// <summary>Returns the trouble of those of a service's proxies that do not run; null if it has none.</summary>
@@ -62,7 +51,7 @@ internal sealed class VisibleReports
         if ((closed ?? (areAll ? stopped.FirstOrDefault() : null)) is not { } first)
             return null;
         string why = closed is null ? "it is a part of its agent, which has failed" : "it sends no report, and the check of its port fails";
-        return new Trouble(new ProxyReport(first.Node, first.Id, ProxyRights.ServiceOf(first), "", [], _now) { Kind = first.Kind },
+        return new Trouble(new ProxyReport(first.Node, first.Id, ProxyRights.ServiceOf(first), "", [], now) { Kind = first.Kind },
             new ProxyFault(TroubleCause.Proxy, $"does not run: {why}", Harm.Outage),
             areAll ? Harm.Outage : Harm.Partial, stopped.Count, proxies.Count);
     }
@@ -91,15 +80,9 @@ internal sealed class VisibleReports
         && Root.Catalog.ChecksOfInstance(proxy.Node, id).Any(static check => check.Status == CheckStatus.Critical);
 
     private bool IsRunning(ProxyReport report) =>
-        !report.IsOfEnvoy || (report.Facts.IsConnected && EnvoyReportRules.IsRecent(report, _now));
+        !report.IsOfEnvoy || (report.Facts.IsConnected && EnvoyReportRules.IsRecent(report, now));
 
-    private List<ProxyReport> Registered(string service)
-    {
-        if (!Rights.ServiceRead(service) || !_byService.TryGetValue(service, out List<ProxyReport>? all))
-            return [];
-        List<ProxyReport> found = all.FindAll(
-            each => Rights.NodeRead(each.Node) && Root.Catalog.FindService(each.Node, each.Id) is not null);
-        found.Sort(static (one, other) => string.CompareOrdinal(one.Name, other.Name));
-        return found;
-    }
+    private List<ProxyReport> Registered(string service) => !Rights.ServiceRead(service) ? []
+        : [.. _byService[service].Where(each => Rights.NodeRead(each.Node) && Root.Catalog.FindService(each.Node, each.Id) is not null)
+            .OrderBy(static each => each.Name, StringComparer.Ordinal)];
 }

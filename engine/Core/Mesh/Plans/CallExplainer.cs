@@ -51,7 +51,6 @@ public sealed class CallExplainer
     private readonly List<string> _obstacles = [];
     private List<ServiceRecord> _proxies = [];
     private bool _canCall;
-    private RouteHttpMatch? _match;
     private bool _usesGateways;
 
     private CallExplainer(StateRoot root, CallQuestion call, RegexUse regexes) => (_root, _call, _regexes) = (root, call, regexes);
@@ -59,32 +58,32 @@ public sealed class CallExplainer
     /// <summary>Explains a call.</summary>
     public static CallExplanation Explain(StateRoot root, CallQuestion call, RegexUse? regexes = null) => new CallExplainer(root, call, regexes ?? RegexUse.Plain).Explain();
 
-    private CallExplanation Explain() => Follow() with
+    private CallExplanation Result(string protocol, List<CallPart> parts) => new(
+        _call, _canCall && parts.Exists(static part => part is { Percent: > 0, Arrives: true }),
+        protocol, "", parts, [.. _entries], [.. _obstacles.Distinct()])
     {
         Proxies = _proxies,
         CanCall = _canCall,
-        Match = _match,
         MeshGateways = _usesGateways ? [.. PeerAddresses.GatewayNames(_root)] : [],
     };
 
-    private CallExplanation Follow()
+    private CallExplanation Explain()
     {
         _canCall = CanCall();
         if (_call.DestinationPeer.Length > 0)
         {
             PeerService imported = Imported(TargetName.InPeer(_call.Destination, _call.DestinationPeer));
-            CallPart all = PartOf(imported, 100, isFailover: false);
-            return new CallExplanation(_call, _canCall && all.Arrives, imported.Protocol, "", [all], [], _obstacles);
+            return Result(imported.Protocol, [PartOf(imported, 100, isFailover: false)]);
         }
 
         ChainRequest request = ChainOfCaller();
         CompiledChain compiled = _root.ConfigEntries.Compile(request).VisibleTo(MayRead, _root.ConfigEntries, request);
         foreach (ConfigEntry entry in compiled.Entries)
-            Note(entry);
+            _entries.Add($"{entry.Kind.Name}/{entry.Name}");
         if (compiled.Chain is not { } chain)
         {
             Hinder(compiled.Refusal);
-            return new CallExplanation(_call, false, "", "", [], [.. _entries], _obstacles);
+            return Result("", []);
         }
 
         List<ProxyProblem> problems = [];
@@ -99,11 +98,10 @@ public sealed class CallExplainer
         {
             Hinder(routed.Refusal);
             _canCall = false;
-            return new CallExplanation(_call, false, chain.Protocol, "", [], [.. _entries], _obstacles);
+            return Result(chain.Protocol, []);
         }
 
         ChainRoute? taken = chain.Start.Routes?[routed.Route];
-        _match = taken?.Definition.Match?.Http;
         ChainNode next = taken is null ? chain.Start : chain.Nodes[taken.NextNode];
         // A split without weight has no share.
         int share = 0;
@@ -111,9 +109,8 @@ public sealed class CallExplainer
             PartOf(chain, node, percent, routed.Shares.ElementAtOrDefault(percent > 0 ? Math.Min(share++, routed.Shares.Count - 1) : 0));
         List<CallPart> parts = next.Splits is { } splits ? [.. splits.Select(split => Part(chain.Nodes[split.NextNode], split.Weight))]
             : [Part(next, 100)];
-        bool arrives = _canCall && parts.Exists(static part => part is { Percent: > 0, Arrives: true });
         string route = taken is null ? "" : $"{routed.Route + 1} of {chain.Start.Routes!.Count}";
-        return new CallExplanation(_call, arrives, chain.Protocol, route, parts, [.. _entries], _obstacles);
+        return Result(chain.Protocol, parts) with { Route = route, Match = taken?.Definition.Match?.Http };
     }
 
     private ServiceRecord? Proxy => _proxies.FirstOrDefault();
@@ -161,14 +158,7 @@ public sealed class CallExplainer
         return isClosed;
     }
 
-    private void Note(ConfigEntry entry) => _entries.Add($"{entry.Kind.Name}/{entry.Name}");
-
-    /// <summary>Parts of the requests often meet the same obstacle.</summary>
-    private void Hinder(string obstacle)
-    {
-        if (!_obstacles.Contains(obstacle))
-            _obstacles.Add(obstacle);
-    }
+    private void Hinder(string obstacle) => _obstacles.Add(obstacle);
 
     /// <summary>The caller needs a proxy that leads to the called service, or is a gateway that does.</summary>
     private bool CanCall()

@@ -39,10 +39,7 @@ public sealed record CallExplanation(
         json.Member("Protocol"u8, Protocol);
         json.Member("Route"u8, Route);
         json.Name("Parts"u8);
-        json.BeginArray();
-        foreach (CallPart part in Parts)
-            part.Write(json);
-        json.EndArray();
+        json.ObjectList(Parts, part => part.WriteMembers(json));
         json.Name("Entries"u8);
         json.StringList(Entries);
         json.Name("Obstacles"u8);
@@ -80,32 +77,25 @@ public sealed record CallPart(string Target, double Percent, bool IsFailover, bo
     /// <summary>The example as the called proxy sees it; null without requests.</summary>
     public ArrivedRequest? Request { get; init; }
 
-    internal void Write(GoJsonWriter json)
+    internal void WriteMembers(GoJsonWriter json)
     {
-        json.BeginObject();
         json.Member("Target"u8, Target);
         json.Member("Percent"u8, Percent);
         json.Member("Failover"u8, IsFailover);
         json.Member("Arrives"u8, Arrives);
         json.Member("Reason"u8, Reason);
         json.Name("Instances"u8);
-        json.BeginArray();
-        foreach (CallInstance instance in Instances)
+        json.ObjectList(Instances, instance =>
         {
-            json.BeginObject();
             json.Member("Node"u8, instance.Node);
             json.Member("ID"u8, instance.Id);
             json.Member("Address"u8, instance.Address);
             json.Member("Port"u8, instance.Port);
             json.Member("Healthy"u8, instance.IsHealthy);
             json.MemberIfNotEmpty("Gateway"u8, instance.Gateway);
-            json.EndObject();
-        }
-
-        json.EndArray();
+        });
         json.MemberIfNotEmpty("Service"u8, Service);
         json.MemberIfNotEmpty("Request"u8, Request?.Line ?? "");
-        json.EndObject();
     }
 }
 

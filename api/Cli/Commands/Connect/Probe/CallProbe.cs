@@ -19,7 +19,7 @@ using LiveCluster = Praetor.Api.Proxy.Clusters.Cluster;
 
 namespace Praetor.Api.Cli.Commands.Connect.Probe;
 
-/// <summary>Makes one call: through the caller's proxy if that listens on this machine, otherwise as it would (mesh 14). Use once.</summary>
+/// <summary>Makes one call: through the caller's proxy if it is on this machine, otherwise as it would (mesh 14). Use once.</summary>
 /// <param name="client">Has the user's token. The servers sign the caller's certificate only if it may write the service.</param>
 /// <param name="explained">The servers' explanation of the call.</param>
 /// <param name="time">Clock.</param>
