@@ -36,6 +36,8 @@ public class ConfigMeaningTests
     [InlineData("""{"performance":{"raft_multiplier":11}}""", "performance.raft_multiplier cannot be 11. Must be between 1 and 10")]
     [InlineData("""{"config_entries":{"bootstrap":[{"kind":"mesh"},{"kind":"x"}]}}""", "config_entries.bootstrap[1]: invalid config entry kind: x")]
     [InlineData("""{"config_entries":{"bootstrap":[{"kind":"proxy-defaults","name":"x"}]}}""", "config_entries.bootstrap[0]: invalid name (\"x\"), only \"global\" is supported")]
+    [InlineData("""{"config_entries":{"bootstrap":[{"kind":"proxy-defaults","name":"partition"}]}}""",
+        "config_entries.bootstrap[0]: invalid name (\"partition\"), only \"global\" is supported")]
     [InlineData("""{"cache":{"entry_fetch_rate":0}}""", "cache.entry_fetch_rate must be strictly positive, was: 0")]
     [InlineData("""{"node_meta":{"c.d":"y"}}""", "node_meta invalid: Couldn't load metadata pair ('c.d', 'y'): Key contains invalid characters")]
     [InlineData("""{"encrypt":"!"}""", "encrypt has invalid key: illegal base64 data at input byte 0")]
