@@ -77,6 +77,12 @@ internal sealed class ConsulApi(ChildConnections connections)
         static json => [.. Items(json).Select(MemberOf).Where(static each => each.Status is MemberStatus.Alive or MemberStatus.Failed)],
         cancellation);
 
+    /// <summary>Returns the checks of the agent.</summary>
+    public Task<ConsulCheck[]> ChecksAsync(string token, CancellationToken cancellation) =>
+        ReadAsync<ConsulCheck[]>("/v1/agent/checks", token, static json => [.. Items(json).Select(static each => new ConsulCheck(
+            each.Text("CheckID"), each.Text("Name"), each.Text("ServiceID"), each.Text("Status"), each.Text("Type"), each.Text("Notes")))],
+            cancellation);
+
     private static Member MemberOf(Item member)
     {
         var tags = new Dictionary<string, string>();
@@ -95,10 +101,17 @@ internal sealed class ConsulApi(ChildConnections connections)
     private static List<Item> Items(JsonElement list)
     {
         List<Item> items = [];
-        if (list.ValueKind == JsonValueKind.Null)
-            return items;
-        foreach (JsonElement each in list.EnumerateArray())
-            items.Add(new Item(each));
+        if (list.ValueKind == JsonValueKind.Object)
+        {
+            foreach (JsonProperty each in list.EnumerateObject())
+                items.Add(new Item(each.Value));
+        }
+        else if (list.ValueKind != JsonValueKind.Null)
+        {
+            foreach (JsonElement each in list.EnumerateArray())
+                items.Add(new Item(each));
+        }
+
         return items;
     }
 

@@ -42,6 +42,9 @@ internal static partial class MoveLog
     [LoggerMessage(LogLevel.Warning, "Consul did not save its state, and may answer from an old one after an abort: error={Error}")]
     public static partial void NotSaved(ILogger logger, string error);
 
+    [LoggerMessage(LogLevel.Warning, "the statuses of this server's checks cannot be kept over an abort: error={Error}")]
+    public static partial void StatusesNotKept(ILogger logger, string error);
+
     [LoggerMessage(LogLevel.Warning, "Consul's files cannot be set aside. Move them by hand: error={Error}")]
     public static partial void NotSetAside(ILogger logger, string error);
 

@@ -34,8 +34,6 @@ class Fault(NamedTuple):
     ready: float
     # True if the host is away for so long that it loses its sessions.
     ends_sessions: bool = False
-    # The servers whose Consul an abort has started again. It makes their checks critical until they have run.
-    restarted: tuple = ()
 
     def overlaps(self, event, settle):
         return self.begin <= event["end"] and event["start"] <= self.ready + settle
@@ -92,8 +90,6 @@ def for_instance(answer, change, run):
     for fault in (fault for fault in run.faults if fault.overlaps(answer, INSTANCES_SETTLE)):
         if fault.host == change["host"]:
             return "instance of a host with a fault"
-        if fault.server and change["host"] in fault.restarted:
-            return "instance of a fenced server"
         if fault.server and fault.begin - SNAPSHOT_AGE <= change["end"] <= fault.ready:
             return "change during a fault of a server"
     for restart in run.restarts:

@@ -10,7 +10,7 @@ PRIMARY = "dc1"
 # The instances of the service `web` that stay healthy. Each has an address of its own, by which answers are compared.
 STEADY = ("file-http", "file-ttl", "api-http", "api-ttl")
 
-ON_SERVERS = ("writer", "key-watcher", "dns-udp", "file-http")
+ON_SERVERS = ("writer", "key-watcher", "dns-udp", "file-http", "api-http")
 ON_CLIENTS = ("writer", "contender", "key-watcher", "health-watcher", "dns-udp", "dns-tcp", "stranger", "churn", *STEADY)
 
 

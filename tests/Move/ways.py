@@ -111,12 +111,17 @@ def abort(cluster):
 def recover(cluster, attempt, server, begin, healed):
     steps.await_abort(cluster, server)
     cluster.await_return(cluster.servers)
-    starts = {host.name: cluster.log(host, "agent").read_text(errors="replace").count("in front of Consul:") for host in cluster.servers}
-    cluster.faults.append(Fault(server.name, True, begin, healed, now(), restarted=[name for name, count in starts.items() if count > 1]))
+    cluster.faults.append(Fault(server.name, True, begin, healed, now()))
     cluster.say(f"Consul is whole again after {now() - healed:.1f} s")
     attempt.output(1)
     steps.await_fronts(cluster)
+    for host in cluster.servers:
+        eventually(f"the real checks of {host.name}", lambda host=host: check_types(cluster, host) == ["http", "http"])
     switch_and_finish(cluster)
+
+
+def check_types(cluster, host):
+    return [check["Type"] for check in cluster.api(host).get("agent/checks").body.values()]
 
 
 def holder_cut_off(cluster):

@@ -41,7 +41,7 @@ internal sealed class InertStart(
             {
                 // No fault of this agent may end Consul.
                 move.Front.Agent.Detach(hasFailed: true);
-                move.Note($"Praetor's own agent does not run: {cause.Message}");
+                move.Note("Praetor's own agent does not run", cause);
                 await Task.Delay(s_pause, time, cancellation).ConfigureAwait(false);
             }
         }

@@ -86,7 +86,7 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         catch (IOException failure)
         {
             EnrollmentLog.Failed(_log, failure.Message);
-            _context.Setup.Move?.Note($"it has no certificate from Praetor's servers, which `praetor move start` forms: {failure.Message}");
+            _context.Setup.Move?.Note("it has no certificate from Praetor's servers, which `praetor move start` forms", failure);
             return false;
         }
 

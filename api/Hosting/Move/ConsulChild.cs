@@ -3,8 +3,8 @@ using Praetor.Runtime.Processes;
 namespace Praetor.Api.Hosting.Move;
 
 /// <summary>The Consul agent of this host, which the move kills and starts again. Thread-safe.</summary>
-/// <param name="start">Starts the process.</param>
-internal sealed class ConsulChild(Func<TiedProcess> start) : IAsyncDisposable
+/// <param name="start">Starts the process with further arguments.</param>
+internal sealed class ConsulChild(Func<string[], TiedProcess> start) : IAsyncDisposable
 {
     private const int SigKill = 9;
 
@@ -13,21 +13,38 @@ internal sealed class ConsulChild(Func<TiedProcess> start) : IAsyncDisposable
     private TiedProcess? _running;
     private Task _exit = Task.CompletedTask;
     private bool _isStopping;
+    private volatile bool _isOnTrial;
 
     /// <summary>Completes with the exit code, -1 for a signal, when Consul has ended by itself or was told to.</summary>
     public Task<int> Ended => _ended.Task;
 
-    /// <summary>Starts Consul unless it runs, and tells whether it did.</summary>
+    public bool IsRunning => Volatile.Read(ref _running) is not null;
+
+    /// <summary>Starts Consul unless it runs.</summary>
     /// <exception cref="ChildStartException">The program is missing, or may not be run.</exception>
-    public bool Run()
+    public void Run(params string[] arguments)
     {
         lock (_gate)
         {
-            if (_running is not null || _isStopping)
-                return false;
-            _exit = WatchAsync(_running = start());
-            return true;
+            if (_running is null && !_isStopping)
+                _exit = WatchAsync(_running = start(arguments));
         }
+    }
+
+    /// <summary>Starts Consul, and waits until it answers. False if it ends before, which does not end this host.</summary>
+    public async Task<bool> TryRunAsync(string[] arguments, Func<Task<bool>> answers)
+    {
+        _isOnTrial = true;
+        Run(arguments);
+        for (bool hasAnswered = false; IsRunning && !hasAnswered;)
+        {
+            Task<bool> asked = answers();
+            hasAnswered = await Task.WhenAny(asked, _exit).ConfigureAwait(false) == asked && await asked.ConfigureAwait(false);
+        }
+
+        lock (_gate)
+            _isOnTrial = false;
+        return IsRunning;
     }
 
     /// <summary>Kills Consul, and waits until it is gone. It does not leave its cluster, so the host keeps its sessions.</summary>
@@ -69,8 +86,9 @@ internal sealed class ConsulChild(Func<TiedProcess> start) : IAsyncDisposable
         {
             if (_running != process && !_isStopping)
                 return;
-            (_running, _isStopping) = (null, true);
-            _ended.TrySetResult(code);
+            (_running, _isStopping) = (null, _isStopping || !_isOnTrial);
+            if (_isStopping)
+                _ended.TrySetResult(code);
         }
     }
 }

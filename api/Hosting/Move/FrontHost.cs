@@ -43,6 +43,8 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
 
     public ConsulChild Child { get; private set; } = null!;
 
+    public ChildRestart Restart { get; private set; } = null!;
+
     public ConsulApi Consul { get; private set; } = null!;
 
     public Hold Hold { get; private set; } = null!;
@@ -64,7 +66,11 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         List<(Socket Udp, Socket Tcp)> dns = BindDns(config);
         dns.ForEach(bound => _ = (_context.Keep(bound.Udp), _context.Keep(bound.Tcp)));
         _plan = new ChildPlan(config, directory, FreePort());
-        Child = _context.Keep(new ConsulChild(() => startConsul(_plan.Overrides())));
+        string data = config.Keys.Text("data_dir") is [_, ..] given ? Path.GetFullPath(given) : directory;
+        var standIns = new CheckStandIns(data, Path.Join(data, OwnFolder));
+        standIns.Withdraw();
+        Restart = _context.Keep(new ChildRestart(this, standIns, _context.Time, _context.Log));
+        Child = _context.Keep(new ConsulChild(further => startConsul([.. _plan.Overrides(), .. further])));
         ListenHttp(config);
         if (dns.Count > 0)
             ListenDns(config, dns);
@@ -97,6 +103,20 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
 
     /// <summary>Loads the certificate, the limit of connections and the log level again. Returns null or the error.</summary>
     public string? Reload() => Reload(static config => config);
+
+    public async Task<bool> AnswersAsync() => await ProbeAsync("/").ConfigureAwait(false) is not null;
+
+    /// <summary>Waits for a limited time until Consul knows a leader.</summary>
+    public async Task AwaitLeaderAsync(CancellationToken stopping)
+    {
+        TimeProvider time = _context.Time;
+        for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < s_leaderLimit && !_isSwitched;)
+        {
+            if (await ProbeAsync("/v1/status/leader").ConfigureAwait(false) is { Text: ['"', not '"', ..] })
+                break;
+            await Task.Delay(s_leaderInterval, time, stopping).ConfigureAwait(false);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -211,17 +231,11 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
     private async Task WatchChildAsync(CancellationToken stopping)
     {
         TimeProvider time = _context.Time;
-        for (long begun = time.GetTimestamp(); time.GetElapsedTime(begun) < s_leaderLimit && !_isSwitched;)
-        {
-            if (await ProbeAsync("/v1/status/leader").ConfigureAwait(false) is { Text: ['"', not '"', ..] })
-                break;
-            await Task.Delay(s_leaderInterval, time, stopping).ConfigureAwait(false);
-        }
-
+        await AwaitLeaderAsync(stopping).ConfigureAwait(false);
         _context.Setup.Joined();
         for (bool wasAlive = true; !_isSwitched; await Task.Delay(s_probeInterval, time, stopping).ConfigureAwait(false))
         {
-            bool isAlive = await ProbeAsync("/").ConfigureAwait(false) is not null || Hold.IsHolding || _isSwitched;
+            bool isAlive = await AnswersAsync().ConfigureAwait(false) || Hold.IsHolding || _isSwitched;
             stopping.ThrowIfCancellationRequested();
             if (!isAlive)
                 MoveLog.Silent(_context.Log, _plan.HttpPath);

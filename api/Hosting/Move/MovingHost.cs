@@ -63,13 +63,11 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
     public Func<IReadOnlyList<Member>> WithServers(Func<IReadOnlyList<Member>> gossip, bool isWan) =>
         new MoveMembers(() => Known, gossip, isWan).All;
 
-    /// <summary>Logs why this host cannot take part, once for each reason.</summary>
-    public void Note(string reason)
+    /// <summary>Logs why this host cannot take part, once for each reason. Its cause, such as an address, may vary.</summary>
+    public void Note(string reason, Exception? cause = null)
     {
-        // Addresses and errors of the system follow the colon, and vary.
-        string kind = reason.Split(':')[0];
-        if (Interlocked.Exchange(ref _note, kind) != kind)
-            MoveLog.CannotTakePart(log, reason);
+        if (Interlocked.Exchange(ref _note, reason) != reason)
+            MoveLog.CannotTakePart(log, cause is null ? reason : $"{reason}: {cause.Message}");
     }
 
     /// <summary>Returns the next report to the leader.</summary>
@@ -167,16 +165,19 @@ internal sealed class MovingHost(MoveFiles files, FrontHost? front, TimeProvider
 
     private async Task CarryOutAsync(HostOrder order, HostDuty duty, Task learned, CancellationToken cancellation)
     {
+        if (duty.RunsConsul && !front!.Child.IsRunning && order.Move is { } aborted)
+            await front.Restart.RunAsync(aborted.Token, cancellation).ConfigureAwait(false);
         front!.Hold.Set(!duty.RunsConsul ? HoldKind.All : duty.Holds ? HoldKind.Most : HoldKind.None);
         if (order.Move?.Phase == MovePhase.Holding || !duty.RunsConsul)
             await front.Hold.DrainAsync().ConfigureAwait(false);
         if (!duty.RunsConsul)
             await front.Child.KillAsync().ConfigureAwait(false);
-        else if (front.Child.Run() && order.Move is { } aborted)
-            front.Agent.Tokens.SetAgainAsync(aborted.Token, time, cancellation).Detach("tokens of Consul");
         if (order.Move is not { } move)
             return;
-        if (move is { Phase: MovePhase.Saving } && move.Survivor != NodeId && move.OwnServers.Any(each => each.Id == NodeId))
+        bool isServer = move.OwnServers.Any(each => each.Id == NodeId);
+        if (move.Phase == MovePhase.Holding && isServer)
+            await front.Restart.PrepareAsync(move.Token).ConfigureAwait(false);
+        if (move.Phase == MovePhase.Saving && isServer && move.Survivor != NodeId)
             await Task.WhenAny(SaveAsync(move.Token, cancellation), learned).ConfigureAwait(false);
         if (_rehearsal != 0 && move.Rehearsal != _rehearsal)
             _counts = await front.Agent.EndRehearsalAsync().ConfigureAwait(false);

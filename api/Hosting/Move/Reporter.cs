@@ -42,7 +42,7 @@ internal sealed class Reporter(MovingHost host, AgentContext context, IRpcClient
             {
                 target = null;
                 if (++failures == Patience)
-                    host.Note($"it cannot reach Praetor's leader, or store its answer: {silent.Message}");
+                    host.Note("it cannot reach Praetor's leader, or store its answer", silent);
                 // From then on there are more addresses to try.
                 int round = failures < Patience ? failures : failures - Patience + 1;
                 TimeSpan pause = s_backoff.After(host.Known is { IsSwitching: true } ? Math.Min(round, 4) : round);

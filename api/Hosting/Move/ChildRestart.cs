@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Logging;
+using Praetor.Api.Move;
+using Praetor.Api.Move.Servers;
+using Praetor.Core;
+using Praetor.Runtime.Datacenters;
+
+namespace Praetor.Api.Hosting.Move;
+
+/// <summary>Starts the Consul of a fenced server again, with what it had only in memory: statuses of checks, and tokens.</summary>
+internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, TimeProvider time, ILogger log) : IDisposable
+{
+    private const int SigHup = 1;
+
+    private static readonly TimeSpan s_askLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>Consul syncs as soon as it has a leader. A reload in the middle of that would deregister its services.</summary>
+    private static readonly TimeSpan s_firstSync = TimeSpan.FromSeconds(2);
+
+    private ConsulCheck[] _checks = [];
+
+    /// <summary>Call it before the fence, while Consul can still judge a token.</summary>
+    public Task PrepareAsync(string token) => TryAsync(async () =>
+    {
+        using var limit = new CancellationTokenSource(s_askLimit, time);
+        _checks = [];
+        _checks = await front.Consul.ChecksAsync(token, limit.Token).ConfigureAwait(false);
+    });
+
+    /// <summary>Returns when requests may be passed on.</summary>
+    public async Task RunAsync(string token, CancellationToken cancellation)
+    {
+        await TryAsync(async () =>
+        {
+            if (standIns.Write(_checks) is not [_, ..] arguments)
+                return;
+            if (!await front.Child.TryRunAsync(arguments, front.AnswersAsync).ConfigureAwait(false))
+                throw new IOException("Consul did not start with them");
+            TryAsync(() => ReloadAsync(token, cancellation)).Detach("reload of Consul");
+        }).ConfigureAwait(false);
+        standIns.Withdraw();
+        front.Child.Run();
+        front.Agent.Tokens.SetAgainAsync(token, time, cancellation).Detach("tokens of Consul");
+    }
+
+    public void Dispose() => standIns.Withdraw();
+
+    private async Task ReloadAsync(string token, CancellationToken cancellation)
+    {
+        await front.AwaitLeaderAsync(cancellation).ConfigureAwait(false);
+        await Task.Delay(s_firstSync, time, cancellation).ConfigureAwait(false);
+        var reload = new DatacenterRequest("PUT", "/v1/agent/reload") { Token = token };
+        if ((await front.Consul.AskAsync(reload, cancellation).ConfigureAwait(false)).Status != 200)
+            front.Child.Signal(SigHup, stops: false);
+        // A reload goes back to the tokens of the files.
+        await front.Agent.Tokens.SetAgainAsync(token, time, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task TryAsync(Func<Task> action)
+    {
+        try
+        {
+            await action().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (MoveControl.IsExpected(failure))
+        {
+            MoveLog.StatusesNotKept(log, failure.Message);
+        }
+    }
+}
