@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Http.Fairness;
+using Praetor.Api.Http.Mesh;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Runtime;
 using Praetor.Runtime.Acl;
@@ -53,6 +54,9 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>The certificates of services and proxies, for the metrics.</summary>
     public LeafGauges Leaves { get; } = new();
+
+    /// <summary>The reports of proxies, which a leader keeps.</summary>
+    public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);
 
     /// <summary>Traces requests; null while traces are off. Set by <see cref="Telemetry"/>.</summary>
     public Tracer? Tracer { get; set; }

@@ -61,7 +61,7 @@ internal static class StateEndpoints
             // Unlike proxies, Consul's check of an intention ignores the default policy while ACLs are off.
             bool aclAllows = !config.Acl.Enabled || config.Acl.DefaultPolicy == "allow";
             new IntentionEndpoints(IntentionDecision.Default(config.DefaultIntentionPolicy, aclAllows), Guid.NewGuid).Map(routes);
-            new PlanEndpoints(config.DefaultIntention, config.Dns.Domain.Trim('.')).Map(routes);
+            new PlanEndpoints(config.DefaultIntention, config.Dns.Domain.Trim('.')) { Live = context.LiveProxies }.Map(routes);
         }
 
         if (config.Acl.Enabled)

@@ -47,77 +47,38 @@ internal static class EnvoyReport
 
     private static readonly string[] s_types = ["secrets", "clusters", "endpoints", "listeners", "routes"];
 
-    /// <summary>Returns the report as JSON.</summary>
-    public static byte[] Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent) => CompactJson.BytesOf(json =>
+    /// <summary>Returns the report. It does not refer to the stream.</summary>
+    public static OwnReport Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent)
     {
-        string? end = envoy.EndCause;
-        json.BeginObject();
-        json.Member("Connected"u8, end is null);
-        json.Member("Agent"u8, agent);
-        json.MemberIfNotEmpty("Version"u8, envoy.Version);
-        json.Member("Since"u8, GoTime.Format(envoy.Since));
-        json.Name("Counts"u8);
-        json.ObjectList(status, each =>
-        {
-            json.Member("Type"u8, s_types[(int)each.Type]);
-            json.Member("Accepted"u8, each.Accepted.Count);
-            json.Member("Pending"u8, each.Pending.Count);
-            json.Member("Refused"u8, each.Refused.Count);
-            json.Member("Missing"u8, each.Missing.Count);
-        });
-        json.Name("Services"u8);
-        json.StringListOrEmpty(ServicesOf(status));
-        json.Name("Details"u8);
-        WriteDetails(json, envoy, status, end);
-        json.EndObject();
-    });
+        var (end, version, since, problems, token) = (envoy.EndCause, envoy.Version, envoy.Since, envoy.Problems, envoy.Token);
+        return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
+            ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
+            ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end, token))));
+    }
 
-    private static void WriteDetails(GoJsonWriter json, IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string? end)
+    private static object CountsOf(XdsStatus status) => JsonValues.Object(("Type", TypeOf(status)), ("Accepted", status.Accepted.Count),
+        ("Pending", status.Pending.Count), ("Refused", status.Refused.Count), ("Missing", status.Missing.Count));
+
+    private static object DetailsOf(IReadOnlyList<XdsStatus> status, IReadOnlyList<ProxyProblem> problems, string? end, string token)
     {
         // Envoy has the token in its bootstrap, and can quote it.
         string Safe(string words) =>
-            XdsRefusal.Clean(envoy.Token.Length > 0 ? words.Replace(envoy.Token, "<hidden>", StringComparison.OrdinalIgnoreCase) : words);
+            XdsRefusal.Clean(token.Length > 0 ? words.Replace(token, "<hidden>", StringComparison.OrdinalIgnoreCase) : words);
+        object Names(Func<XdsStatus, IReadOnlyList<string>> of) =>
+            JsonValues.Map(status.Where(each => of(each).Count > 0), TypeOf, each => of(each).Take(MaxNames).Select(Short));
 
-        json.BeginObject();
-        json.MemberIfNotEmpty("EndCause"u8, end is { Length: > 0 } ? XdsRefusal.Clean(end) : "");
-        ProblemJson.Write(json, [.. envoy.Problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })]);
-        WriteNames(json, "Accepted"u8, status, static each => each.Accepted);
-        WriteNames(json, "Pending"u8, status, static each => each.Pending);
-        WriteNames(json, "Missing"u8, status, static each => each.Missing);
-        json.Name("Refused"u8);
-        json.BeginArray();
-        int left = MaxTexts;
         // Listeners before clusters: one fault of TLS can have all clusters refused.
-        foreach (XdsStatus each in status.Reverse())
-        {
-            foreach (XdsRefusal refusal in each.Refused.Take(left))
-            {
-                left--;
-                json.BeginObject();
-                json.Member("Type"u8, s_types[(int)each.Type]);
-                json.Member("Name"u8, Short(refusal.Name));
-                json.Member("Words"u8, Safe(refusal.Words));
-                json.EndObject();
-            }
-        }
-
-        json.EndArray();
-        json.EndObject();
+        IEnumerable<object> refused = status.Reverse().SelectMany(each => each.Refused.Select(
+            refusal => JsonValues.Object(("Type", TypeOf(each)), ("Name", Short(refusal.Name)), ("Words", Safe(refusal.Words)))));
+        return ProblemJson.ObjectOf([.. problems.Take(MaxTexts).Select(static each => each with { Text = XdsRefusal.Clean(each.Text) })],
+            ("EndCause", end is { Length: > 0 } ? XdsRefusal.Clean(end) : null),
+            ("Accepted", Names(static each => each.Accepted)),
+            ("Pending", Names(static each => each.Pending)),
+            ("Missing", Names(static each => each.Missing)),
+            ("Refused", refused.Take(MaxTexts)));
     }
 
-    private static void WriteNames(
-        GoJsonWriter json, ReadOnlySpan<byte> member, IReadOnlyList<XdsStatus> status, Func<XdsStatus, IReadOnlyList<string>> namesOf)
-    {
-        json.Name(member);
-        json.BeginObject();
-        foreach (XdsStatus each in status.Where(each => namesOf(each).Count > 0))
-        {
-            json.Name(s_types[(int)each.Type]);
-            json.StringList([.. namesOf(each).Take(MaxNames).Select(Short)]);
-        }
-
-        json.EndObject();
-    }
+    private static string TypeOf(XdsStatus status) => s_types[(int)status.Type];
 
     /// <summary>The services that a reader must be able to read. An empty name stands for all.</summary>
     private static string[] ServicesOf(IReadOnlyList<XdsStatus> status)

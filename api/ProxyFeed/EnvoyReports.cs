@@ -34,10 +34,10 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     /// <summary>Begins to report a stream, up to its end. Of several streams of one proxy, the newest that is open counts.</summary>
     public void Add(IEnvoyStream stream)
     {
-        string target = $"{EnvoyReport.Path}{Uri.EscapeDataString(stream.Id)}?node={Uri.EscapeDataString(stream.Node)}";
+        string key = $"{stream.Node}\0{stream.Id}";
         lock (_gate)
         {
-            Entry entry = _entries.GetValueOrDefault(target) ?? (_entries[target] = new Entry(target));
+            Entry entry = _entries.GetValueOrDefault(key) ?? (_entries[key] = new Entry(key));
             entry.Streams.RemoveAll(static each => each.EndCause is not null);
             entry.Streams.Add(stream);
             _firstStream?.TrySetResult();
@@ -80,7 +80,7 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
             lock (_gate)
             {
                 if (entry.Current() == stream)
-                    _entries.Remove(entry.Target);
+                    _entries.Remove(entry.Key);
             }
         }
     }
@@ -94,11 +94,10 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
         IReadOnlyList<XdsStatus> status = stream.Status();
         // The revision does not change when pending endpoints are accepted.
         (entry.Seen, entry.Revision) = (stream, status.Any(static each => each.Pending.Count > 0) ? null : revision);
-        byte[] report = EnvoyReport.Of(stream, status, agent);
-        byte[] hash = SHA256.HashData(report);
+        DatacenterRequest request = EnvoyReport.Of(stream, status, agent).ToRequest() with { Token = stream.Token };
+        byte[] hash = SHA256.HashData(request.Body.Span);
         if (!isDue && hash.AsSpan().SequenceEqual(entry.Hash))
             return;
-        var request = new DatacenterRequest("PUT", entry.Target) { Body = report, Token = stream.Token };
         Task<DatacenterAnswer> sent = _calls.AskAsync(request, stopping).AsTask();
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.ThrowIfCancellationRequested();
@@ -111,9 +110,9 @@ internal sealed class EnvoyReports(string agent, DatacenterCall ask, TimeProvide
     }
 
     /// <summary>One proxy. Its streams are guarded by the gate; only <see cref="LookAsync"/> uses the rest.</summary>
-    private sealed class Entry(string target)
+    private sealed class Entry(string key)
     {
-        public string Target => target;
+        public string Key => key;
 
         public List<IEnvoyStream> Streams { get; } = new(1);
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Client;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -35,9 +36,11 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
 
     private PlanCluster? OfQuery(PlanCluster cluster, ProxyPlan plan)
     {
-        (string trustDomain, string datacenter) = (plan.TrustDomain, plan.Datacenter);
+        var query = new WantedQuery(cluster.Query, plan.TrustDomain, plan.Datacenter);
         string target = new ApiQuery($"/v1/query/{Uri.EscapeDataString(cluster.Query)}/execute").With("connect", "true").WithOptional("dc", cluster.Remote?.Datacenter).ToString();
-        Followed result = inputs.Get($"prepared query {cluster.Query}", target + trustDomain, follow.Polled(target, answer => FoundInstances.OfQuery(answer, trustDomain, datacenter), s_queryInterval));
+        var request = new DatacenterRequest("GET", target) { Subject = query, Datacenter = cluster.Remote?.Datacenter ?? "" };
+        Followed result = inputs.Get(
+            $"prepared query {cluster.Query}", target + plan.TrustDomain, follow.Polled(request, query.Read, s_queryInterval));
         return InstancesOf(result) is { } found ? With(cluster, found) : null;
     }
 
@@ -61,7 +64,8 @@ internal sealed class FarEndpoints(FollowedInputs inputs, Followers follow)
     private PlanEndpoint[]? GatewaysOf(string datacenter)
     {
         string target = new ApiQuery("/v1/catalog/services").With("dc", datacenter).With("filter", $"ServiceKind == \"{ServiceKinds.MeshGateway}\"").ToString();
-        if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(target, ReadNames)).Value is not string[] names)
+        var request = new DatacenterRequest("GET", target) { Datacenter = datacenter };
+        if (inputs.Get($"mesh gateways of {datacenter}", target, follow.Blocking(request, ReadNames)).Value is not string[] names)
             return null;
         IReadOnlyList<PlanEndpoint>?[] found =
             [.. names.Select(name => Health(new(name, datacenter, $"Service.Kind == \"{ServiceKinds.MeshGateway}\"", OnlyPassing: false)))];

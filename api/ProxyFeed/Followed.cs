@@ -15,11 +15,16 @@ internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
     /// <summary>True if a server said that the thing is gone or forbidden, as opposed to not answering.</summary>
     public bool IsRefused => Failure is { Status: 403 or 404 };
 
-    /// <summary>Returns the failure as a problem; null without one.</summary>
-    public ProxyProblem? ProblemOf(string subject, ProblemKind kind) =>
-        Failure is null ? null : new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken };
+    /// <summary>Why it comes by blocking queries, if a limit is the reason.</summary>
+    public string? Obstacle { get; init; }
 
-    public bool IsSameAs(Followed other) => ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text;
+    /// <summary>Returns the failure or the obstacle as a problem; null without both.</summary>
+    public ProxyProblem? ProblemOf(string subject, ProblemKind kind) =>
+        Failure is not null ? new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken }
+        : Obstacle is not null ? new($"the {subject} has no view, and comes by blocking queries: {Obstacle}", ProblemKind.NoView) : null;
+
+    public bool IsSameAs(Followed other) =>
+        ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text && Obstacle == other.Obstacle;
 }
 
 /// <summary>Keeps one input current until it is cancelled. It reports failures as values.</summary>

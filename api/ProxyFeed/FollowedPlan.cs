@@ -1,4 +1,3 @@
-using System.Text;
 using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
@@ -62,9 +61,10 @@ internal sealed class FollowedPlan : IAsyncDisposable
             if (!Interlocked.Exchange(ref _isWoken, true))
                 changed();
         };
-        ViewTopic topic = ViewTopic.OfPlan(source.Agent!.Node, source.Id, source.IsForEnvoy);
-        _layouts = Run(follow.Watched(topic, static watch => new Edition(watch), _ask));
+        _layouts = Run(follow.Watched(Topic, static watch => new Edition(watch), _ask));
     }
+
+    private ViewTopic Topic => ViewTopic.OfPlan(_source.Agent!.Node, _source.Id, _source.IsForEnvoy);
 
     private bool LacksView => Array.Exists(_sets, static each => each.Set?.Latest.Failure == s_noView);
 
@@ -87,6 +87,8 @@ internal sealed class FollowedPlan : IAsyncDisposable
             Followed result = edition is null ? _seen
                 : layout?.Plan is not null ? Complete(layout)
                 : new(null, layout is null ? _seen.Failure : RefusalOf(layout, edition.Watch.Caller));
+            if (!_isFromSets && result.Value is not null && _source.Agent!.Shared.Topics is { } topics)
+                result = result with { Obstacle = ObstacleOf(topics, layout) };
             _last = _isFromSets ? Followed.Pending : result;
             return result;
         }
@@ -103,7 +105,7 @@ internal sealed class FollowedPlan : IAsyncDisposable
                 return _isFromSets ? ChangedSets() : [];
             (Followed before, Followed after) = (_last, Whole());
             return after == Followed.Pending || before.IsSameAs(after) ? []
-                : (before, after) is ((ProxyPlan old, null), (ProxyPlan plan, null))
+                : (before, after) is ((ProxyPlan old, null), (ProxyPlan plan, null)) && before.Obstacle == after.Obstacle
                 ? SetupDifference.EndpointsOnly(old, plan)?.ConvertAll(static each => (each.Name, EndpointSet.Of(each.Endpoints)))
                 : null;
         }
@@ -130,6 +132,9 @@ internal sealed class FollowedPlan : IAsyncDisposable
                 return Task.CompletedTask;
             });
     }
+
+    private string? ObstacleOf(ITopicSource topics, PlanLayout? layout) => layout is null ? topics.ObstacleOf(Topic)
+        : layout.Sets.Select(set => topics.ObstacleOf(new(ViewKind.EndpointSet, set))).OfType<string>().FirstOrDefault();
 
     private RunningFollower Run(Follower follower) => new(follower, () => _wake(Followed.Pending), _time);
 
@@ -199,11 +204,11 @@ internal sealed class FollowedPlan : IAsyncDisposable
         {
             if (layout.Service is not null || !_source.IsForEnvoy)
                 caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(layout.Service)));
-            return new(404, 0, Encoding.UTF8.GetBytes(ProxyRights.Unknown(_source.Agent!.Node, _source.Id)));
+            return DatacenterAnswer.Refused(404, ProxyRights.Unknown(_source.Agent!.Node, _source.Id));
         }
         catch (PermissionDeniedException denied)
         {
-            return new(403, 0, Encoding.UTF8.GetBytes(denied.Message)) { Kind = FailureKind.Denied };
+            return DatacenterAnswer.Refused(403, denied.Message, denied.Kind);
         }
     }
 

@@ -1,10 +1,10 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Proxy;
 using Praetor.Core;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Plans.Sets;
-using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
@@ -32,16 +32,16 @@ internal sealed class Followers(
     private static readonly DatacenterAnswer s_leaderless = DatacenterAnswer.Failed(new NoLeaderException().Message);
 
     /// <summary>Follows an answer with blocking queries.</summary>
-    public Follower Blocking(string target, Func<ReadOnlyMemory<byte>, object> read) =>
-        Repeated((index, stopping) => AskAsync(After(target, index), stopping), read, s_shortestPause);
+    public Follower Blocking(DatacenterRequest request, Func<ReadOnlyMemory<byte>, object> read) =>
+        Repeated((index, stopping) => AskAsync(request.After(index, s_wait), stopping), read, s_shortestPause);
 
-    /// <summary>Follows a value of a topic.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="read">Makes the value, or a <see cref="DatacenterAnswer"/> that says why there is none.</param>
-    /// <param name="otherwise">Follows the same through the HTTP API, while the topic cannot be had.</param>
-    /// <param name="datacenter">Another datacenter. Optional.</param>
-    public Follower Topic(ViewTopic topic, Func<StateRoot, object> read, Follower otherwise, string datacenter = "") =>
-        Watched(topic, watch => watch.Read() is { } root ? read(root) : null, otherwise, datacenter, s_shortestPause);
+    /// <summary>Follows a question by its topic. While that cannot be had, it asks, and reads the JSON of another process.</summary>
+    public Follower Topic(WatchedQuestion question, Func<ReadOnlyMemory<byte>, object> read, string datacenter = "")
+    {
+        Follower asked = Blocking(question.Request with { Datacenter = datacenter }, read);
+        object? Read(ITopicWatch watch) => watch.Read() is { } root && question.Answer!(root) is var answer ? answer.Value ?? answer : null;
+        return question.Topic is { } topic ? Watched(topic, Read, asked, datacenter, s_shortestPause) : asked;
+    }
 
     /// <summary>The same with the watch itself, and a pause after each change. A null value is not published.</summary>
     public Follower Watched(ViewTopic topic, Func<ITopicWatch, object?> read, Follower otherwise, string datacenter = "",
@@ -85,27 +85,20 @@ internal sealed class Followers(
     public Follower AskedPlan(ProxySource source) => (publish, stopping) =>
     {
         var copy = new PlanCopy();
-        string target = ProxySource.PlanPath + Uri.EscapeDataString(source.Id) + source.PlanQuery;
-        target = source.IsForEnvoy ? With(target, $"envoy&node={Uri.EscapeDataString(source.Agent!.Node)}") : target;
+        DatacenterRequest request = new WantedPlan(source.Agent?.Node ?? "", source.Id, source.IsForEnvoy).RequestOf(source.PlanQuery);
         return Repeated(
-            (index, cancel) => AskAsync(After(With(target, $"since={Uri.EscapeDataString(copy.Version)}"), index), cancel),
+            (index, cancel) => AskAsync(request.With($"since={Uri.EscapeDataString(copy.Version)}").After(index, s_wait), cancel),
             answer => copy.Apply(answer.Span),
             s_shortestPause)(publish, stopping);
     };
 
     /// <summary>Follows a value of this process that has no event.</summary>
-    public Follower Polled(Func<object> read, TimeSpan interval) => async (publish, stopping) =>
-    {
-        for (object? last = null; ; await Task.Delay(interval, time, stopping).ConfigureAwait(false))
-        {
-            if (read() is var next && !next.Equals(last))
-                publish(new Followed(last = next, null));
-        }
-    };
+    public Follower Polled(Func<object> read, TimeSpan interval) =>
+        Repeated((_, _) => new(DatacenterAnswer.Of(read())), static _ => throw new UnreachableException(), interval);
 
     /// <summary>Follows an answer that no query can wait for.</summary>
-    public Follower Polled(string target, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) =>
-        Repeated((_, stopping) => AskAsync(new DatacenterRequest("GET", target), stopping), read, interval);
+    public Follower Polled(DatacenterRequest request, Func<ReadOnlyMemory<byte>, object> read, TimeSpan interval) =>
+        Repeated((_, stopping) => AskAsync(request, stopping), read, interval);
 
     /// <summary>Fetches bytes again and again, and publishes their value when they have changed.</summary>
     /// <param name="fetch">Gets the index of the last good answer, or 0. It may throw.</param>
@@ -125,8 +118,8 @@ internal sealed class Followers(
                 if (answer.Status == 200)
                 {
                     byte[] next = SHA256.HashData(answer.Body.Span);
-                    if (!next.AsSpan().SequenceEqual(hash))
-                        publish(new Followed(value = read(answer.Body), null));
+                    if (!next.AsSpan().SequenceEqual(hash) || answer.Value?.Equals(value) == false)
+                        publish(new Followed(value = answer.Value ?? read(answer.Body), null));
                     (hash, index, failures) = (next, answer.Index, 0);
                     return;
                 }
@@ -198,12 +191,6 @@ internal sealed class Followers(
             return null;
         }
     }
-
-    private static DatacenterRequest After(string target, long index) =>
-        index == 0 ? new("GET", target) : new("GET", With(target, $"index={index}&wait={s_wait.TotalSeconds}s")) { Wait = s_wait };
-
-    private static string With(string target, string query) =>
-        $"{target}{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{query}";
 
     private static TimeSpan PauseAfter(int failures) => s_backoff.After(failures, Random.Shared.NextDouble());
 

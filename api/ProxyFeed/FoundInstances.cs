@@ -8,6 +8,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.Views;
+using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
 
@@ -18,16 +19,10 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
 {
     public static readonly FoundInstances None = new([], []);
 
-    /// <summary>Reads the result of a prepared query for a proxy in a datacenter.</summary>
-    public static FoundInstances OfQuery(ReadOnlyMemory<byte> answer, string trustDomain, string ownDatacenter)
-    {
-        using var json = JsonDocument.Parse(answer);
-        (string service, string datacenter) = (json.RootElement.Text("Service"), json.RootElement.Text("Datacenter"));
-        // The rows come shuffled, and equal results must give equal setups.
-        IEnumerable<PlanEndpoint> endpoints = json.RootElement.Field("Nodes").Elements().Select(row => EndpointOf(row, datacenter != ownDatacenter, onlyPassing: false))
-            .OrderBy(static endpoint => $"{endpoint.Address} {endpoint.Port}", StringComparer.Ordinal);
-        return new([.. endpoints], [SpiffeId.OfService(trustDomain, datacenter, service).ToString()]);
-    }
+    public bool Equals(FoundInstances? other) =>
+        other is not null && Endpoints.SequenceEqual(other.Endpoints) && Identities.SequenceEqual(other.Identities);
+
+    public override int GetHashCode() => Endpoints.Count;
 
     /// <summary>Reads an instance. One of another datacenter is far: its WAN address counts.</summary>
     public static PlanEndpoint EndpointOf(JsonElement row, bool isFar, bool onlyPassing)
@@ -57,6 +52,23 @@ internal sealed record FoundInstances(IReadOnlyList<PlanEndpoint> Endpoints, IRe
         new(address, port, port > 0 && weight > 0 && isUp, (int)Math.Clamp(weight, 1, 128));
 }
 
+/// <summary>A prepared query, with the trust domain and the datacenter of the proxy that runs it.</summary>
+internal sealed record WantedQuery(string Name, string TrustDomain, string Datacenter)
+{
+    public FoundInstances Read(ReadOnlyMemory<byte> answer)
+    {
+        using var json = JsonDocument.Parse(answer);
+        (JsonElement result, string datacenter) = (json.RootElement, json.RootElement.Text(nameof(Datacenter)));
+        return ResultOf(result.Text("Service"), datacenter,
+            result.Field("Nodes").Elements().Select(row => FoundInstances.EndpointOf(row, datacenter != Datacenter, onlyPassing: false)));
+    }
+
+    /// <summary>The rows come shuffled, and equal results must give equal setups.</summary>
+    public FoundInstances ResultOf(string service, string datacenter, IEnumerable<PlanEndpoint> endpoints) => new(
+        [.. endpoints.OrderBy(static endpoint => $"{endpoint.Address} {endpoint.Port}", StringComparer.Ordinal)],
+        [SpiffeId.OfService(TrustDomain, datacenter, service).ToString()]);
+}
+
 /// <summary>Instances that no plan has: those of another datacenter, and those that gRPC programs call.</summary>
 /// <param name="Service">Their service.</param>
 /// <param name="Datacenter">Empty for the agent's own.</param>
@@ -71,14 +83,14 @@ internal sealed record WantedInstances(string Service, string Datacenter, string
         bool isFar = Datacenter.Length > 0;
         ApiQuery target = new ApiQuery($"/v1/health/{(InMesh ? "connect" : "service")}/{Uri.EscapeDataString(Service)}")
             .WithOptional("dc", Datacenter).WithOptional("filter", Expression);
-        Follower asked = follow.Blocking(target.ToString(), answer =>
+        // Outside ASCII, gateways and the catalog do not agree on which names are equal.
+        ViewTopic? topic = InMesh && !Ascii.IsValid(Service) ? null
+            : ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service);
+        return follow.Topic(new(target.ToString(), topic, root => DatacenterAnswer.Of(Read(root))), answer =>
         {
             using var json = JsonDocument.Parse(answer);
             return make([.. json.RootElement.Elements().Select(row => FoundInstances.EndpointOf(row, isFar, OnlyPassing))]);
-        });
-        // Outside ASCII, gateways and the catalog do not agree on which names are equal.
-        return InMesh && !Ascii.IsValid(Service) ? asked
-            : follow.Topic(ViewTopic.Named(InMesh ? ViewKind.Endpoints : ViewKind.Service, Service), Read, asked, Datacenter);
+        }, Datacenter);
 
         object Read(StateRoot root)
         {

@@ -57,10 +57,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             if (trouble == reported && look % LooksPerReport != 0)
                 continue;
             reported = trouble;
-            var report = new DatacenterRequest("PUT", Path + Uri.EscapeDataString(source.Id))
-            {
-                Body = CompactJson.BytesOf(json => Write(json, status, plan, problems, closed)),
-            };
+            DatacenterRequest report = ReportOf(status, plan, problems, closed).ToRequest();
             await ((Task)calls.AskAsync(report, stopping).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -147,58 +144,38 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
         return reachesAll ? [] : [.. plan.Clusters.Select(static cluster => cluster.Name).Where(name => !reached.Contains(name))];
     }
 
-    private void Write(GoJsonWriter json, ProxyStatus status, ProxyPlan? plan, ProxyProblem[] problems, List<string> closed)
+    private OwnReport ReportOf(ProxyStatus status, ProxyPlan? plan, ProxyProblem[] problems, List<string> closed)
     {
-        json.BeginObject();
-        json.Member("Connections"u8, status.Listeners.Sum(static listener => listener.Connections));
-        json.MemberIfTrue("InAgent"u8, source.Agent is not null);
-        ProblemJson.Write(json, problems);
-        json.Name("Certificates"u8);
-        json.StringMapOrEmpty(status.Certificates.Take(MaxItems).ToDictionary(static each => each.Name, static each => GoTime.Format(each.ExpiresAt)));
-        json.Name("Upstreams"u8);
-        json.BeginArray();
+        List<object> upstreams = [];
         int Rank(ClusterStatus cluster) => _trends[cluster.Name].Failing.Length > 0 ? int.MaxValue : cluster.LastError.Length;
         foreach (ClusterStatus cluster in status.Clusters.OrderByDescending(Rank).Take(MaxItems))
         {
             if (plan?.Clusters.FirstOrDefault(each => each.Name == cluster.Name) is { Members.Count: 0 } planned)
-                Write(json, cluster, planned, plan.Service, closed.Contains(cluster.Name));
+                upstreams.Add(UpstreamOf(cluster, planned, plan.Service, closed.Contains(cluster.Name)));
         }
 
-        json.EndArray();
-        json.EndObject();
+        return new("", source.Id, IsOfEnvoy: false, () => ProblemJson.ObjectOf(problems,
+            ("Connections", status.Listeners.Sum(static listener => listener.Connections)),
+            ("InAgent?", source.Agent is not null),
+            ("Certificates", JsonValues.Map(status.Certificates.Take(MaxItems), each => each.Name, each => GoTime.Format(each.ExpiresAt))),
+            ("Upstreams", upstreams)));
     }
 
-    private void Write(GoJsonWriter json, ClusterStatus cluster, PlanCluster planned, string ownService, bool isClosed)
+    private object UpstreamOf(ClusterStatus cluster, PlanCluster planned, string ownService, bool isClosed)
     {
         string name = PlanWay.NameOf(planned);
         CallTrend trend = _trends[cluster.Name];
         (double all, double failed) = trend.TakeRates(time);
-        json.BeginObject();
-        json.Member("Name"u8, name);
-        json.Member("Service"u8, ServiceOf(name) ?? ownService);
-        json.Member("Protocol"u8, planned.Protocol);
-        json.Member("Instances"u8, cluster.Instances.Count);
-        json.Member("Healthy"u8, cluster.Instances.Count(IsInUse));
-        json.Member("CallsPerSecond"u8, all);
-        json.Member("FailuresPerSecond"u8, failed);
         bool isDown = _isServiceDown && name == MeshPorts.LocalApp;
-        json.MemberIfNotEmpty("Failing"u8, isDown ? "all" : trend.Failing);
-        if (trend.Failing.Length > 0)
-            json.MemberIfNotEmpty("Cause"u8, isDown ? TroubleCause.LocalService : CauseOf(cluster));
-        json.MemberIfNotEmpty("Mismatch"u8, trend.Mismatch);
-        json.MemberIfNotEmpty("Forbidden"u8, trend.Forbidden);
-        json.MemberIfTrue("Closed"u8, isClosed);
-        json.MemberIfNotEmpty("LastError"u8, cluster.LastError);
-        json.MemberIfNotEmpty("LastErrorAt"u8, cluster.LastErrorAt is { } at ? GoTime.Format(at) : "");
-        json.Name("Ejected"u8);
-        json.BeginObject();
-        foreach (InstanceStatus instance in cluster.Instances.Where(static instance => instance.EjectedUntil is not null).Take(MaxItems))
-        {
-            json.Name(instance.Address);
-            json.String(GoTime.Format(instance.EjectedUntil!.Value));
-        }
-
-        json.EndObject();
-        json.EndObject();
+        IEnumerable<InstanceStatus> ejected = cluster.Instances.Where(static each => each.EjectedUntil is not null).Take(MaxItems);
+        return JsonValues.Object(
+            ("Name", name), ("Service", ServiceOf(name) ?? ownService), ("Protocol", planned.Protocol),
+            ("Instances", cluster.Instances.Count), ("Healthy", cluster.Instances.Count(IsInUse)),
+            ("CallsPerSecond", all), ("FailuresPerSecond", failed),
+            ("Failing?", isDown ? "all" : trend.Failing),
+            ("Cause?", trend.Failing.Length == 0 ? "" : isDown ? TroubleCause.LocalService : CauseOf(cluster)),
+            ("Mismatch?", trend.Mismatch), ("Forbidden?", trend.Forbidden), ("Closed?", isClosed),
+            ("LastError?", cluster.LastError), ("LastErrorAt", cluster.LastErrorAt is { } at ? GoTime.Format(at) : null),
+            ("Ejected", JsonValues.Map(ejected, static each => each.Address, static each => GoTime.Format(each.EjectedUntil!.Value))));
     }
 }

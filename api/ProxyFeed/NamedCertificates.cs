@@ -77,26 +77,25 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
 
     /// <summary>Both kinds of entries have the same two fields: with PEM, or with the names of files.</summary>
     private Followed Entry(string name) => Get(name, name, follow.Topic(
-        ViewTopic.Named(ViewKind.ConfigEntry, name),
-        root => CertificateIn(root, name.Split('/', 2)),
-        follow.Blocking($"/v1/config/{ApiQuery.EscapePath(name)}", static answer =>
+        new($"/v1/config/{ApiQuery.EscapePath(name)}", ViewTopic.Named(ViewKind.ConfigEntry, name), root => In(root, name.Split('/', 2))),
+        static answer =>
         {
             using var json = JsonDocument.Parse(answer);
             return new ProxyCertificate(json.RootElement.Text("Certificate"), json.RootElement.Text("PrivateKey"));
-        })));
+        }));
 
-    private static object CertificateIn(StateRoot root, string[] name) => root.ConfigEntries.Find(name[0], name[1])?.Entry switch
+    private static DatacenterAnswer In(StateRoot root, string[] name) => root.ConfigEntries.Find(name[0], name[1])?.Entry switch
     {
-        InlineCertificate entry => new ProxyCertificate(entry.Certificate, entry.PrivateKey),
-        FileSystemCertificate entry => new ProxyCertificate(entry.Certificate, entry.PrivateKey),
-        _ => new DatacenterAnswer(404, 0, Encoding.UTF8.GetBytes($"Config entry not found for \"{name[0]}\" / \"{name[1]}\"")),
+        InlineCertificate entry => DatacenterAnswer.Of(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+        FileSystemCertificate entry => DatacenterAnswer.Of(new ProxyCertificate(entry.Certificate, entry.PrivateKey)),
+        _ => DatacenterAnswer.Refused(404, $"Config entry not found for \"{name[0]}\" / \"{name[1]}\""),
     };
 
     private Followed Files(string name, Followed entry) => entry.Value is not ProxyCertificate(string chain, string key) ? entry
         : Get(name, $"files\0{chain}\0{key}", follow.Repeated((_, _) => new(ReadFiles(chain, key)), ReadPair, s_fileInterval));
 
     private DatacenterAnswer ReadFiles(string chain, string key) => (fence.RefusalOf(chain) ?? fence.RefusalOf(key)) is { } refusal
-        ? Forbidden(refusal)
+        ? DatacenterAnswer.Refused(403, refusal)
         : new DatacenterAnswer(200, 0, Encoding.UTF8.GetBytes($"{KeyFiles.Read(chain)}\0{KeyFiles.Read(key)}"));
 
     /// <summary>Throws while only one of the two files has been replaced, so that the old pair stays in use.</summary>
@@ -109,9 +108,7 @@ internal sealed class NamedCertificates(ProxySource source, FollowedInputs input
 
     private Followed Refused(string name, string reason) => Get(name, name, (publish, _) =>
     {
-        publish(new Followed(null, Forbidden(reason)));
+        publish(new Followed(null, DatacenterAnswer.Refused(403, reason)));
         return Task.CompletedTask;
     });
-
-    private static DatacenterAnswer Forbidden(string reason) => new(403, 0, Encoding.UTF8.GetBytes(reason));
 }

@@ -1,3 +1,4 @@
+using Praetor.Api.Client;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
@@ -69,4 +70,14 @@ internal sealed record ProxySource(string Id, DatacenterCall Ask)
 internal sealed record FeedingAgent(SharedFollowers Shared, string Token, string Node, Func<NodeFacts>? Facts = null)
 {
     public override string ToString() => Node;
+}
+
+/// <summary>Asks for the whole plan of a proxy. Its node is empty for that of the asked agent.</summary>
+internal sealed record WantedPlan(string Node, string Id, bool IsForEnvoy = false)
+{
+    public DatacenterRequest RequestOf(string query = "")
+    {
+        var target = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(Id) + query);
+        return new("GET", target.WithFlag("envoy", IsForEnvoy).WithOptional("node", Node).ToString()) { Subject = this };
+    }
 }

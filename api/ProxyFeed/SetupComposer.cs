@@ -1,10 +1,6 @@
-using System.Text.Json;
-using Praetor.Api.Client;
 using Praetor.Api.Proxy;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
-using Praetor.Core.Views;
-using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.ProxyFeed;
@@ -30,7 +26,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     {
         // Roots are public, and a query without a token outlasts the proxy that has started it.
         Followed trusted = inputs.Get("roots", "roots", source.Share?.Public("roots", FollowRoots) ?? FollowRoots(follow));
-        if (plan is null || trusted.Value is not Roots roots || roots.Signer.TrustDomain != plan.TrustDomain)
+        if (plan is null || trusted.Value is not TrustedRoots roots || roots.TrustDomain != plan.TrustDomain)
             return null;
         if (source.DeniesByDefault)
             plan = Close(plan);
@@ -49,7 +45,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
             Listeners = [.. plan.Listeners.Where(static listener => listener.Port > 0 || listener.SocketPath.Length > 0)],
             Clusters = _endpoints.Complete(plan, inUse?.Plan),
         };
-        SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots.Signer, hosts, inUse, out bool isPending);
+        SortedList<string, ProxyCertificate> certificates = _certificates.Of(complete, roots, hosts, inUse, out bool isPending);
         // An open port passes the proxy's check, so it must not open before it can take calls.
         return inputs.IsWaiting || (isPending && inUse is null) ? null : new ProxySetup(complete, roots.Pems, certificates);
     }
@@ -76,20 +72,7 @@ internal sealed class SetupComposer(ProxySource source, FollowedInputs inputs, F
     }
 
     private Follower FollowFacts() => source.Agent?.Facts is { } facts ? follow.Polled(facts, s_factsInterval)
-        : follow.Polled(NodeFacts.Path + Uri.EscapeDataString(source.Id), NodeFacts.Read, s_factsInterval);
+        : follow.Polled(new("GET", NodeFacts.Path + Uri.EscapeDataString(source.Id)), NodeFacts.Read, s_factsInterval);
 
-    private static Follower FollowRoots(Followers follow) => follow.Topic(
-        new ViewTopic(ViewKind.Roots, ""),
-        static root => root.CertificateAuthority is { ActiveRoot: { } active } all
-            ? new Roots(new(all.TrustDomain, active.SigningKeyId), [.. all.Roots.Select(static each => each.Certificate)])
-            : DatacenterAnswer.Failed("CA has not finished initializing"),
-        follow.Blocking(TrustedRoots.Path, ReadRoots));
-
-    private static Roots ReadRoots(ReadOnlyMemory<byte> answer)
-    {
-        using var json = JsonDocument.Parse(answer);
-        return new Roots(TrustedRoots.Read(answer), [.. json.RootElement.Field(nameof(Roots)).Elements().Select(static root => root.Text("RootCert"))]);
-    }
-
-    private sealed record Roots(TrustedRoots Signer, IReadOnlyList<string> Pems);
+    private static Follower FollowRoots(Followers follow) => follow.Topic(TrustedRoots.Question, TrustedRoots.Read);
 }

@@ -19,6 +19,8 @@ internal sealed class SharedFollowers(DatacenterCall ask, TimeProvider time, ITo
     private readonly Dictionary<string, Group> _groups = new(StringComparer.Ordinal);
     private bool _isDisposed;
 
+    public ITopicSource? Topics => topics;
+
     /// <summary>Returns the followers of one token, which share nothing.</summary>
     public Followers Of(string token) => Of(() => token, accepts: null);
 

@@ -20,6 +20,9 @@ public enum FailureKind : byte
 
     /// <summary>There is no leader, or it has changed.</summary>
     NoLeader,
+
+    /// <summary>The datacenter cannot make local tokens.</summary>
+    NoLocalTokens,
 }
 
 /// <summary>A failure, with a text for people and a kind for code.</summary>
@@ -27,6 +30,9 @@ public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.
 {
     /// <summary>Begins the text of <see cref="FailureKind.Limit"/>.</summary>
     public const string LimitPrefix = "write refused: ";
+
+    /// <summary>The text of <see cref="FailureKind.NoLocalTokens"/>.</summary>
+    public const string NoLocalTokens = "Token replication is required for auth methods to function";
 
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
@@ -36,6 +42,7 @@ public sealed record RequestFailure(string Text, FailureKind Kind = FailureKind.
         : text.Contains("ACL not found", StringComparison.Ordinal) ? FailureKind.UnknownToken
         : text.Contains("Permission denied", StringComparison.Ordinal) ? FailureKind.Denied
         : text.Contains(CertificateFault.CallerRefused, StringComparison.Ordinal) ? FailureKind.AgentRefused
+        : text == NoLocalTokens ? FailureKind.NoLocalTokens
         : text.Contains("leader", StringComparison.Ordinal) ? FailureKind.NoLeader
         : FailureKind.Unspecified);
 }

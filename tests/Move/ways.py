@@ -99,12 +99,18 @@ def leader_killed(cluster):
 def abort(cluster):
     """A follower hangs, so it confirms no fence. Others have ended their Consul by then, and must start it again."""
     steps.prepare(cluster)
-    follower, *_, leader = cluster.servers_with_leader_last()
-    with faults.in_the_hold(cluster, leader) as attempt:
+    leader = cluster.servers_with_leader_last()[-1]
+    # The first follower of Consul's configuration is fenced last.
+    peers = cluster.api(leader).get("operator/raft/configuration").body["Servers"]
+    follower, *_, fenced = (cluster.named(peer["Node"]) for peer in peers if not peer["Leader"])
+    with faults.in_the_hold(cluster, follower) as attempt:
+        # It confirms the hold meanwhile.
+        time.sleep(0.4)
         begin = now()
         faults.freeze(cluster, follower)
     steps.await_abort(cluster, leader)
     faults.thaw(cluster, follower)
+    eventually("a second start of Consul", lambda: cluster.log(fenced, "agent").read_bytes().count(b"in front of Consul:") > 1)
     recover(cluster, attempt, follower, begin, now())
 
 

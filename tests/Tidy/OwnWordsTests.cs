@@ -59,6 +59,7 @@ public partial class OwnWordsTests
     [InlineData("answer.Text == NotFound", true)]
     [InlineData("problem.Split(':')", true)]
     [InlineData("""ask(new("GET", target))""", true)]
+    [InlineData("""ask(new("GET", target) { Subject = plan })""", false)]
     [InlineData("JsonDocument.Parse(CompactJson.BytesOf(Write))", true)]
     [InlineData("""name.StartsWith("leaf/")""", false)]
     [InlineData("problem.Kind == ProblemKind.Plan", false)]
@@ -79,7 +80,7 @@ public partial class OwnWordsTests
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Sentence();
 
-    [GeneratedRegex("""new DatacenterRequest\(|new\("(GET|PUT|POST|DELETE)", [^,\n]*\)""")]
+    [GeneratedRegex("""(new DatacenterRequest\(|new\("(GET|PUT|POST|DELETE)", [^,\n]*\))(?![^;]*\b(Subject|Datacenter) = )""")]
     private static partial Regex Request();
 
     [GeneratedRegex(@"(Json\w+\.Parse|JsonReader)\([^;]*(CompactJson\.|\.Encode\()")]

@@ -98,7 +98,7 @@ internal sealed class ApiCalls(ApiServices services, RouteTable routes)
         ForwardedCodec.Write(encoded, _listener.NodeName, ClientOf(call), request.Method, request.Target, sent, request.Body.Span);
         object? value = null;
         ReadOnlyMemory<byte> answer = await new ForwardedHttp(new ApiApplication(services, table, _listener))
-            .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, given => value = given).ConfigureAwait(false);
+            .AnswerAsync(encoded.WrittenMemory, null, call.CancellationToken, given => value = given, request.Subject);
         (int status, HeaderList headers, int body) = ForwardedCodec.ReadAnswer(answer.Span);
         return (DatacenterAnswer.Received(status, 0, answer[body..], value), headers);
     }

@@ -4,7 +4,10 @@ using Praetor.Api.Client;
 using Praetor.Api.Grpc.Protos;
 using Praetor.Api.Grpc.Serving;
 using Praetor.Api.Http.Acl;
+using Praetor.Core;
+using Praetor.Core.Codec;
 using Praetor.Core.Json;
+using Praetor.Core.State.Acl;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 using Praetor.Transport.Http1;
@@ -16,16 +19,14 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
 {
     private const string LoginPath = "/v1/acl/login";
     private const string LogoutPath = "/v1/acl/logout";
-    private const string NotFound = "ACL not found";
 
     public override async Task<LoginResponse> Login(LoginRequest request, ServerCallContext context)
     {
         api.NeedFeatureOf(LoginPath);
         string target = TargetOf(LoginPath, request.Datacenter, ApiCalls.ScopeQuery(request.Namespace, request.Partition));
-        (DatacenterAnswer answer, HeaderList headers) =
-            await api.SendAsync(context, new("POST", target) { Body = BodyOf(request) }).ConfigureAwait(false);
-        if (answer.Status == 403 && answer.Text.StartsWith($"{NotFound}: ", StringComparison.Ordinal))
-            throw GrpcStatus.Of(StatusCode.InvalidArgument, answer.Text[$"{NotFound}: ".Length..]);
+        (DatacenterAnswer answer, HeaderList headers) = await api.SendAsync(context, RequestOf(target, request)).ConfigureAwait(false);
+        if (answer is { Status: 403, Kind: FailureKind.UnknownToken })
+            throw GrpcStatus.Of(StatusCode.InvalidArgument, $"auth method {GoQuote.Quote(request.AuthMethod)} not found");
         if (headers.First(LoginEndpoints.RefusalHeader) is not null)
             throw GrpcStatus.Of(StatusCode.Unauthenticated, answer.Text);
         if (answer.Status != 200)
@@ -33,6 +34,8 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
         // The client uses the token here at once, and a follower may not have applied it yet. A failure must not lose the token.
         Task applied = server.ReadAsync(ReadConsistency.Default, context.CancellationToken).AsTask();
         await applied.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (answer.Value is AclToken own)
+            return new LoginResponse { Token = new LoginToken { AccessorId = own.AccessorId, SecretId = own.SecretId } };
         using JsonDocument token = JsonDocument.Parse(answer.Body);
         return new LoginResponse
         {
@@ -47,30 +50,24 @@ internal sealed class Logins(ApiCalls api, ServerRuntime server) : ACLService.AC
             throw GrpcStatus.Of(StatusCode.InvalidArgument, "token is required");
         var logout = new DatacenterRequest("POST", TargetOf(LogoutPath, request.Datacenter)) { Token = request.Token };
         (DatacenterAnswer answer, _) = await api.SendAsync(context, logout).ConfigureAwait(false);
-        bool isGone = answer.Status is 200 or 404 || (answer.Status == 403 && answer.Text == NotFound);
+        bool isGone = answer is { Status: 200 or 404 } or { Status: 403, Kind: FailureKind.UnknownToken };
         return isGone ? new LogoutResponse() : throw FailureOf(answer);
     }
 
     private static string TargetOf(string path, string datacenter, string scope = "") =>
         datacenter.Length + scope.Length == 0 ? path : $"{path}?dc={Uri.EscapeDataString(datacenter)}{scope}";
 
-    private static RpcException FailureOf(DatacenterAnswer answer) => answer.Text == AclEndpoints.NoLocalTokens
+    private static RpcException FailureOf(DatacenterAnswer answer) => answer.Kind == FailureKind.NoLocalTokens
         ? GrpcStatus.Of(StatusCode.FailedPrecondition, AclEndpoints.NoLocalTokens.ToLowerInvariant())
         : GrpcStatus.Of(answer);
 
-    private static byte[] BodyOf(LoginRequest request)
+    private static DatacenterRequest RequestOf(string target, LoginRequest request)
     {
-        var meta = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var login = new LoginEndpoints.LoginBody(request.AuthMethod, request.BearerToken, new(StringComparer.Ordinal));
         foreach (LoginMeta pair in request.Meta)
-            meta[pair.Key] = pair.Value;
-        return CompactJson.BytesOf(json =>
-        {
-            json.BeginObject();
-            json.Member("AuthMethod"u8, request.AuthMethod);
-            json.Member("BearerToken"u8, request.BearerToken);
-            json.Name("Meta"u8);
-            json.StringMap(meta);
-            json.EndObject();
-        });
+            login.Meta[pair.Key] = pair.Value;
+        object body = JsonValues.Object(("AuthMethod", login.AuthMethod), ("BearerToken", login.BearerToken),
+            ("Meta", JsonValues.Map(request.Meta, static pair => pair.Key, static pair => pair.Value)));
+        return new("POST", target) { Subject = login, Body = CompactJson.BytesOf(json => json.Any(body)) };
     }
 }

@@ -53,10 +53,9 @@ internal sealed class FollowedService(string service, Followers follow, AdsResou
     private ServiceResources? Compose(FollowedInputs inputs, HashSet<string> problems)
     {
         string path = $"/v1/discovery-chain/{Uri.EscapeDataString(service)}";
-        Followed input = inputs.Get("its discovery chain", path, follow.Topic(
-            new ViewTopic(ViewKind.Chain, service),
-            static root => root.Computed is string refusal ? DatacenterAnswer.Failed(refusal) : root.Computed!,
-            follow.Blocking(path, static answer => ChainReader.Read(answer.Span))));
+        var question = new WatchedQuestion(path, new(ViewKind.Chain, service),
+            static root => root.Computed is string refusal ? DatacenterAnswer.Failed(refusal) : DatacenterAnswer.Of(root.Computed!));
+        Followed input = inputs.Get("its discovery chain", path, follow.Topic(question, static answer => ChainReader.Read(answer.Span)));
         DiscoveryChain? chain = IsRefused(input) ? null : (DiscoveryChain?)input.Value;
         if (chain is null && !IsRefused(input))
             return null;

@@ -1,4 +1,3 @@
-using Praetor.Api.Client;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Plans.Sets;
 using Praetor.Core.Views;
@@ -58,15 +57,15 @@ internal sealed class RecentNeeds(DatacenterCall ask, IReadOnlyList<string> doma
 
     private async Task<Outcome> ReadAsync(Key key)
     {
-        string target = new ApiQuery(ProxySource.PlanPath + Uri.EscapeDataString(key.Id)).WithOptional("node", key.Node).ToString();
         try
         {
             ViewTopic topic = ViewTopic.OfPlan(key.Node, key.Id, isForEnvoy: false);
             using ITopicWatch? watch = topics is null ? null : await topics.OpenAsync(key.Token, topic, "", default).ConfigureAwait(false);
             if (watch?.Read()?.Computed is PlanLayout { Plan: { } plan })
                 return new(new ProxyNeeds(plan, domains), null);
-            DatacenterAnswer answer = await ask(new DatacenterRequest("GET", target) { Token = key.Token }, default).ConfigureAwait(false);
-            return answer.Status == 200 ? new(new ProxyNeeds(new PlanCopy().Apply(answer.Body.Span), domains), null) : new(null, answer);
+            DatacenterAnswer answer = await ask(new WantedPlan(key.Node, key.Id).RequestOf() with { Token = key.Token }, default);
+            return answer.Status != 200 ? new(null, answer)
+                : new(new ProxyNeeds(answer.Read(static body => new PlanCopy().Apply(body.Span)), domains), null);
         }
 #pragma warning disable CA1031 // Several requests wait for the result: every failure must reach them.
         catch (Exception failure)

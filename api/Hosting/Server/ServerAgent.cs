@@ -52,6 +52,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly MoveControl _move;
     private Func<CancellationToken, Task> _bind = null!;
     private ForwardedHttp? _own;
+    private OwnAnswers? _answers;
     private Peerings? _peerings;
 
     private ServerAgent(AgentContext context, ServerRuntime server, ServerTokens tokens, ServerDirectory directory, IRpcClient calls, ServerRpcHandler callee, GossipPools pools)
@@ -206,7 +207,9 @@ internal sealed class ServerAgent : IDatacenter
             AlwaysIndentJson = false,
         };
         var budgets = new HttpBudgets(options);
-        var ofAgents = new ForwardedHttp(new ApiApplication(ServicesOf(forwarded, budgets, _tokens.Callers, static () => ""), reachable));
+        ApiServices forAgents = ServicesOf(forwarded, budgets, _tokens.Callers, static () => "");
+        var ofAgents = new ForwardedHttp(new ApiApplication(forAgents, reachable));
+        _answers = new OwnAnswers(_context, forAgents, (ServerTopics)Topics!);
         _callee.Http = (request, cancelled) => ofAgents.AnswerAsync(request, _loss, cancelled);
         _callee.HttpStream = ofAgents.StreamAsync;
         _own = ofAgents;
@@ -227,7 +230,8 @@ internal sealed class ServerAgent : IDatacenter
     public IDnsListener ListenDns(DnsServerOptions options) => DnsServer.Start(options, StateForDns(), _context.Time, _context.LogOf("agent.dns"));
 
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
-        _own?.AskAsync(request, cancellation) ?? throw new IOException("agent is starting");
+        (request is { Subject: null, Datacenter: "" } ? _own?.AskAsync(request, cancellation) : _answers?.AskAsync(request, cancellation))
+        ?? throw new IOException("agent is starting");
 
     public Task BeforeLeaveAsync(CancellationToken cancellation) => _departure.TransferLeadershipAsync(cancellation);
 

@@ -1,5 +1,6 @@
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Pipeline;
+using Praetor.Core;
 using Praetor.Core.Acl;
 
 namespace Praetor.Api.Http.Acl;
@@ -13,7 +14,7 @@ namespace Praetor.Api.Http.Acl;
 public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<Guid> newId, LoginMethods logins, bool hasLocalTokens = true)
 {
     /// <summary>The answer to logins in a datacenter that cannot have tokens of its own.</summary>
-    internal const string NoLocalTokens = "Token replication is required for auth methods to function";
+    internal const string NoLocalTokens = RequestFailure.NoLocalTokens;
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
@@ -36,7 +37,12 @@ public sealed class AclEndpoints(string downPolicy, string dataDirectory, Func<G
         new LoginEndpoints(logins, newId).Map(ofLogins);
         ofLogins.Map("POST", "/v1/acl/login/explain", new LoginExplainEndpoint(logins).AnswerAsync, read);
         // A login creates a local token.
-        routes.AddAll(ofLogins, route => hasLocalTokens ? route
-            : route with { Handler = static request => request.RespondErrorAsync(500, NoLocalTokens) });
+        routes.AddAll(ofLogins, route => hasLocalTokens ? route : route with { Handler = RefuseLoginAsync });
+    }
+
+    private static ValueTask RefuseLoginAsync(ApiRequest request)
+    {
+        request.ShareValue(FailureKind.NoLocalTokens);
+        return request.RespondErrorAsync(500, NoLocalTokens);
     }
 }

@@ -28,7 +28,8 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
 
     private async ValueTask LoginAsync(ApiRequest request)
     {
-        (bool isRead, LoginBody body) = await JsonBody.ReadAsync(request, "Failed to decode request body", Read).ConfigureAwait(false);
+        (bool isRead, LoginBody body) = request.Subject is LoginBody given ? (true, given)
+            : await JsonBody.ReadAsync(request, "Failed to decode request body", Read).ConfigureAwait(false);
         if (!isRead)
             return;
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
@@ -65,7 +66,11 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
         };
         // The login itself is the right to create this token.
         CommandBuffer command = new SetToken(token, AclWrite.Create).EncodeFor(token.AccessorId);
-        await AclRequests.SetAsync<AclToken>(request, command, (json, stored) => AclJson.Token(json, stored, tables, hasSecret: true)).ConfigureAwait(false);
+        await AclRequests.SetAsync<AclToken>(request, command, (json, stored) =>
+        {
+            request.ShareValue(stored);
+            AclJson.Token(json, stored, tables, hasSecret: true);
+        }).ConfigureAwait(false);
     }
 
     private static async ValueTask LogoutAsync(ApiRequest request)
@@ -104,5 +109,5 @@ internal sealed class LoginEndpoints(LoginMethods logins, Func<Guid> newId)
         return body;
     }
 
-    private sealed record LoginBody(string AuthMethod, string BearerToken, SortedList<string, string> Meta);
+    internal sealed record LoginBody(string AuthMethod, string BearerToken, SortedList<string, string> Meta);
 }

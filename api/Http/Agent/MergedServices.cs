@@ -89,11 +89,11 @@ internal sealed class MergedServices(LocalAgent agent, LocalMesh? mesh, TimeProv
     {
         string filter = names is null ? ""
             : "?filter=" + Uri.EscapeDataString(string.Join(" or ", names.Select(static name => $"Name == \"{name}\"")));
-        return new($"/v1/config/{kind.Name}{filter}", new(ViewKind.ConfigEntries, kind.Name), (root, rights) =>
+        return new($"/v1/config/{kind.Name}{filter}", new(ViewKind.ConfigEntries, kind.Name), root =>
         {
             EntryTable table = root.ConfigEntries;
             ConfigEntry[] found = [.. (names?.Select(name => table.FindAny(kind, name)).OfType<ConfigEntry>() ?? table.AllOf(kind))
-                .Where(entry => EntryAccess.MissingRead(rights, kind.Name, entry.Name) is null)];
+                .Where(entry => root.Viewer is not { } viewer || EntryAccess.MissingRead(viewer.Rights, kind.Name, entry.Name) is null)];
             return new(200, Math.Max(1, table.IndexOf(kind.Name)), default) { Value = found, Bytes = found.Length * IntPtr.Size };
         });
     }

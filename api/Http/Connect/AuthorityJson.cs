@@ -3,6 +3,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.State.Mesh;
 using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Api.Http.Connect;
 
@@ -10,7 +11,7 @@ namespace Praetor.Api.Http.Connect;
 internal static class AuthorityJson
 {
     /// <summary>Answer to all reads until a leader has set the authority up.</summary>
-    public const string NotReady = "CA has not finished initializing";
+    public const string NotReady = TrustedRoots.NotReady;
 
     /// <summary>The list of roots.</summary>
     public static void Write(GoJsonWriter json, CertificateAuthority authority, AuthorityRoot active)

@@ -57,10 +57,14 @@ internal sealed class DatacenterForwarder(Func<string, bool> knows, Func<string,
     /// <exception cref="IOException">The datacenter does not answer.</exception>
     public ValueTask<DatacenterAnswer> AskAsync(ApiRequest request, string datacenter, string method, string target, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
-        string token = request.Token;
-        var part = new DatacenterRequest(method, target) { Token = isLocalToken(token) ? "" : token, Body = body };
-        return new OwnRequests(requestsTo(datacenter), request.AgentNode).SendAsync(part, cancellation);
+        var part = new DatacenterRequest(method, target) { Datacenter = datacenter, Token = request.Token, Body = body };
+        return AskAsync(part, request.AgentNode, cancellation);
     }
+
+    /// <summary>Sends a request to its datacenter, in the name of an agent.</summary>
+    public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, string agent, CancellationToken cancellation) =>
+        new OwnRequests(requestsTo(request.Datacenter), agent)
+            .SendAsync(isLocalToken(request.Token) ? request with { Token = "" } : request, cancellation);
 
     /// <summary>A read that finds no room runs again from its start, so it must get back what <see cref="Sign"/> has changed.</summary>
     private async ValueTask CallAsync(ApiRequest request, string datacenter)

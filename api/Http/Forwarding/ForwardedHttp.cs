@@ -17,10 +17,11 @@ internal sealed class ForwardedHttp(ApiApplication application)
     /// <summary>The same for a sender that can ask another server, if <paramref name="loss"/> is given.</summary>
     /// <exception cref="ServerErrorException">The request has found no leader, and has changed nothing.</exception>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(
-        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation, Action<object>? takeValue = null)
+        ReadOnlyMemory<byte> forwarded, LeaderLoss? loss, CancellationToken cancellation, Action<object>? takeValue = null,
+        object? subject = null)
     {
         long mark = loss?.WriteMark ?? 0;
-        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue };
+        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue, Subject = subject };
         var request = new ApiRequest(application.Services);
         try
         {
@@ -40,7 +41,7 @@ internal sealed class ForwardedHttp(ApiApplication application)
                 $"the answer has {call.Length} bytes, more than {ForwardedCall.MaxBytes}: ask a server directly");
     }
 
-    /// <summary>Answers a request of this server itself.</summary>
+    /// <summary>Answers a client's request once more: as one of all datacenters, or from the copy of a move.</summary>
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
         object? value = null;

@@ -8,6 +8,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Http.Mesh;
@@ -27,9 +28,9 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     {
         // Reports write no state, and must not use up the limit of real writes.
         RouteRules free = RouteRules.State with { IsLimited = false };
-        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, OfBuiltInAsync), free);
+        routes.Map("PUT", LiveReports.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, false)), free);
         // A route of its own, because a leader of an older release would show these reports without their rules.
-        routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, OfEnvoyAsync), free);
+        routes.Map("PUT", EnvoyReport.Path, request => RequestForwarder.AtLeaderAsync(request, at => ReportAsync(at, true)), free);
         routes.Map("GET", "/v1/internal/mesh/live/", request => RequestForwarder.AtLeaderAsync(request, ListAsync), RouteRules.State);
         routes.Map("GET", "/v1/internal/mesh/troubles", request => RequestForwarder.AtLeaderAsync(request, TroublesAsync),
             RouteRules.State);
@@ -56,41 +57,39 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         return request.RespondJsonAsync(json => troubles.WriteTraffic(json, request.Tail));
     }
 
-    private static ServiceRecord? Find(ApiRequest request, string node, string id) => request.Services.Runtime.Root.Catalog.FindService(node, id) is { Kind.Length: > 0 } proxy ? proxy : null;
+    /// <summary>Keeps a report, and returns the status for its sender.</summary>
+    /// <exception cref="PermissionDeniedException">The caller may not act as the proxy.</exception>
+    public int Take(StateRoot root, Caller caller, ProxyReport report)
+    {
+        if (Admit(root, caller, report.Node, report.Id) is not { } proxy)
+            return 404;
+        if (report.Read() is not { } content)
+            return 400;
+        report = report with { Node = proxy.Node, Id = proxy.Id, Service = ProxyRights.ServiceOf(proxy), Kind = proxy.Kind };
+        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true, root.Acl.FindToken(report.Sender)?.AccessorId);
+        bool isLate = report.IsOfEnvoy && !EnvoyReportRules.Replaces(report, _envoys.Before(report));
+        return isLate || (report.IsOfEnvoy ? _envoys : _reports).TryPut(report) ? 200 : 429;
+    }
 
-    private ValueTask OfBuiltInAsync(ApiRequest request) => ReportAsync(request, isOfEnvoy: false, _reports.TryPut);
+    private static ServiceRecord? Find(StateRoot root, string node, string id) =>
+        root.Catalog.FindService(node, id) is { Kind.Length: > 0 } proxy ? proxy : null;
 
-    private ValueTask OfEnvoyAsync(ApiRequest request) =>
-        ReportAsync(request, isOfEnvoy: true, report =>
-            !EnvoyReportRules.Replaces(report, _envoys.Before(report)) || _envoys.TryPut(report));
+    private static ServiceRecord? Admit(StateRoot root, Caller caller, string node, string id)
+    {
+        ServiceRecord? proxy = ProxyRights.Known(Find(root, node, id), caller.Authorizer);
+        caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(proxy is null ? null : ProxyRights.ServiceOf(proxy))));
+        return proxy;
+    }
 
-    private async ValueTask ReportAsync(ApiRequest request, bool isOfEnvoy, Func<ProxyReport, bool> keep)
+    private async ValueTask ReportAsync(ApiRequest request, bool isOfEnvoy)
     {
         string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
-        if (ProxyRights.Known(Find(request, node, request.Tail), request.Caller.Authorizer) is not { } proxy)
-        {
-            request.Require(ProxyRights.Needed(null));
-            await request.RespondStatusAsync(404).ConfigureAwait(false);
-            return;
-        }
-
-        string service = ProxyRights.ServiceOf(proxy);
-        request.Require(ProxyRights.Needed(service));
+        Admit(request.Services.Runtime.Root, request.Caller, node, request.Tail);
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
-        var report = new ProxyReport(proxy.Node, proxy.Id, service, request.Caller.AccessorId, body, request.Services.Time.GetUtcNow())
-        {
-            Kind = proxy.Kind,
-            IsOfEnvoy = isOfEnvoy,
-        };
-        if (body.Length == 0 || report.Read() is not { } content)
-        {
-            await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
-            return;
-        }
-
-        string? known = request.Services.Runtime.Root.Acl.FindToken(report.Sender)?.AccessorId;
-        _lives.Note(proxy, content.GetValueOrDefault("InAgent") is true, known);
-        await request.RespondStatusAsync(keep(report) ? 200 : 429).ConfigureAwait(false);
+        var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, request.Services.Time.GetUtcNow());
+        int status = Take(request.Services.Runtime.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy });
+        await (status == 400 ? request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes")
+            : request.RespondStatusAsync(status)).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)
@@ -101,7 +100,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         void Write(GoJsonWriter json, ProxyReports reports, Func<ProxyReport, SortedList<string, object?>> show)
         {
             foreach (ProxyReport report in reports.Of(request.Tail, now)
-                .Where(report => rights.NodeRead(report.Node) && Find(request, report.Node, report.Id) is not null)
+                .Where(report => rights.NodeRead(report.Node) && Find(request.Services.Runtime.Root, report.Node, report.Id) is not null)
                 .OrderBy(static report => $"{report.Node} {report.Id}", StringComparer.Ordinal))
             {
                 SortedList<string, object?> shown = show(report);

@@ -21,14 +21,15 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
     private static readonly string[] s_proxyParameters = ["service", "listen", "service-addr", "upstreams"];
 
     private readonly RecentPlans _recent = new();
-    private readonly LiveProxyEndpoints _live = new(otherwise);
+
+    internal LiveProxyEndpoints Live { get; init; } = new(otherwise);
 
     /// <summary>Maps the routes.</summary>
     public void Map(RouteTable routes)
     {
         routes.Map("GET", "/v1/internal/mesh/plan/", PlanAsync, RouteRules.State);
         routes.Map("GET", "/v1/internal/mesh/explain", ExplainAtLeaderAsync, RouteRules.State);
-        _live.Map(routes);
+        Live.Map(routes);
     }
 
     /// <summary>Only the leader has the reports of proxies. Without one, a stale read still gets what the state says.</summary>
@@ -113,7 +114,7 @@ public sealed class PlanEndpoints(IntentionDecision otherwise, string domain = "
             var example = new ExampleRequest(call, headers, visible, plans, FilterTime.Regexes) { IsOpen = isOpen };
             CallExplanation explained = CallExplainer.Explain(visible, call with { Send = example.Send }, FilterTime.Regexes);
             json.BeginObject();
-            new CallVerdict(explained, example, _live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
+            new CallVerdict(explained, example, Live.VisibleTo(request)).WriteMembers(json, visible.Viewer is { HasHidden: true });
             CallWay.WriteMembers(json, explained, example.Entry, visible, plans);
             json.EndObject();
         }).ConfigureAwait(false);

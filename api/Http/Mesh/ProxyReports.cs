@@ -18,6 +18,9 @@ internal sealed record ProxyReport(string Node, string Id, string Service, strin
     /// <summary>True if an agent has sent it about an Envoy.</summary>
     public bool IsOfEnvoy { get; init; }
 
+    /// <summary>Takes the place of the JSON, if this process has made the report.</summary>
+    public Func<SortedList<string, object?>>? Own { get; init; }
+
     public string Name => $"{Node}/{Id}";
 
     /// <summary>The subject of a sentence about the proxy.</summary>
@@ -27,14 +30,14 @@ internal sealed record ProxyReport(string Node, string Id, string Service, strin
     public ProxyFacts Facts => field ??= new ProxyFacts(this);
 
     /// <summary>About the memory that it takes.</summary>
-    public int SizeBytes => Json.Length + (2 * (Node.Length + Id.Length)) + 256;
+    public int SizeBytes => (Own is null ? Json.Length : 2048) + (2 * (Node.Length + Id.Length)) + 256;
 
     /// <summary>Parses the report. Null if it is no object.</summary>
     public SortedList<string, object?>? Read()
     {
         try
         {
-            return new GoJsonReader(Json).ReadAny() as SortedList<string, object?>;
+            return Own?.Invoke() ?? new GoJsonReader(Json).ReadAny() as SortedList<string, object?>;
         }
         catch (GoJsonException)
         {
@@ -80,14 +83,8 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     }
 
     /// <summary>Returns the recent reports of a service's proxies.</summary>
-    public ProxyReport[] Of(string service, DateTimeOffset now)
-    {
-        lock (_gate)
-        {
-            return [.. _reports.Values.Where(report =>
-                report.Service.Equals(service, StringComparison.OrdinalIgnoreCase) && now - report.Arrived <= lifetime)];
-        }
-    }
+    public ProxyReport[] Of(string service, DateTimeOffset now) =>
+        Array.FindAll(All(now), report => report.Service.Equals(service, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the recent reports of all proxies.</summary>
     public ProxyReport[] All(DateTimeOffset now)

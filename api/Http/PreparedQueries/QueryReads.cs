@@ -7,6 +7,7 @@ using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
 using Praetor.Core.State.PreparedQueries;
 using Praetor.Runtime;
+using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.PreparedQueries;
@@ -103,11 +104,19 @@ internal sealed class ExecuteQuery(string idOrName, QuerySource source, bool con
             : await base.VisibleAsync(root, request).ConfigureAwait(false);
         if (query is null)
             return visible;
-        _result = QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared);
-        if (request.Services.Failover is { } failover && _result.Preferred(Wanted(query)) is { } preferred && failover.IsWorthwhile(preferred))
-            _result = _result.After(await failover.RunAsync(preferred, request.Token, limit, consistency, request.Aborted).ConfigureAwait(false));
+        _result = await RunAsync(visible, query, request.Services.Failover, request.Token, request.Aborted).ConfigureAwait(false);
         _isForWan = WanAddresses.AreWantedFor(request, _result);
         return visible;
+    }
+
+    /// <summary>Finds the instances of a query, here or in other datacenters.</summary>
+    public async ValueTask<QueryResult> RunAsync(
+        StateRoot visible, PreparedQuery query, QueryFailover? failover, string token, CancellationToken cancellation)
+    {
+        QueryResult result = QueryExecution.Run(visible, Wanted(query), source, limit, Random.Shared);
+        return failover is not null && result.Preferred(Wanted(query)) is { } preferred && failover.IsWorthwhile(preferred)
+            ? result.After(await failover.RunAsync(preferred, token, limit, consistency, cancellation).ConfigureAwait(false))
+            : result;
     }
 
     protected override ReadOutcome Render(StateRoot root, PreparedQuery query, GoJsonWriter json)

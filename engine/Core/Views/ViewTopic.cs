@@ -117,4 +117,7 @@ public enum ViewEnd : byte
 
     /// <summary>Its datacenter is unknown, has no views, or does not answer.</summary>
     Unreachable = 10,
+
+    /// <summary>It has a filter with a regular expression, which could delay all other views.</summary>
+    SlowFilter = 11,
 }

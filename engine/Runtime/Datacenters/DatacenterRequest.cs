@@ -3,7 +3,7 @@ using Praetor.Core;
 
 namespace Praetor.Runtime.Datacenters;
 
-/// <summary>Sends a request of the agent itself to the HTTP API of its datacenter. A server answers it from its own state; a client agent sends it to a server.</summary>
+/// <summary>Sends a request of the agent itself. A client agent asks the HTTP API of a server; a server answers its subject.</summary>
 /// <param name="request">The request.</param>
 /// <param name="cancellation">Ends the wait for the answer.</param>
 /// <exception cref="IOException">No server answers.</exception>
@@ -20,8 +20,21 @@ public sealed record DatacenterRequest(string Method, string Target)
     /// <summary>The body.</summary>
     public ReadOnlyMemory<byte> Body { get; init; }
 
+    /// <summary>What target and body say, as a value for a server that answers itself. Null if a client has made the request.</summary>
+    public object? Subject { get; init; }
+
+    /// <summary>The datacenter that the target names; empty for none.</summary>
+    public string Datacenter { get; init; } = "";
+
     /// <summary>How long a server may wait for a change before it answers.</summary>
     public TimeSpan Wait { get; init; }
+
+    /// <summary>Returns it as a blocking query, unless the index is 0.</summary>
+    public DatacenterRequest After(long index, TimeSpan wait) =>
+        index == 0 ? this : With($"index={index}&wait={wait.TotalSeconds}s") with { Wait = wait };
+
+    /// <summary>Returns it with further parameters, which are escaped already.</summary>
+    public DatacenterRequest With(string query) => this with { Target = $"{Target}{(Target.Contains('?') ? '&' : '?')}{query}" };
 
     /// <summary>Method and target, without the token.</summary>
     public override string ToString() => $"{Method} {Target}";
@@ -57,9 +70,15 @@ public sealed class DatacenterAnswer(int status, long index, ReadOnlyMemory<byte
     /// <summary>True if the token is unknown or lacks a permission.</summary>
     public bool IsOfToken => Kind is FailureKind.UnknownToken or FailureKind.Denied;
 
+    /// <summary>An answer that this process has made.</summary>
+    public static DatacenterAnswer Of(object value, long index = 0) => new(200, index, default) { Value = value };
+
+    /// <summary>A refusal that this process has made.</summary>
+    public static DatacenterAnswer Refused(int status, string text, FailureKind kind = FailureKind.Unspecified) =>
+        new(status, 0, Encoding.UTF8.GetBytes(text)) { Kind = kind };
+
     /// <summary>The answer to a request that no server has answered.</summary>
-    public static DatacenterAnswer Failed(string error, FailureKind kind = FailureKind.Unspecified) =>
-        new(500, 0, Encoding.UTF8.GetBytes(error)) { Kind = kind };
+    public static DatacenterAnswer Failed(string error, FailureKind kind = FailureKind.Unspecified) => Refused(500, error, kind);
 
     /// <summary>
     /// An answer of the HTTP API. If this process has made it, <paramref name="shared"/> is its result, exception or kind of failure.

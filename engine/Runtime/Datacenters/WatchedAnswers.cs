@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
-using Praetor.Core.Acl;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Runtime.Views;
@@ -17,8 +16,12 @@ public readonly record struct WatchedRead(DatacenterAnswer Answer, bool IsCached
 /// <summary>A read of the datacenter, in both ways of asking.</summary>
 /// <param name="Target">Escaped path with the query, without index and wait. It identifies the question.</param>
 /// <param name="Topic">The topic that has the answer; null if only the HTTP API has.</param>
-/// <param name="Answer">Makes an answer with a value from the topic's state and the token's rights; null to ask the HTTP API.</param>
-public sealed record WatchedQuestion(string Target, ViewTopic? Topic = null, Func<StateRoot, Authorizer, DatacenterAnswer?>? Answer = null);
+/// <param name="Answer">Makes the answer from the topic's state.</param>
+public sealed record WatchedQuestion(string Target, ViewTopic? Topic = null, Func<StateRoot, DatacenterAnswer>? Answer = null)
+{
+    /// <summary>Asks it once.</summary>
+    public DatacenterRequest Request => new("GET", Target) { Subject = this };
+}
 
 /// <summary>
 /// The cache of the agent (http-core 3). The first read starts to follow a topic, which keeps the answer current for later reads. While
@@ -175,7 +178,8 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
                 && (attempt > 1 || await FollowAsync(key, query, question).ConfigureAwait(false));
             long asked = time.GetTimestamp();
             long index = query.Answer?.Index ?? 0;
-            DatacenterAnswer answer = await AskAsync(key, isProbe ? 0 : index, stopping.Token).ConfigureAwait(false);
+            DatacenterRequest request = question.Request.After(isProbe ? 0 : index, MaxWait) with { Token = key.Token };
+            DatacenterAnswer answer = await AskAsync(request, stopping.Token).ConfigureAwait(false);
             if (stopping.IsCancellationRequested)
             {
                 query.End(DatacenterAnswer.Failed("agent is shutting down"));
@@ -242,7 +246,7 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         // A method of its own, so that the wait holds no state.
         bool TryPublish(ITopicWatch watch)
         {
-            if (watch.Read() is not { } root || question.Answer!(root, watch.Caller.Authorizer) is not { } answer)
+            if (watch.Read() is not { } root || question.Answer!(root) is not { Status: 200 } answer)
                 return false;
             Weigh(key, query, answer);
             query.Publish(answer);
@@ -250,13 +254,12 @@ public sealed class WatchedAnswers(DatacenterCall ask, TimeProvider time, Random
         }
     }
 
-    private async ValueTask<DatacenterAnswer> AskAsync((string Target, string Token) key, long index, CancellationToken stopping)
+    private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken stopping)
     {
-        string target = index == 0 ? key.Target : $"{key.Target}{(key.Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}index={index}&wait={MaxWait.TotalSeconds}s";
         try
         {
             stopping.ThrowIfCancellationRequested();
-            return await ask(new DatacenterRequest("GET", target) { Token = key.Token, Wait = index == 0 ? TimeSpan.Zero : MaxWait }, stopping).ConfigureAwait(false);
+            return await ask(request, stopping).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Readers wait for this: every failure must reach them.
         catch (Exception failure)

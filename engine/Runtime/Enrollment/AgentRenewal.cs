@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
@@ -150,8 +148,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         try
         {
             (string key, byte[] csr) = agent.Names.NewRequest(trustDomain);
-            var request = new DatacenterRequest("PUT", LeafRequests.Target) { Token = agent.Token, Body = Encoding.ASCII.GetBytes(PemEncoding.WriteString("CERTIFICATE REQUEST", csr)) };
-            DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
+            DatacenterAnswer answer = await ask(LeafRequests.RequestOf(csr, agent.Token), cancellation).ConfigureAwait(false);
             using JsonDocument json = answer.Status == 200 ? JsonDocument.Parse(answer.Body) : throw new IOException(answer.Text);
             agent.Use(new AgentCertificate(json.RootElement.GetProperty("CertPEM").GetString() ?? "", key));
             return true;

@@ -14,6 +14,9 @@ public interface ITopicSource
     /// <param name="datacenter">Another datacenter; empty for the agent's own.</param>
     /// <param name="cancellation">Ends the attempt.</param>
     ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation);
+
+    /// <summary>Says which limit has last kept a topic from having a view; null if none is known to.</summary>
+    string? ObstacleOf(ViewTopic topic) => null;
 }
 
 /// <summary>One topic that is followed with one token. It ends when the token's rights change. Thread-safe.</summary>

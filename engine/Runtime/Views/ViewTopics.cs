@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Entries.Gateways;
@@ -12,8 +13,13 @@ namespace Praetor.Runtime.Views;
 public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, ILogger log) : ITopicSource
 {
     private const int LogIntervalMs = 600_000;
+    private const int MaxObstacles = 4096;
 
-    private readonly long[] _quietUntilMs = new long[(int)ViewEnd.Unreachable + 1];
+    private readonly long[] _quietUntilMs = new long[(int)ViewEnd.SlowFilter + 1];
+    private readonly ConcurrentDictionary<string, string> _obstacles = new();
+
+    /// <inheritdoc/>
+    public string? ObstacleOf(ViewTopic topic) => _obstacles.GetValueOrDefault(topic.Name);
 
     /// <inheritdoc/>
     public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
@@ -35,6 +41,8 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         {
             if (watch is null)
                 Leave(view);
+            else
+                _obstacles.TryRemove(topic.Name, out _);
         }
     }
 
@@ -50,9 +58,14 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
         {
             ViewEnd.TooLarge or ViewEnd.Evicted => "it does not fit into views.max_bytes, or a plan has too many clusters",
             ViewEnd.TooMany => "the agent or its server has too many views or tokens",
-            ViewEnd.Unsupported => "the server is of an older release, or a subset's filter has a regular expression",
+            ViewEnd.Unsupported => "the server is of an older release",
+            ViewEnd.SlowFilter => "a subset's filter has a regular expression",
             _ => null,
         };
+        if (reason is null)
+            _obstacles.TryRemove(view.Topic.Name, out _);
+        else if (_obstacles.TryAdd(view.Topic.Name, reason) && _obstacles.Count > MaxObstacles)
+            _obstacles.Clear();
         if (reason is null || ViewMeters.NowMs(time) < _quietUntilMs[(int)view.End])
             return;
         _quietUntilMs[(int)view.End] = ViewMeters.NowMs(time) + LogIntervalMs;

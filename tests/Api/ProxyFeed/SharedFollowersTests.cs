@@ -44,7 +44,7 @@ public sealed class SharedFollowersTests
         var seen = Channel.CreateUnbounded<Followed>();
         using var stop = new CancellationTokenSource();
         Task Join(string token) =>
-            shared.Join("key", token, static by => by.Polled("/x", static _ => "value", TimeSpan.FromHours(1)))(
+            shared.Join("key", token, static by => by.Polled(new("GET", "/x"), static _ => "value", TimeSpan.FromHours(1)))(
                 state => seen.Writer.TryWrite(state), stop.Token);
 
         Task deleted = Join("deleted");

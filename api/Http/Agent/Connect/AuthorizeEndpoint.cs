@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Intentions;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Json;
@@ -21,7 +22,14 @@ internal sealed class AuthorizeEndpoint(ConnectionDecisions decisions)
         }
 
         request.Require(new AclRight(AclResource.Service, AclLevel.Write, question.Target));
-        (var decision, var read) = await decisions.DecideAsync(client!, question.Target, request.Token, request.Aborted).ConfigureAwait(false);
+        if (!IntentionName.TryParse("name", question.Target, out IntentionName? target, out Refusal refusal)
+            || !target.IsReadable("match entry namespace", out refusal))
+        {
+            await request.RefuseAsync(refusal).ConfigureAwait(false);
+            return;
+        }
+
+        (var decision, var read) = await decisions.DecideAsync(client!, target.Name, request.Token, request.Aborted).ConfigureAwait(false);
         if (decision is null)
         {
             await request.RespondErrorAsync(read.Answer.Status, read.Answer.Text).ConfigureAwait(false);

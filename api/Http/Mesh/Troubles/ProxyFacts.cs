@@ -43,7 +43,7 @@ internal sealed class ProxyFacts
 
         var certificates = content.GetValueOrDefault("Certificates") as SortedList<string, object?> ?? [];
         bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived;
-        foreach (ProxyProblem problem in ProblemJson.Read(content).Take(MaxItems))
+        foreach (ProxyProblem problem in ProblemJson.Read(content).Where(IsFault).Take(MaxItems))
             _faults.Add(ProxyFault.OfProblem(problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) }, report, Holds));
         foreach (string name in certificates.Keys.Take(MaxItems).Where(name => !Holds(name)))
             _faults.Add(ProxyFault.OfCertificate(name, TroubleCause.Certificate, Cut($"has an expired certificate: {name}"), report));
@@ -93,9 +93,11 @@ internal sealed class ProxyFacts
         IsConnected = content.GetValueOrDefault("Connected") is true;
         if (ListOf(content, "Counts").OfType<SortedList<string, object?>>().Any(static each => RateOf(each, "Refused") > 0))
             _faults.Add(new ProxyFault(TroubleCause.Configuration, "has refused a part of its configuration", Harm.Risk));
-        else if (content.GetValueOrDefault("Details") is SortedList<string, object?> details && ListOf(details, "Problems").Count > 0)
+        else if (content.GetValueOrDefault("Details") is SortedList<string, object?> details && ProblemJson.Read(details).Any(IsFault))
             _faults.Add(new ProxyFault(TroubleCause.Configuration, "lacks a part of its configuration", Harm.Risk));
     }
+
+    private static bool IsFault(ProxyProblem problem) => problem.Kind != ProblemKind.NoView;
 
     private static string Cut(string text) => text.Length <= MaxTextLength ? text : $"{text[..MaxTextLength]}...";
 

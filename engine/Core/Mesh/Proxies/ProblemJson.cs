@@ -12,22 +12,18 @@ public static class ProblemJson
     /// <summary>Writes both lists as members.</summary>
     public static void Write(GoJsonWriter json, IReadOnlyList<ProxyProblem> problems)
     {
-        json.Name(Texts);
-        json.StringListOrEmpty([.. problems.Select(static problem => problem.Text)]);
-        if (problems.Count == 0)
-            return;
-        json.Name(Kinds);
-        json.ObjectList(problems, problem =>
+        SortedList<string, object?> lists = ObjectOf(problems);
+        foreach (string name in lists.Keys.Reverse())
         {
-            json.Member("Kind"u8, problem.Kind.ToString());
-            json.MemberIfTrue("Token"u8, problem.IsOfToken);
-            // An older leader hides texts from readers, but not this list. So it points into the text, instead of naming a service.
-            int start = problem.Text.IndexOf(problem.Subject, StringComparison.Ordinal);
-            json.MemberIfNotEmpty("Subject"u8, start < 0 ? problem.Subject : "");
-            json.MemberIfNotZero("Start"u8, Math.Max(start, 0));
-            json.MemberIfNotZero("Length"u8, problem.Subject.Length);
-        });
+            json.Name(name);
+            json.Any(lists[name]);
+        }
     }
+
+    /// <summary>Returns an object with both lists, and with further members.</summary>
+    public static SortedList<string, object?> ObjectOf(IReadOnlyList<ProxyProblem> problems, params (string, object?)[] members) =>
+        JsonValues.Object(
+            [(Texts, problems.Select(static each => each.Text)), (Kinds, problems.Count > 0 ? problems.Select(KindOf) : null), .. members]);
 
     /// <summary>Reads the problems of any object. What is no text is skipped.</summary>
     public static IEnumerable<ProxyProblem> Read(SortedList<string, object?> owner)
@@ -68,6 +64,14 @@ public static class ProblemJson
         };
         bool isOfToken = RequestFailure.OfWire(text).IsOfToken || text.Contains("lacks permission", StringComparison.Ordinal);
         return new(text, kind, subject) { IsOfToken = isOfToken };
+    }
+
+    /// <summary>An older leader hides texts from readers, but not this. So it points into the text, instead of naming a service.</summary>
+    private static object KindOf(ProxyProblem problem)
+    {
+        int start = problem.Text.IndexOf(problem.Subject, StringComparison.Ordinal);
+        return JsonValues.Object(("Kind", problem.Kind.ToString()), ("Token?", problem.IsOfToken),
+            ("Subject?", start < 0 ? problem.Subject : ""), ("Start?", Math.Max(start, 0)), ("Length?", problem.Subject.Length));
     }
 
     private static ProxyProblem? Typed(string text, SortedList<string, object?>? item)

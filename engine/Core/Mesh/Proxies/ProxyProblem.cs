@@ -28,6 +28,9 @@ public enum ProblemKind
 
     /// <summary>Clients speak another protocol than their listener.</summary>
     Protocol,
+
+    /// <summary>The plan is right, but has no view, so that each change costs a server more. No call is harmed.</summary>
+    NoView,
 }
 
 /// <summary>Something that is wrong with a plan, an input or a proxy. Immutable.</summary>

@@ -70,7 +70,7 @@ internal sealed class ComputedFeed(ComputedTopic kind, ViewTopic topic, Authoriz
     {
         if (Read() is not { } value)
         {
-            (_hashes, _isStale, _refusal) = ([], false, ViewEnd.Unsupported);
+            (_hashes, _isStale, _refusal) = ([], false, ViewEnd.SlowFilter);
             return;
         }
 

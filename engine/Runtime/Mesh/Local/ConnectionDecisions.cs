@@ -1,4 +1,3 @@
-using Praetor.Core.Acl;
 using Praetor.Core.Json;
 using Praetor.Core.Mesh.Identities;
 using Praetor.Core.Mesh.Intentions;
@@ -37,8 +36,7 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
     public async ValueTask<ConnectionDecision> DecideAsync(SpiffeId source, string target, string token, CancellationToken cancellation)
     {
         string path = $"/v1/connect/intentions/match?by=destination&name={Uri.EscapeDataString(target)}&{PeerDomainsParameter}";
-        // Only the HTTP API knows names with a namespace or a peer.
-        ViewTopic? topic = target.AsSpan().ContainsAny('/', ':') ? null : new ViewTopic(ViewKind.Intentions, target);
+        var topic = new ViewTopic(ViewKind.Intentions, target);
         WatchedRead read = await answers.ReadAsync(new(path, topic, AnswerOf), token, 0, TimeSpan.Zero, cancellation).ConfigureAwait(false);
         if (read.Answer.Status != 200)
             return new ConnectionDecision(null, read);
@@ -53,6 +51,6 @@ public sealed class ConnectionDecisions(WatchedAnswers answers, IntentionDecisio
                 [.. (byName.GetValueOrDefault(PeerDomainsMember) as List<object?> ?? []).OfType<string>()])
             : new([], []);
 
-    private static DatacenterAnswer AnswerOf(StateRoot root, Authorizer rights) =>
+    private static DatacenterAnswer AnswerOf(StateRoot root) =>
         new(200, 0, default) { Value = root.Computed, Bytes = ((InboundIntentions)root.Computed!).Intentions.Count * BytesPerIntention };
 }

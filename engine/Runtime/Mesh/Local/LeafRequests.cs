@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using System.Text.Json;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Identities;
@@ -33,8 +32,9 @@ public sealed class LeafRequests(DatacenterCall ask)
         try
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var request = new DatacenterRequest("PUT", Target) { Token = token, Body = Encoding.ASCII.GetBytes(RequestOf(key, identity, hosts)) };
-            DatacenterAnswer answer = await ask(request, cancellation).ConfigureAwait(false);
+            var csr = new CertificateRequest(s_noName, key, HashAlgorithmName.SHA256);
+            csr.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString(), hosts));
+            DatacenterAnswer answer = await ask(RequestOf(csr.CreateSigningRequest(), token), cancellation).ConfigureAwait(false);
             return answer.Status != 200 ? new LeafResult(null, answer)
                 : new LeafResult(LeafOf(answer.Read(body => Read(body, identity)), key, previousIndex), null);
         }
@@ -46,12 +46,9 @@ public sealed class LeafRequests(DatacenterCall ask)
         }
     }
 
-    private static string RequestOf(ECDsa key, SpiffeId identity, IReadOnlyList<string> hosts)
-    {
-        var request = new CertificateRequest(s_noName, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(CertificateForm.Identity(identity.ToString(), hosts));
-        return request.CreateSigningRequestPem();
-    }
+    /// <summary>Asks for the certificate of a request in DER.</summary>
+    public static DatacenterRequest RequestOf(byte[] csr, string token) =>
+        new("PUT", Target) { Subject = csr, Token = token, Body = PemEncoding.WriteUtf8("CERTIFICATE REQUEST"u8, csr) };
 
     private static IssuedCertificate Read(ReadOnlyMemory<byte> answer, SpiffeId identity)
     {

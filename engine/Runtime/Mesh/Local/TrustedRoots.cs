@@ -8,16 +8,20 @@ namespace Praetor.Runtime.Mesh.Local;
 /// <summary>What an agent needs from the list of roots (mesh 1.3). Immutable.</summary>
 /// <param name="TrustDomain">Trust domain of all identities.</param>
 /// <param name="SigningKeyId">Key id of the certificate that signs leaf certificates in this datacenter.</param>
-public sealed record TrustedRoots(string TrustDomain, string SigningKeyId)
+/// <param name="Pems">All roots.</param>
+public sealed record TrustedRoots(string TrustDomain, string SigningKeyId, IReadOnlyList<string> Pems)
 {
     /// <summary>Path of the list.</summary>
     public const string Path = "/v1/connect/ca/roots";
 
+    /// <summary>Why there is no list yet.</summary>
+    public const string NotReady = "CA has not finished initializing";
+
     /// <summary>Asks for the list.</summary>
-    public static readonly WatchedQuestion Question = new(Path, new(ViewKind.Roots, ""), static (root, _) =>
-        root.CertificateAuthority is { ActiveRoot: { } active } all
-            ? new(200, all.RootsIndex, default) { Value = new TrustedRoots(all.TrustDomain, active.SigningKeyId) { Authority = all } }
-            : null);
+    public static readonly WatchedQuestion Question = new(Path, new(ViewKind.Roots, ""), static root =>
+        root.CertificateAuthority is { ActiveRoot: not null } all
+            ? DatacenterAnswer.Of(Of(all), all.RootsIndex)
+            : DatacenterAnswer.Failed(NotReady));
 
     /// <summary>Has the whole list; null if that came as JSON.</summary>
     public CertificateAuthority? Authority { get; private init; }
@@ -26,7 +30,12 @@ public sealed record TrustedRoots(string TrustDomain, string SigningKeyId)
     public static TrustedRoots Read(ReadOnlyMemory<byte> answer)
     {
         using JsonDocument json = JsonDocument.Parse(answer);
-        JsonElement active = json.RootElement.GetProperty("Roots").EnumerateArray().First(static root => root.GetProperty("Active").GetBoolean());
-        return new TrustedRoots(json.RootElement.GetProperty(nameof(TrustDomain)).GetString()!, active.GetProperty("SigningKeyID").GetString()!);
+        JsonElement.ArrayEnumerator roots = json.RootElement.GetProperty("Roots").EnumerateArray();
+        JsonElement active = roots.First(static root => root.GetProperty("Active").GetBoolean());
+        return new(json.RootElement.GetProperty(nameof(TrustDomain)).GetString()!, active.GetProperty("SigningKeyID").GetString()!,
+            [.. roots.Select(static root => root.TryGetProperty("RootCert", out JsonElement pem) ? pem.GetString()! : "")]);
     }
+
+    private static TrustedRoots Of(CertificateAuthority all) =>
+        new(all.TrustDomain, all.ActiveRoot!.SigningKeyId, [.. all.Roots.Select(static root => root.Certificate)]) { Authority = all };
 }

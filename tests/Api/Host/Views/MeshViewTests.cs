@@ -82,7 +82,7 @@ public sealed class MeshViewTests : IAsyncLifetime
 
     [Theory]
     [InlineData("0", "")]
-    [InlineData("64KB", "does not fit into views.max_bytes")]
+    [InlineData("64KB", "the plan has no view, and comes by blocking queries: it does not fit into views.max_bytes")]
     public async Task An_agent_without_room_for_a_set_asks_for_whole_plans(string budget, string logged)
     {
         HostedAgent small = await _mesh.AddClientAsync($$"""{"views":{"max_bytes":"{{budget}}"} }""");

@@ -14,7 +14,7 @@ namespace Praetor.Tests.Runtime.Datacenters;
 public sealed class WatchedTopicTests : IAsyncDisposable
 {
     private static readonly WatchedQuestion s_question =
-        new("/v1/x", new(ViewKind.Roots, ""), static (root, _) => new(200, (long)root.Computed!, default) { Value = "of the topic" });
+        new("/v1/x", new(ViewKind.Roots, ""), static root => new(200, (long)root.Computed!, default) { Value = "of the topic" });
 
     private readonly ManualTime _time = new();
     private readonly AskedDatacenter _datacenter = new();

@@ -64,7 +64,7 @@ public sealed class PlanViewTests
         View set = _stream.Follow(ViewKind.EndpointSet, "mesh\0pay\0\0Service.ID matches a");
         Settle();
 
-        Assert.Equal((ViewEnd.Unsupported, ViewEnd.Unsupported, ViewEnd.None), (plan.End, set.End, other.End));
+        Assert.Equal((ViewEnd.SlowFilter, ViewEnd.SlowFilter, ViewEnd.None), (plan.End, set.End, other.End));
     }
 
     [Theory]

@@ -1,0 +1,109 @@
+using Praetor.Api.Http;
+using Praetor.Api.Http.Forwarding;
+using Praetor.Api.Http.Mesh;
+using Praetor.Api.Http.Pipeline;
+using Praetor.Api.Http.PreparedQueries;
+using Praetor.Api.ProxyFeed;
+using Praetor.Core;
+using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Plans;
+using Praetor.Core.State;
+using Praetor.Core.State.Coordinates;
+using Praetor.Core.Views;
+using Praetor.Runtime;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Datacenters;
+using Praetor.Runtime.Mesh;
+using Praetor.Runtime.Mesh.Local;
+using Praetor.Runtime.Server;
+using Praetor.Runtime.Views;
+
+namespace Praetor.Api.Hosting.Server;
+
+/// <summary>Answers the requests of a server's own parts by their subjects, with the rights of their tokens. Thread-safe.</summary>
+internal sealed class OwnAnswers(AgentContext context, ApiServices services, ServerTopics topics)
+{
+    /// <summary>A part asks for a topic only until its watch is open again, so that need not be a blocking query.</summary>
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
+
+    private string Node => services.Options.NodeName;
+
+    /// <summary>A <see cref="DatacenterCall"/>.</summary>
+    public async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            if (request.Datacenter.Length > 0 && request.Datacenter != services.Options.Datacenter)
+                return await services.Datacenters!.AskAsync(request, Node, cancellation);
+            if (request.Subject is not NodeCoordinate && MissingFeatures.Find(LeafRequests.Target, services.Options) is { } off)
+                return DatacenterAnswer.Refused(off.Status, off.Text);
+            if (request.Subject is OwnReport && !services.Runtime.IsReadyLeader)
+                return await new OwnRequests(AskLeaderAsync, Node).SendAsync(request, cancellation);
+            if (request.Wait > TimeSpan.Zero)
+                await Task.Delay(s_pollInterval, context.Time, cancellation);
+            // A server that has not applied its log may lack a token, or have its old rights.
+            StateRoot root = await services.Runtime.ReadAsync(
+                request.Method == "GET" ? ReadConsistency.Default : ReadConsistency.Stale, cancellation);
+            bool isPublic = request.Subject is WatchedQuestion { Topic.Kind: ViewKind.Roots };
+            Caller caller = isPublic ? Caller.Unrestricted : await services.Callers.CallerAsync(request.Token, cancellation);
+            DatacenterAnswer answer = request.Subject switch
+            {
+                NodeCoordinate place => Take(place, caller),
+                WatchedQuestion { Topic: { } topic } question => question.Answer!(topics.Read(root, topic, caller)),
+                WantedPlan plan => PlanOf(plan, root, caller),
+                WantedQuery query => await RunAsync(query, root, caller, request.Token, cancellation),
+                OwnReport report => Take(report, root, caller),
+                byte[] csr => DatacenterAnswer.Of(await services.Issuer.SignAsync(csr, caller, cancellation)),
+                _ => throw new ArgumentException($"a server cannot answer {request} itself", nameof(request)),
+            };
+            return answer is { Index: 0, Value: { } value } ? DatacenterAnswer.Of(value, root.Index) : answer;
+        }
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        {
+            int status = failure switch
+            {
+                PermissionDeniedException => 403,
+                OverloadedException or SigningRefusedException { IsRateLimit: true } => 429,
+                SigningRefusedException { IsMalformed: true } => 400,
+                _ => 500,
+            };
+            return DatacenterAnswer.Refused(status, failure.Message, failure.ToFailure().Kind);
+        }
+    }
+
+    private ValueTask<ReadOnlyMemory<byte>> AskLeaderAsync(ReadOnlyMemory<byte> request, bool _, TimeSpan wait, CancellationToken ended) =>
+        new(services.Runtime.AskLeaderAsync(Core.Ports.ServerMethod.Http, request, static () => throw new IOException("new leader"), ended));
+
+    private DatacenterAnswer Take(NodeCoordinate place, Caller caller)
+    {
+        caller.RefuseIfMissing(caller.Authorizer.Missing(new AclRight(AclResource.Node, AclLevel.Write, place.Node)));
+        services.Coordinates.Add(place);
+        return new(200, 0, default);
+    }
+
+    private DatacenterAnswer Take(OwnReport own, StateRoot root, Caller caller)
+    {
+        var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], context.Time.GetUtcNow());
+        return new(context.LiveProxies.Take(root, caller, report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content }), 0, default);
+    }
+
+    private DatacenterAnswer PlanOf(WantedPlan wanted, StateRoot root, Caller caller)
+    {
+        PlanRequest request = context.Planning with { Node = wanted.Node, Id = wanted.Id, IsForEnvoy = wanted.IsForEnvoy };
+        ProxyPlan? plan = ProxyPlanner.Make(root.VisibleTo(caller.Authorizer), request).Plan;
+        caller.RefuseIfMissing(caller.Authorizer.Missing(ProxyRights.Needed(plan?.Service)));
+        return plan is null ? DatacenterAnswer.Refused(404, ProxyRights.Unknown(wanted.Node, wanted.Id)) : DatacenterAnswer.Of(plan);
+    }
+
+    private async Task<DatacenterAnswer> RunAsync(WantedQuery wanted, StateRoot root, Caller caller, string token, CancellationToken ended)
+    {
+        if (root.Queries.Resolve(wanted.Name, out string? refusal) is not { } query)
+            return DatacenterAnswer.Refused(refusal is null ? 404 : 500, refusal ?? PreparedQueryEndpoints.NotFound);
+        caller = query.Token.Length > 0 ? await services.Callers.CallerAsync(query.Token, ended) : caller;
+        var result = await new ExecuteQuery(wanted.Name, new(Node, null, ""), connect: true, 0, wanted.Datacenter, ReadConsistency.Default)
+            .RunAsync(root.VisibleTo(caller.Authorizer), query, services.Failover, token, ended);
+        string datacenter = result.DatacenterOr(wanted.Datacenter);
+        return DatacenterAnswer.Of(wanted.ResultOf(query.Service.Name, datacenter,
+            result.Instances.Select(row => FoundInstances.EndpointOf(row, datacenter != wanted.Datacenter, onlyPassing: false))));
+    }
+}
