@@ -42,7 +42,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     /// <summary>SIGINT does not leave the cluster first.</summary>
     public bool SkipLeaveOnInterrupt { get; } = Keys.Flag("skip_leave_on_interrupt", Keys.Flag("server"));
     public bool AutoReload { get; } = Keys.Flag("auto_reload_config");
-    public bool EnableDebug { get; } = Keys.Flag("enable_debug");
+    public bool EnableDebug { get; } = Keys.Flag("enable_debug", Keys.DevMode);
     public bool DisableRemoteExec { get; } = Keys.Flag("disable_remote_exec", true);
     public bool DisableCoordinates { get; } = Keys.Flag("disable_coordinates");
     public bool AllowUnprintableInPaths { get; } = Keys.Flag("disable_http_unprintable_char_filter");

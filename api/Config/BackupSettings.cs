@@ -27,8 +27,8 @@ public sealed class BackupSettings
         _keys = decoder.DecodeBlock(stanza, Schema(), Stanza);
         foreach (string key in decoder.UnknownKeys)
             _faults.Add($"{key} has no effect: there is no such key");
-        if (decoder.TypeError is { } error)
-            _faults.Add(error.Replace("\n\n", " ", StringComparison.Ordinal).Replace('\n', ' '));
+        if (decoder.TypeError(isOneLine: true) is { } error)
+            _faults.Add(error);
         // Consul's sample file has all these blocks, with empty values.
         foreach (string key in (string[])["aws_storage.s3_bucket", "azure_blob_storage.container_name", "google_storage.bucket"])
             Refuse(key.Split('.')[0], Text(key).Length > 0, LocalOnly);

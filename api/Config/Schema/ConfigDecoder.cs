@@ -15,9 +15,10 @@ internal sealed class ConfigDecoder
     public IReadOnlyList<string> UnknownKeys => _unknownKeys;
 
     /// <summary>All type errors in one text, sorted; null if there are none.</summary>
-    public string? TypeError => _typeErrors.Count == 0
+    public string? TypeError(bool isOneLine = false) => _typeErrors.Count == 0
         ? null
-        : $"{_typeErrors.Count} error(s) decoding:\n\n{string.Join('\n', _typeErrors.Select(error => "* " + error).Order(StringComparer.Ordinal))}";
+        : $"{_typeErrors.Count} error(s) decoding:{(isOneLine ? " " : "\n\n")}"
+            + string.Join(isOneLine ? ' ' : '\n', _typeErrors.Select(error => "* " + error).Order(StringComparer.Ordinal));
 
     /// <summary>Decodes a block; unknown and unusable keys are left out of the result.</summary>
     public ConfigValue DecodeBlock(ConfigValue raw, ConfigBlock block, string path)

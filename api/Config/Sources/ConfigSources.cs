@@ -49,7 +49,7 @@ internal static class ConfigSources
             return $"failed to parse {source.Name}: {syntaxError}";
         var decoder = new ConfigDecoder();
         var decoded = decoder.DecodeBlock(Wanted(raw, input), AgentSchema.Root, "");
-        if (decoder.TypeError is { } typeError)
+        if (decoder.TypeError() is { } typeError)
             return $"failed to parse {source.Name}: {typeError}";
         if (input.OnlyKeys is null && CheckUnknown(decoder.UnknownKeys, warnings) is { } unknown)
             return $"failed to parse {source.Name}: {unknown}";
@@ -93,7 +93,7 @@ internal static class ConfigSources
         var dev = ConfigValue.NewObject();
         dev.Set("bind_addr", ConfigValue.Of("127.0.0.1"));
         dev.Set("log_level", ConfigValue.Of("DEBUG"));
-        foreach (var key in new[] { "server", "enable_debug", "disable_keyring_file", "disable_anonymous_signature", "ui_config.enabled", "connect.enabled", "peering.enabled" })
+        foreach (var key in new[] { "server", "disable_keyring_file", "ui_config.enabled", "connect.enabled", "peering.enabled" })
             dev.SetPath(key, ConfigValue.Of(true));
         dev.SetPath("connect.proxy", ConfigValue.Of("built-in"));
         dev.SetPath("ports.grpc", ConfigValue.Of(8502L));

@@ -31,6 +31,7 @@ internal sealed class OwnFacts(
             .Concat(UnsupportedSettings.Warnings(current))];
         // No restart gives those an effect.
         string[] pending = [.. reload.PendingKeys.Where(key => !warnings.Exists(each => each.Voids(key)))];
+        string[] notes = [.. IdleKeys.Notes(current)];
         return new AgentFacts
         {
             Now = gauges.Now(context.Time),
@@ -47,6 +48,7 @@ internal sealed class OwnFacts(
             CriticalDays = current.Telemetry.Expiry.CriticalDays,
             Certificates = Certificates(),
             IdleSettings = mayRead || idle.Length == 0 ? idle : [$"A setting has no effect {NotShown}"],
+            Notes = mayRead || notes.Length == 0 ? notes : [$"A harmless setting has no effect {NotShown}"],
             PendingKeys = mayRead || pending.Length == 0 ? pending : [NotShown],
         };
     }

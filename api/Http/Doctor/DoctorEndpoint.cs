@@ -54,13 +54,21 @@ internal sealed class DoctorEndpoint(Func<Examination> open)
     {
         GoJsonWriter json = request.BeginJson();
         json.BeginObject();
-        json.Name("Findings"u8);
-        json.BeginArray();
-        foreach (Finding finding in findings)
-            finding.Write(json);
-        json.EndArray();
+        Write("Findings", findings.FindAll(static each => !each.IsNote));
+        // Monitoring and older commands take every finding for a warning.
+        if (findings.FindAll(static each => each.IsNote) is { Count: > 0 } notes)
+            Write("Notes", notes);
         json.EndObject();
         return request.RespondJsonAsync();
+
+        void Write(string name, List<Finding> some)
+        {
+            json.Name(name);
+            json.BeginArray();
+            foreach (Finding finding in some)
+                finding.Write(json);
+            json.EndArray();
+        }
     }
 
     private static void Enforce(ApiRequest request, TokenVerdict verdict)

@@ -97,6 +97,9 @@ public sealed record AgentFacts
     /// <summary>Keys that were changed by a reload, and that only a restart applies.</summary>
     public IReadOnlyList<string> PendingKeys { get; init; } = [];
 
+    /// <summary>A sentence for each kind of harmless settings without effect. It travels at the end of a server's report.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
     internal void Write(FieldWriter writer)
     {
         writer.Int(Now.UtcTicks);

@@ -12,11 +12,14 @@ public sealed record Finding(bool IsCritical, string Topic, string Text, string 
     /// <summary>The nodes that it concerns, as far as the caller may know them.</summary>
     public List<string> Nodes { get; } = [];
 
+    /// <summary>Nothing is wrong, so it is not even a warning.</summary>
+    public bool IsNote { get; init; }
+
     /// <summary>Writes it as the HTTP API shows it.</summary>
     public void Write(GoJsonWriter json)
     {
         json.BeginObject();
-        json.Member("Severity"u8, IsCritical ? "critical" : "warning");
+        json.Member("Severity"u8, IsCritical ? "critical" : IsNote ? "note" : "warning");
         json.Member("Topic"u8, Topic);
         json.Name("Nodes"u8);
         json.StringListOrEmpty(Nodes);
@@ -57,11 +60,11 @@ internal sealed class FindingList
 {
     private readonly List<Finding> _found = [];
 
-    public void Add(bool isCritical, string topic, IEnumerable<SeenAgent> agents, string text, string remedy)
+    public void Add(bool isCritical, string topic, IEnumerable<SeenAgent> agents, string text, string remedy, bool isNote = false)
     {
         Finding? finding = _found.Find(each => each.IsCritical == isCritical && each.Text == text);
         if (finding is null)
-            _found.Add(finding = new Finding(isCritical, topic, text, remedy));
+            _found.Add(finding = new Finding(isCritical, topic, text, remedy) { IsNote = isNote });
         foreach (SeenAgent agent in agents)
         {
             if (!agent.IsHidden && finding.Nodes.Count < Thresholds.NamedNodes && !finding.Nodes.Contains(agent.Name))

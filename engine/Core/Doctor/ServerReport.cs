@@ -50,6 +50,7 @@ public sealed record ServerReport(
         });
         writer.Byte((byte)Damage);
         writer.Bool(AwaitsFinish);
+        writer.TextList(Facts?.Notes ?? []);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -57,7 +58,7 @@ public sealed record ServerReport(
     public static ServerReport Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        return new ServerReport(reader.Text(), reader.Int(), reader.Int(), reader.List(3, ReadPeer) ?? [], reader.TextList() ?? [])
+        ServerReport report = new(reader.Text(), reader.Int(), reader.Int(), reader.List(3, ReadPeer) ?? [], reader.TextList() ?? [])
         {
             Refusal = reader.Text(),
             Facts = reader.Bool() ? AgentFacts.Read(ref reader) : null,
@@ -65,6 +66,9 @@ public sealed record ServerReport(
             Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
             AwaitsFinish = !reader.AtEnd && reader.Bool(),
         };
+        return reader.AtEnd || report.Facts is null
+            ? report
+            : report with { Facts = report.Facts with { Notes = reader.TextList() ?? [] } };
     }
 
     private static FaultReport ReadFaults(ref FieldReader reader) => new(reader.Text(), (ServerFaults)reader.Byte());

@@ -32,6 +32,8 @@ internal static class SettingChecks
 
         foreach (string setting in facts.IdleSettings)
             found.Warn(Topics.Settings, [agent], $"{setting.TrimEnd('.')}.", "Correct or remove the setting, and restart the agent.");
+        foreach (string note in facts.Notes)
+            found.Add(false, Topics.Settings, [agent], $"{note}.", "None is needed. The settings can be removed.", isNote: true);
         if (facts.PendingKeys.Count > 0)
         {
             found.Warn(Topics.Settings, [agent], $"Changed, but not in effect before a restart: {string.Join(", ", facts.PendingKeys)}.",

@@ -87,7 +87,7 @@ internal sealed class ExaminedCluster : IAsyncDisposable
         for (DateTime end = DateTime.UtcNow.AddSeconds(60); ; await Task.Delay(100))
         {
             (int exit, string output, string error) = await this[asked].RunAsync("doctor", $"-token={token ?? Root}");
-            if (exit == code && System.Text.RegularExpressions.Regex.IsMatch(output + error, pattern))
+            if (exit == code && Array.Exists([output, error], text => System.Text.RegularExpressions.Regex.IsMatch(text, pattern)))
                 return output + error;
             Assert.True(DateTime.UtcNow < end, $"Expected {code} and {pattern}, but got {exit}:\n{output}{error}");
         }

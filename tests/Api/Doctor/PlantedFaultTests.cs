@@ -51,6 +51,14 @@ public sealed class PlantedFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_harmless_setting_is_a_note_that_leaves_the_exit_code()
+    {
+        await _cluster.ReloadAsync("s3", "dns_config { use_cache = true }");
+
+        await _cluster.UntilAsync(0, @"NOTE settings: s3\n  No effect, because .*: dns_config.use_cache\.");
+    }
+
+    [Fact]
     public async Task A_token_sees_what_it_may_read_and_the_missing_servers_down_to_the_last()
     {
         await _cluster.WriteAsync("PUT", "/v1/acl/policy", """{"Name": "looks", "Rules": "operator = \"read\""}""");

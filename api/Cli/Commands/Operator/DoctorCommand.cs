@@ -58,22 +58,23 @@ internal sealed class DoctorCommand : ClientCommand
         if (json?.RootElement.Field("Findings") is not { ValueKind: JsonValueKind.Array } all)
             return Fail(call, $"Error examining the cluster: {answer.Error ?? "the answer has no findings"}\n{WayOut(answer.Status)}");
 
-        List<string> shown = [];
-        int critical = 0;
-        foreach (JsonElement finding in all.EnumerateArray())
-        {
-            if (skipped.Contains(finding.Text("Topic")))
-                continue;
-            critical += finding.Text("Severity") == "critical" ? 1 : 0;
-            shown.Add(format == "json" ? finding.GetRawText() : TextOf(finding));
-        }
-
+        JsonElement[] shown = Wanted(all), notes = Wanted(json.RootElement.Field("Notes"));
+        int critical = shown.Count(static finding => finding.Text("Severity") == "critical");
         // Monitoring shows the first line.
-        call.Io.Out.WriteExactLine(format == "json" ? IndentedJson.Format($"{{\"Findings\":[{string.Join(',', shown)}]}}", "  ")
-            : shown.Count == 0 ? "No findings."
-            : $"Findings: {critical} critical, {shown.Count - critical} warning.\n\n{string.Join("\n\n", shown)}");
-        return NagiosCode.Of(hasCritical: critical > 0, hasWarning: shown.Count > 0);
+        string summary = shown.Length == 0 ? "No findings." : $"Findings: {critical} critical, {shown.Length - critical} warning.";
+        call.Io.Out.WriteExactLine(format == "json"
+            ? IndentedJson.Format($"{{{Member("Findings", shown)}{(notes.Length > 0 ? "," + Member("Notes", notes) : "")}}}", "  ")
+            : string.Join("\n\n", shown.Select(TextOf).Prepend(summary)));
+        // Scripts match standard output.
+        foreach (JsonElement note in format == "json" ? [] : notes)
+            call.Io.Error.WriteLine($"\n{TextOf(note)}");
+        return NagiosCode.Of(hasCritical: critical > 0, hasWarning: shown.Length > 0);
+
+        JsonElement[] Wanted(JsonElement list) => [.. list.Elements().Where(each => !skipped.Contains(each.Text("Topic")))];
     }
+
+    private static string Member(string name, JsonElement[] items) =>
+        $"\"{name}\":[{string.Join(',', items.Select(static each => each.GetRawText()))}]";
 
     private static async Task<ApiAnswer> AskAsync(ConsulClient client, CancellationToken cancellation)
     {
