@@ -79,7 +79,7 @@ public static class CliApp
         {
             io.Error.WriteLine(error);
             io.Error.Write(HelpText.FlagUsage(command));
-            if (command.FlagErrorTrailer(error) is { } trailer)
+            if ((command.FlagAdvice(normalised.BadWord) ?? command.FlagErrorTrailer(error)) is { } trailer)
                 io.Error.WriteLine(trailer);
             return command.FlagErrorCode;
         }

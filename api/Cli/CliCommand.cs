@@ -46,6 +46,9 @@ public abstract class CliCommand
     /// <summary>Text some commands add after a flag error; null for nothing.</summary>
     public virtual string? FlagErrorTrailer(string error) => null;
 
+    /// <summary>Text in its place for one flag, given as the user wrote it; null for nothing.</summary>
+    public virtual string? FlagAdvice(string word) => null;
+
     /// <summary>True if flags may also follow positional words.</summary>
     public virtual bool TakesFlagsAnywhere => false;
 

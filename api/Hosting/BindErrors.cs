@@ -9,13 +9,11 @@ internal static class BindErrors
 {
     /// <summary>Returns a text such as <c>listen tcp 127.0.0.1:8500: bind: address already in use</c>.</summary>
     /// <param name="error">The exception.</param>
-    /// <param name="listeners">The addresses to bind. The text contains the one that the error names, or the only one.</param>
+    /// <param name="listeners">The addresses that may have failed. The text names one only if there is no other.</param>
     public static string Explain(Exception error, IReadOnlyList<ListenAddress> listeners)
     {
         if (error is SocketSetupException)
             return error.Message;
-        var culprit = listeners.FirstOrDefault(listener => error.Message.Contains(listener.ToString(), StringComparison.Ordinal))
-            ?? (listeners.Count == 1 ? listeners[0] : null);
         var reason = Cause(error) switch
         {
             SocketError.AddressAlreadyInUse => "bind: address already in use",
@@ -23,7 +21,7 @@ internal static class BindErrors
             SocketError.AccessDenied => "bind: permission denied",
             _ => error.Message,
         };
-        return culprit is null ? reason : $"listen {culprit.Network} {culprit}: {reason}";
+        return listeners is [var culprit] ? $"listen {culprit.Network} {culprit}: {reason}" : reason;
     }
 
     private static SocketError Cause(Exception error)

@@ -91,7 +91,7 @@ internal sealed class HttpApi
         }
         catch (Exception cause) when (cause is IOException or SocketException or UnauthorizedAccessException)
         {
-            throw new AgentStartException(BindErrors.Explain(cause, [.. http, .. https]), cause);
+            throw new AgentStartException(BindErrors.Explain(cause, [.. http.Concat(https).Skip(server.FailedAt).Take(1)]), cause);
         }
 
         foreach (ListenAddress listener in http)

@@ -23,7 +23,7 @@ public sealed class BoolFlag(string name, string help, bool unset = false, bool 
 /// <summary>An unsigned integer with Go's prefixes.</summary>
 public sealed class UintFlag(string name, string help) : CliFlag<ulong>(name, "uint", help, 0)
 {
-    internal override string? Check(string value) => GoStrconv.TryParseUintLiteral(value, 64, out _, out var error) ? null : FlagErrors.Shorten(error);
+    internal override string? Check(string value) => FlagErrors.Of(GoStrconv.UintLiteralFault(value, ulong.MaxValue, out _));
 
     private protected override ulong Combine(string[] values) => GoStrconv.TryParseUintLiteral(values[^1], 64, out var value, out _) ? value : 0;
 }
@@ -31,7 +31,7 @@ public sealed class UintFlag(string name, string help) : CliFlag<ulong>(name, "u
 /// <summary>A signed integer with Go's prefixes.</summary>
 public sealed class IntFlag(string name, string help) : CliFlag<long>(name, "int", help, 0)
 {
-    internal override string? Check(string value) => GoStrconv.TryParseIntLiteral(value, out _, out var error) ? null : FlagErrors.Shorten(error);
+    internal override string? Check(string value) => FlagErrors.Of(GoStrconv.IntLiteralFault(value, out _));
 
     private protected override long Combine(string[] values) => GoStrconv.TryParseIntLiteral(values[^1], out var value, out _) ? value : 0;
 }
@@ -85,8 +85,6 @@ internal static class FlagErrors
     /// <summary>Not of the type at all.</summary>
     public const string Syntax = "parse error";
 
-    private const string Range = "value out of range";
-
-    /// <summary>The word for a text of strconv.</summary>
-    public static string Shorten(string error) => error.EndsWith(Range, StringComparison.Ordinal) ? Range : Syntax;
+    /// <summary>The words for a fault; null without one.</summary>
+    public static string? Of(NumberFault? fault) => fault switch { null => null, NumberFault.Range => "value out of range", _ => Syntax };
 }

@@ -5,7 +5,8 @@ namespace Praetor.Api.Cli.Flags;
 /// <summary>What became of a command's words: tokens for System.CommandLine, or the message Go's flag package would print.</summary>
 /// <param name="Tokens">Flags as <c>--name=value</c>, then <c>--</c>, then the positional arguments.</param>
 /// <param name="Error">Parse error, or null.</param>
-public readonly record struct NormalisedFlags(string[] Tokens, string? Error);
+/// <param name="BadWord">The flag that has the error, as the user wrote it.</param>
+public readonly record struct NormalisedFlags(string[] Tokens, string? Error, string BadWord = "");
 
 /// <summary>
 /// Rewrites words in Go's flag syntax into the one spelling that System.CommandLine reads without ambiguity.
@@ -32,7 +33,7 @@ public static class GoFlagSyntax
             if (!isFlag)
                 positional.Add(word);
             else if (TakeFlag(word, words, ref next, flags, tokens) is { } error)
-                return new NormalisedFlags([], error);
+                return new NormalisedFlags([], error, word);
         }
 
         tokens.Add("--");
@@ -73,7 +74,8 @@ public static class GoFlagSyntax
     {
         if (flag.Check(value) is { } error)
             return $"invalid boolean value {GoQuote.Quote(value)} for -{flag.Name}: {error}";
-        Emit(flag, value, tokens);
+        // The library knows only these two spellings.
+        Emit(flag, GoStrconv.TryParseBool(value, out bool isOn, out _) && isOn ? "true" : "false", tokens);
         return null;
     }
 

@@ -1,4 +1,6 @@
 using Praetor.Api.Config.Schema;
+using Praetor.Core.Hcl;
+
 namespace Praetor.Api.Config.Sources;
 
 /// <summary>The text of one configuration source.</summary>
@@ -15,9 +17,15 @@ public sealed record ConfigSource(string Name, string Format, string Text)
 
     /// <summary>Reads the text into values.</summary>
     /// <returns>Null with the value, or the detail that follows <c>failed to parse NAME: </c>.</returns>
-    internal string? Parse(out ConfigValue value)
+    internal string? Parse(out ConfigValue value) => Parse(out value, out _);
+
+    /// <summary>The same, with the place of an error in HCL.</summary>
+    internal string? Parse(out ConfigValue value, out HclException? cause)
     {
+        cause = null;
         // JSON is accepted inside HCL sources.
-        return Format == Json || Text.AsSpan().TrimStart().StartsWith("{") ? JsonConfigText.Parse(Text, out value) : HclConfigText.Parse(Text, out value);
+        return Format == Json || Text.AsSpan().TrimStart().StartsWith("{")
+            ? JsonConfigText.Parse(Text, out value)
+            : (cause = HclConfigText.Parse(Text, out value))?.Message;
     }
 }

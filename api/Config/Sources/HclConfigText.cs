@@ -7,8 +7,8 @@ namespace Praetor.Api.Config.Sources;
 internal static class HclConfigText
 {
     /// <summary>Parses a whole document.</summary>
-    /// <returns>Null with the value, or the detail that follows <c>failed to parse SOURCE: </c>.</returns>
-    public static string? Parse(string text, out ConfigValue value)
+    /// <returns>Null with the value, or the error.</returns>
+    public static HclException? Parse(string text, out ConfigValue value)
     {
         value = ConfigValue.NewObject();
         try
@@ -18,7 +18,7 @@ internal static class HclConfigText
         }
         catch (HclException e)
         {
-            return e.Message;
+            return e;
         }
     }
 

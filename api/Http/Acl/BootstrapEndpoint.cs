@@ -38,7 +38,7 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         refusal ??= secret.Length > 0 ? NodeIds.Error(secret) : null;
         if (refusal is not null)
         {
-            await RefuseAsync(request, refusal).ConfigureAwait(false);
+            await RefuseAsync(request, refusal, tables, resetIndex).ConfigureAwait(false);
             return;
         }
 
@@ -53,7 +53,9 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         CommandResult result = await request.Services.Runtime.ProposeAsync(new BootstrapAcl(token, resetIndex).Encode(), CancellationToken.None).ConfigureAwait(false);
         if (result.Refusal is { } refused)
         {
-            await RefuseAsync(request, refused).ConfigureAwait(false);
+            // Another bootstrap may have come first.
+            tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
+            await RefuseAsync(request, refused, tables, resetIndex).ConfigureAwait(false);
             return;
         }
 
@@ -69,9 +71,10 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
 
     private string ResetPath => Path.Combine(dataDirectory, ResetFile);
 
-    private static ValueTask RefuseAsync(ApiRequest request, string text) => text.StartsWith(AclTables.BootstrapDone, StringComparison.Ordinal)
-        ? request.RespondErrorAsync(403, $"Permission denied: {text}")
-        : request.RespondErrorAsync(500, text);
+    private static ValueTask RefuseAsync(ApiRequest request, string text, AclTables tables, long resetIndex) =>
+        tables.BootstrapIndex != 0 && resetIndex == 0
+            ? request.RespondErrorAsync(403, $"Permission denied: {text}")
+            : request.RespondErrorAsync(500, text);
 
     /// <summary>Reads the reset file. Returns 0 without a valid one.</summary>
     private async ValueTask<long> ReadResetIndexAsync()

@@ -53,6 +53,9 @@ public sealed class HttpServer : IAsyncDisposable
     /// <inheritdoc cref="OpenConnections.HalfClosedCount"/>
     internal int HalfClosedCount => _open.HalfClosedCount;
 
+    /// <summary>After a failed start, the position of the end point that has failed. The plain ones come first.</summary>
+    internal int FailedAt { get; private set; }
+
     /// <summary>Binds all end points (<see cref="IPEndPoint"/> or <see cref="UnixDomainSocketEndPoint"/>) and serves them.</summary>
     /// <param name="plain">End points without TLS.</param>
     /// <param name="secured">End points with TLS.</param>
@@ -71,6 +74,7 @@ public sealed class HttpServer : IAsyncDisposable
         }
         catch
         {
+            FailedAt = _listeners.Count;
             CloseListeners();
             throw;
         }

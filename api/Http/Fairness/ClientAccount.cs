@@ -1,4 +1,5 @@
 using System.Net;
+using Praetor.Api.Http.Pipeline;
 using Praetor.Core.Fairness;
 
 namespace Praetor.Api.Http.Fairness;
@@ -56,8 +57,9 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
     public RouteUsage[] Routes => Volatile.Read(ref _routes);
 
     /// <summary>Returns the row of a route, whose name is compared by reference.</summary>
-    public RouteUsage UsageOf(string route, Lane lane)
+    public RouteUsage UsageOf(Route asked, Lane lane)
     {
+        string route = asked.Name;
         while (true)
         {
             RouteUsage[] known = Routes;
@@ -70,7 +72,7 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
             if (known.Length >= MaxRoutes && route != Others)
                 route = Others;
             else
-                Interlocked.CompareExchange(ref _routes, [.. known, new RouteUsage(route, lane)], known);
+                Interlocked.CompareExchange(ref _routes, [.. known, new RouteUsage(route, lane, route != Others && asked.IsWrite)], known);
         }
     }
 

@@ -63,7 +63,7 @@ internal sealed class RequestBill
     /// <summary>Ends a request that does not run.</summary>
     public void Refuse()
     {
-        _client!.UsageOf(_route!.Name, Lane).AddRefused();
+        _client!.UsageOf(_route!, Lane).AddRefused();
         _route = null;
     }
 
@@ -101,7 +101,7 @@ internal sealed class RequestBill
             client = table.FindOrAdd(HasValidToken(request, route) ? _key : client.Key with { Address = _key.Address, Agent = _key.Agent }, request.AgentNode);
         if (request.Caller.AccessorId is { Length: > 0 } accessor && !ReferenceEquals(accessor, client.Accessor) && client.IsListed)
             client.Accessor = accessor;
-        long number = client.UsageOf(route.Name, Lane).Add(costUs);
+        long number = client.UsageOf(route, Lane).Add(costUs);
         if (isExpensive)
             client.ToMeasure = Sample;
         else if (number % Sample == 1)

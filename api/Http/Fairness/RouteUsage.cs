@@ -3,7 +3,7 @@ using Praetor.Core.Fairness;
 namespace Praetor.Api.Http.Fairness;
 
 /// <summary>What one client asks of one route. Any thread may count; the rest needs the lock of <see cref="ClientTable"/>.</summary>
-internal sealed class RouteUsage(string route, Lane lane)
+internal sealed class RouteUsage(string route, Lane lane, bool isWrite)
 {
     /// <summary>One word holds the requests of a period above their cost, so that a request needs one atomic operation.</summary>
     private const int CostBits = 36;
@@ -19,7 +19,7 @@ internal sealed class RouteUsage(string route, Lane lane)
 
     public Lane Lane => lane;
 
-    public bool IsWrite => route.StartsWith("PUT ", StringComparison.Ordinal) || route.StartsWith("DELETE ", StringComparison.Ordinal);
+    public bool IsWrite => isWrite;
 
     /// <summary>Requests per second in the last period.</summary>
     public double Rate { get; private set; }

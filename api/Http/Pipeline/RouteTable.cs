@@ -22,6 +22,9 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
     /// <summary>Methods and path, for the table of clients.</summary>
     public string Name { get; } = $"{(Methods.Length == 0 ? "*" : string.Join(',', Methods))} {Path}";
 
+    /// <summary>True if all its requests write.</summary>
+    public bool IsWrite => Methods is ["PUT" or "DELETE"];
+
     /// <summary>Answers a request when it is the turn of its client.</summary>
     public ValueTask AnswerAsync(ApiRequest request) => request.Services.Fairness is { } gate ? gate.AnswerAsync(request, this) : RunAsync(request);
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
@@ -46,7 +45,7 @@ internal static class CheckEndpoint
 
         if (kind == "config-entry" && request.Query.Has("convert"))
         {
-            if (EntryOf(text, out string refusal) is { } entry)
+            if (EntryOf(text, out string refusal, out _) is { } entry)
                 await request.RespondJsonAsync(json => json.Raw(entry.Kind.Encode(entry, hasStatus: false))).ConfigureAwait(false);
             else
                 await request.RespondErrorAsync(400, refusal).ConfigureAwait(false);
@@ -57,7 +56,7 @@ internal static class CheckEndpoint
         {
             "hcl" => InHcl(text),
             "json" => InJson(body),
-            "acl-rules" => AclRules.TryParse(text, out _, out string? wrong) ? null : PlaceOf(wrong),
+            "acl-rules" => AclRules.Read(text, isStored: false, out _) is { } wrong ? PlaceOf(wrong.Message, wrong.InnerException) : null,
             _ => await InEntryAsync(request, text).ConfigureAwait(false),
         };
         await request.RespondJsonAsync(json =>
@@ -85,7 +84,7 @@ internal static class CheckEndpoint
         }
         catch (HclException wrong)
         {
-            return PlaceOf(wrong.Message);
+            return PlaceOf(wrong.Message, wrong);
         }
     }
 
@@ -103,17 +102,17 @@ internal static class CheckEndpoint
     }
 
     /// <summary>Reads an entry as <c>config write</c> does, in HCL or JSON.</summary>
-    private static ConfigEntry? EntryOf(string text, out string refusal)
+    private static ConfigEntry? EntryOf(string text, out string refusal, out HclException? cause)
     {
-        refusal = new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document) ?? "";
+        refusal = new ConfigSource("entry", ConfigSource.Hcl, text).Parse(out ConfigValue document, out cause) ?? "";
         return refusal.Length > 0 ? null : EntryKinds.Read(ConfigBlockValues.ToJson(document.Plain()), DocumentSource.File, out refusal);
     }
 
     /// <summary>Checks an entry together with the others.</summary>
     private static async ValueTask<(HclPosition, string)?> InEntryAsync(ApiRequest request, string text)
     {
-        if (EntryOf(text, out string wrong) is not { } entry)
-            return PlaceOf(wrong.Trim());
+        if (EntryOf(text, out string wrong, out HclException? cause) is not { } entry)
+            return PlaceOf(wrong.Trim(), cause);
         string? refusal;
         try
         {
@@ -143,13 +142,6 @@ internal static class CheckEndpoint
         return new HclPosition(1, 1);
     }
 
-    /// <summary>Texts of the parsers contain their place: <c>At 2:1: ...</c>.</summary>
-    private static (HclPosition, string) PlaceOf(string text)
-    {
-        int at = text.IndexOf("At ", StringComparison.Ordinal);
-        string[] parts = at < 0 ? [] : text[(at + 3)..].Split(':', 3);
-        return parts.Length == 3 && int.TryParse(parts[0], CultureInfo.InvariantCulture, out int line) && int.TryParse(parts[1], CultureInfo.InvariantCulture, out int column)
-            ? (new HclPosition(line, column), parts[2].Trim())
-            : (new HclPosition(1, 1), text);
-    }
+    private static (HclPosition, string) PlaceOf(string text, Exception? cause) =>
+        cause is HclException { Problem: { } problem } placed ? (placed.Position, problem.Trim()) : (new HclPosition(1, 1), text);
 }

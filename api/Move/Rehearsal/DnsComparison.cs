@@ -41,7 +41,7 @@ internal static class DnsComparison
             var text = new MessageText(reply);
             List<string> answers = text.ReadSection(out _);
             text.ReadSection(out _);
-            IEnumerable<string> addresses = text.ReadSection(out _).Where(static line => line.Contains(" IN A", StringComparison.Ordinal));
+            List<string> addresses = text.ReadSection(out _, onlyAddresses: true);
             return new(text.Code, new(answers, StringComparer.OrdinalIgnoreCase), new(addresses, StringComparer.OrdinalIgnoreCase));
         }
     }

@@ -41,23 +41,27 @@ public sealed class AclRules
     /// <param name="isStored">True for a text from the state. It may assign a key twice, which is refused in new policies.</param>
     public static bool TryParse(string text, [NotNullWhen(true)] out AclRules? rules, [NotNullWhen(false)] out string? error, bool isStored = false)
     {
+        error = Read(text, isStored, out rules)?.Message;
+        return rules is not null;
+    }
+
+    /// <summary>The same. Returns the error or null. An error at one place has an inner <see cref="HclException"/>.</summary>
+    public static Exception? Read(string text, bool isStored, out AclRules? rules)
+    {
         rules = null;
         try
         {
             rules = Parse(text, isStored);
-            error = null;
-            return true;
+            return null;
         }
         catch (HclException wrong)
         {
-            error = $"Failed to parse ACL rules: {wrong.Message}";
+            return new FormatException($"Failed to parse ACL rules: {wrong.Message}", wrong);
         }
         catch (InvalidRule wrong)
         {
-            error = wrong.Message;
+            return wrong;
         }
-
-        return false;
     }
 
     /// <summary>Returns the rules of a stored text, which is parsed once for all its users. A wrong text denies everything.</summary>

@@ -5,6 +5,16 @@ using System.Text;
 
 namespace Praetor.Core.Codec;
 
+/// <summary>Why a text is not a value of a type.</summary>
+public enum NumberFault
+{
+    /// <summary>It is malformed.</summary>
+    Syntax,
+
+    /// <summary>It does not fit.</summary>
+    Range,
+}
+
 /// <summary>
 /// Parses numbers, booleans and quoted text in query parameters and filters. Errors have the texts of Go's strconv package. Thread-safe.
 /// </summary>
@@ -17,29 +27,27 @@ public static class GoStrconv
     /// </summary>
     public static bool TryParseIntLiteral(string text, out long value, [NotNullWhen(false)] out string? error)
     {
-        const string Function = "ParseInt";
-        value = 0;
+        error = null;
+        return IntLiteralFault(text, out value) is not { } cause || Refuse("ParseInt", text, cause, out error);
+    }
+
+    /// <summary>The same without a text.</summary>
+    public static NumberFault? IntLiteralFault(string text, out long value)
+    {
         var negative = text.StartsWith('-');
         var digits = negative || text.StartsWith('+') ? text.AsSpan(1) : text;
         var limit = negative ? 1UL << 63 : long.MaxValue;
-        if (!TryParseDigits(digits, limit, out var magnitude, out var outOfRange) && !outOfRange)
-            return Refuse(Function, text, "invalid syntax", out error);
-        if (outOfRange)
-            return Refuse(Function, text, "value out of range", out error);
-        value = negative ? unchecked(-(long)magnitude) : (long)magnitude;
-        error = null;
-        return true;
+        var fault = UintLiteralFault(digits, limit, out var magnitude);
+        value = fault is not null ? 0 : negative ? unchecked(-(long)magnitude) : (long)magnitude;
+        return fault;
     }
 
     /// <summary>Parses an unsigned integer with a limited number of bits as a Go literal, without a sign.</summary>
     public static bool TryParseUintLiteral(string text, int bits, out ulong value, [NotNullWhen(false)] out string? error)
     {
-        const string Function = "ParseUint";
         var limit = bits == 64 ? ulong.MaxValue : (1UL << bits) - 1;
-        if (!TryParseDigits(text, limit, out value, out var outOfRange))
-            return Refuse(Function, text, outOfRange ? "value out of range" : "invalid syntax", out error);
         error = null;
-        return true;
+        return UintLiteralFault(text, limit, out value) is not { } cause || Refuse("ParseUint", text, cause, out error);
     }
 
     /// <summary>Parses an unsigned 64-bit integer in decimal digits, as in the query parameters <c>cas</c> and <c>flags</c>.</summary>
@@ -51,7 +59,7 @@ public static class GoStrconv
             return true;
         }
         var onlyDigits = text.Length > 0 && !text.AsSpan().ContainsAnyExceptInRange('0', '9');
-        return Refuse("ParseUint", text, onlyDigits ? "value out of range" : "invalid syntax", out error);
+        return Refuse("ParseUint", text, onlyDigits ? NumberFault.Range : NumberFault.Syntax, out error);
     }
 
     /// <summary>
@@ -65,7 +73,7 @@ public static class GoStrconv
         if (parses && wide >= long.MinValue && wide <= long.MaxValue)
             return true;
         bool onlyDigits = text.AsSpan().TrimStart("+-") is { IsEmpty: false } digits && !digits.ContainsAnyExceptInRange('0', '9');
-        return Refuse("Atoi", text, onlyDigits ? "value out of range" : "invalid syntax", out error);
+        return Refuse("Atoi", text, onlyDigits ? NumberFault.Range : NumberFault.Syntax, out error);
     }
 
     /// <summary>Parses a boolean: 1 t T TRUE true True 0 f F FALSE false False.</summary>
@@ -77,7 +85,7 @@ public static class GoStrconv
             error = null;
             return true;
         }
-        return Refuse("ParseBool", text, "invalid syntax", out error);
+        return Refuse("ParseBool", text, NumberFault.Syntax, out error);
     }
 
     /// <summary>Parses a decimal floating-point number, or inf, infinity and nan in any case.</summary>
@@ -102,9 +110,9 @@ public static class GoStrconv
         if (!plain || !double.TryParse(text, Style, CultureInfo.InvariantCulture, out value))
         {
             value = 0;
-            return Refuse("ParseFloat", text, "invalid syntax", out error);
+            return Refuse("ParseFloat", text, NumberFault.Syntax, out error);
         }
-        return double.IsFinite(value) || Refuse("ParseFloat", text, "value out of range", out error);
+        return double.IsFinite(value) || Refuse("ParseFloat", text, NumberFault.Range, out error);
     }
 
     /// <summary>Parses a quoted literal: text in back-quotes is raw, text in double quotes has Go's escapes.</summary>
@@ -145,12 +153,11 @@ public static class GoStrconv
     }
 
     /// <summary>Parses digits with an optional radix prefix. Like Go, stops at the first digit that is invalid or too much.</summary>
-    private static bool TryParseDigits(ReadOnlySpan<char> text, ulong limit, out ulong value, out bool outOfRange)
+    public static NumberFault? UintLiteralFault(ReadOnlySpan<char> text, ulong limit, out ulong value)
     {
         value = 0;
-        outOfRange = false;
         if (text.IsEmpty)
-            return false;
+            return NumberFault.Syntax;
         var digits = SkipRadix(text, out var radix);
         UInt128 total = 0;
         foreach (var c in digits)
@@ -159,16 +166,13 @@ public static class GoStrconv
                 continue;
             var digit = DigitValue(c);
             if (digit >= radix)
-                return false;
+                return NumberFault.Syntax;
             total = total * radix + digit;
             if (total > limit)
-            {
-                outOfRange = true;
-                return false;
-            }
+                return NumberFault.Range;
         }
         value = (ulong)total;
-        return !text.Contains('_') || UnderscoresSeparateDigits(text);
+        return !text.Contains('_') || UnderscoresSeparateDigits(text) ? null : NumberFault.Syntax;
     }
 
     private static ReadOnlySpan<char> SkipRadix(ReadOnlySpan<char> text, out uint radix)
@@ -273,8 +277,9 @@ public static class GoStrconv
         return true;
     }
 
-    private static bool Refuse(string function, string text, string cause, out string error)
+    private static bool Refuse(string function, string text, NumberFault fault, out string error)
     {
+        string cause = fault == NumberFault.Range ? "value out of range" : "invalid syntax";
         error = $"strconv.{function}: parsing {GoQuote.Quote(text)}: {cause}";
         return false;
     }

@@ -28,13 +28,14 @@ public sealed class ImportReport
     public ImportNotes MeaningLost { get; } = new();
 
     /// <summary>Returns why the import stops unless the user accepts its losses; null if it has none.</summary>
-    public string? Refusal()
+    public string? Refusal(bool isOneLine = false)
     {
-        string losses = "";
+        (string losses, string item, string end) = isOneLine ? ("", " ", ". ") : ("", "\n  ", "\n");
         foreach (ImportNote note in MeaningLost.All)
-            losses += $"\n  {note.What}: {note.Count} ({note.QuotedNames})";
+            losses += $"{item}{note.What}: {note.Count} ({note.QuotedNames})";
         return losses.Length == 0 ? null
-            : $"some objects would change their meaning:{losses}\nNothing is changed. Change them in Consul, or go on with -accept-losses";
+            : $"some objects would change their meaning:{losses}{end}Nothing is changed. "
+                + "Change them in Consul, or go on with -accept-losses";
     }
 
     /// <summary>Writes the report as one object.</summary>
@@ -105,10 +106,11 @@ public sealed class ImportNote(string what)
     public string What => what;
 
     /// <summary>Their number.</summary>
-    public long Count { get; internal set; }
+    public long Count { get; set; }
 
     /// <summary>The first names on one line, quoted for a log.</summary>
     public string QuotedNames => string.Join(',', Names.ConvertAll(GoQuote.Name));
 
-    internal List<string> Names { get; } = [];
+    /// <summary>The names of the first objects.</summary>
+    public List<string> Names { get; init; } = [];
 }

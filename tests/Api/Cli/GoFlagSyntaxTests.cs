@@ -70,7 +70,8 @@ public class GoFlagSyntaxTests
     [InlineData("0")]
     [InlineData("F")]
     [InlineData("FALSE")]
-    public void Booleans_take_the_spellings_of_strconv(string value) => Assert.Null(Normalise("-cas=" + value).Error);
+    public void Booleans_take_the_spellings_of_strconv(string value) =>
+        Assert.Equal(value[0] is '0' or 'F' ? "--cas=false" : "--cas=true", Normalise("-cas=" + value).Tokens[0]);
 
     [Theory]
     [InlineData("0x10")]

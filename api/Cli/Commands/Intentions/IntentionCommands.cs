@@ -54,11 +54,10 @@ internal static class IntentionCommands
     /// <summary>The form of messages: <c>web => db (allow)</c>.</summary>
     public static string TextOf(JsonElement intention) => $"{SourceOf(intention)} => {DestinationOf(intention)} ({EffectOf(intention)})";
 
-    private static string NameOf(JsonElement intention, string end)
-    {
-        string name = intention.Text($"{end}Name");
-        return intention.Text($"{end}NS") is var scope and not ("" or "default") ? $"{scope}/{name}" : name;
-    }
+    /// <summary>The name of a service, with its namespace unless that is the default one.</summary>
+    public static string NameOf(string scope, string name) => scope is "" or "default" ? name : $"{scope}/{name}";
+
+    private static string NameOf(JsonElement intention, string end) => NameOf(intention.Text($"{end}NS"), intention.Text($"{end}Name"));
 
     private static GroupCommand Group() => new("intention <subcommand> [options] [args]", """
         Decides which service may call which other one.

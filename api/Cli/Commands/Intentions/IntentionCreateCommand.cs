@@ -53,32 +53,29 @@ internal sealed class IntentionCreateCommand : ClientCommand
     {
         if (_allow.Get(call.Flags) && _deny.Get(call.Flags))
             return call.Io.Fail("Only one of -allow or -deny may be specified.");
-        if (Read(call, out List<JsonDocument> intentions) is { } error)
+        if (Read(call, out List<Wanted> intentions) is { } error)
             return call.Io.Fail(error);
         using ConsulClient? client = Connect(call);
         if (client is null)
             return ExitCode.Failure;
-        foreach (JsonDocument intention in intentions)
+        foreach (Wanted intention in intentions)
         {
-            using (intention)
-            {
-                if (await SetAsync(call, client, intention.RootElement, cancellation).ConfigureAwait(false) is { } failure)
-                    return call.Io.Fail(failure);
-            }
+            if (await SetAsync(call, client, intention, cancellation).ConfigureAwait(false) is { } failure)
+                return call.Io.Fail(failure);
         }
 
         return ExitCode.Success;
     }
 
     /// <summary>Makes the intentions from arguments or files. Returns what is wrong with them, or null.</summary>
-    private string? Read(CliCall call, out List<JsonDocument> intentions)
+    private string? Read(CliCall call, out List<Wanted> intentions)
     {
         intentions = [];
         if (!_file.Get(call.Flags))
         {
             if (call.Arguments is not [var source, var destination])
                 return "Error: Must specify two arguments: source and destination";
-            intentions.Add(JsonDocument.Parse(BodyOf(call, source, destination)));
+            intentions.Add(new(NameOf(source), NameOf(destination), ActionOf(call), BodyOf(call, source, destination)));
             return null;
         }
 
@@ -86,9 +83,11 @@ internal sealed class IntentionCreateCommand : ClientCommand
         {
             try
             {
-                JsonDocument read = JsonDocument.Parse(File.ReadAllBytes(call.Io.PathOf(name)));
-                intentions.Add(read);
-                if (read.RootElement.Field("Permissions").Elements().Any())
+                using JsonDocument file = JsonDocument.Parse(File.ReadAllBytes(call.Io.PathOf(name)));
+                JsonElement read = file.RootElement;
+                intentions.Add(new(IntentionCommands.SourceOf(read), IntentionCommands.DestinationOf(read), read.Text("Action"),
+                    Encoding.UTF8.GetBytes(read.GetRawText())));
+                if (read.Field("Permissions").Elements().Any())
                     return $"cannot create L7 intention from file {GoQuote.Quote(name)} using this CLI; use 'consul config write' instead";
             }
             catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
@@ -100,13 +99,18 @@ internal sealed class IntentionCreateCommand : ClientCommand
         return null;
     }
 
+    private static string NameOf(string argument) =>
+        argument.Split('/', 3) is [.., var scope, var name] ? IntentionCommands.NameOf(scope, name) : argument;
+
+    private string ActionOf(CliCall call) => _deny.Get(call.Flags) ? "deny" : "allow";
+
     private byte[] BodyOf(CliCall call, string source, string destination) => CompactJson.BytesOf(json =>
     {
         json.BeginObject();
         WriteName(json, "Source", source);
         WriteName(json, "Destination", destination);
         json.Member("SourceType"u8, "consul");
-        json.Member("Action"u8, _deny.Get(call.Flags) ? "deny" : "allow");
+        json.Member("Action"u8, ActionOf(call));
         if (_meta.Get(call.Flags) is { Count: > 0 } meta)
         {
             json.Name("Meta"u8);
@@ -134,10 +138,10 @@ internal sealed class IntentionCreateCommand : ClientCommand
     }
 
     /// <summary>Creates or replaces an intention. Returns the error, or null.</summary>
-    private async Task<string?> SetAsync(CliCall call, ConsulClient client, JsonElement intention, CancellationToken cancellation)
+    private async Task<string?> SetAsync(CliCall call, ConsulClient client, Wanted intention, CancellationToken cancellation)
     {
-        (string source, string destination) = (IntentionCommands.SourceOf(intention), IntentionCommands.DestinationOf(intention));
-        byte[] body = Encoding.UTF8.GetBytes(intention.GetRawText());
+        (string source, string destination, string action, byte[] body) = intention;
+        string shown = $"{source} => {destination} ({action})";
         if (_replace.Get(call.Flags))
         {
             ApiAnswer found = await client.GetAsync(IntentionCommands.Exact(source, destination), cancellation).ConfigureAwait(false);
@@ -152,7 +156,7 @@ internal sealed class IntentionCreateCommand : ClientCommand
                     error = await PutAsync(client, query, body, cancellation).ConfigureAwait(false);
                 }
 
-                return error is null ? null : $"Error replacing intention {GoQuote.Quote(IntentionCommands.TextOf(intention))}: {error}";
+                return error is null ? null : $"Error replacing intention {GoQuote.Quote(shown)}: {error}";
             }
         }
 
@@ -162,8 +166,8 @@ internal sealed class IntentionCreateCommand : ClientCommand
         if (refusal?.Contains(IntentionEdits.NeedsNames, StringComparison.Ordinal) == true)
             refusal = await CreateByNamesAsync(client, source, destination, body, cancellation).ConfigureAwait(false);
         if (refusal is not null)
-            return $"Error creating intention {GoQuote.Quote(IntentionCommands.TextOf(intention))}: {refusal}";
-        call.Io.Out.WriteLine($"Created: {IntentionCommands.TextOf(intention)}");
+            return $"Error creating intention {GoQuote.Quote(shown)}: {refusal}";
+        call.Io.Out.WriteLine($"Created: {shown}");
         return null;
     }
 
@@ -182,4 +186,6 @@ internal sealed class IntentionCreateCommand : ClientCommand
         string? error = (await client.PutAsync(query, body, cancellation).ConfigureAwait(false)).Error;
         return error?.Contains(IntentionEdits.NoMeta, StringComparison.Ordinal) == true ? SharedMeta : error;
     }
+
+    private sealed record Wanted(string Source, string Destination, string Action, byte[] Body);
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using Praetor.Api.Cli.Flags;
@@ -71,6 +70,6 @@ internal sealed class AutopilotSetConfigCommand : AutopilotCommand
     private (string, CliFlag, Func<CliCall, JsonNode?>) Number(string field, string name, string help)
     {
         var flag = Declare(new UintFlag(name, help));
-        return (field, flag, call => JsonNode.Parse(flag.Get(call.Flags).ToString(CultureInfo.InvariantCulture)));
+        return (field, flag, call => JsonValue.Create(flag.Get(call.Flags)));
     }
 }

@@ -73,17 +73,16 @@ internal sealed class FeatureCommand : RaftCommand
         if (_cas is not null && read.RootElement.Field("Applied").ValueKind != JsonValueKind.True)
             return call.Io.Fail($"Feature gate was not updated because policy index {cas} did not match");
         string gates = found.ValueKind == JsonValueKind.Array ? found.GetRawText() : $"[{found.GetRawText()}]";
-        call.Io.Out.WriteExact(format == "json" ? IndentedJson.Format(gates, "  ") + "\n" : Table(gates));
+        call.Io.Out.WriteExact(format == "json" ? IndentedJson.Format(gates, "  ") + "\n" : Table(found));
         return ExitCode.Success;
     }
 
     private static byte[] BodyOf(bool isEnabled) => Encoding.UTF8.GetBytes($$"""{"Enabled":{{(isEnabled ? "true" : "false")}}}""");
 
-    private static string Table(string gates)
+    private static string Table(JsonElement found)
     {
-        using var json = JsonDocument.Parse(gates);
         List<string[]> rows = [s_titles];
-        foreach (JsonElement gate in json.RootElement.Elements())
+        foreach (JsonElement gate in found.ValueKind == JsonValueKind.Array ? found.Elements() : [found])
             rows.Add(Array.ConvertAll(s_fields, field => gate.Text(field)));
         return ColumnTable.Format(rows);
     }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Core.Codec;
+using Praetor.Core.Import;
 
 namespace Praetor.Api.Cli.Commands.Snapshot;
 
@@ -13,25 +14,41 @@ internal static class ImportText
         new("accept-losses", "Imports Consul's state although some objects would change their meaning.");
 
     /// <summary>Prints a report, given as in the answer to a restore.</summary>
-    public static void Print(CliOutput output, JsonElement report)
-    {
-        output.WriteLine($"Snapshot of Consul {GoQuote.Name(report.Text("ConsulVersion"))}, datacenter {GoQuote.Name(report.Text("Datacenter"))}");
-        Print("Carried over:", "Imported");
-        Print("Changed:", "Changed");
-        Print("Left out:", "LeftOut");
-        Print("Needs attention:", "Attention");
-        Print("Changes its meaning:", "MeaningLost");
+    public static void Print(CliOutput output, JsonElement report) => Print(output, report.Text("ConsulVersion"), report.Text("Datacenter"),
+        part => [.. report.Field(part.Name).Elements().Select(NoteOf)]);
 
-        void Print(string title, string part)
+    /// <summary>Prints the report of an import in this process.</summary>
+    public static void Print(CliOutput output, ImportReport report) =>
+        Print(output, report.ConsulVersion, report.Datacenter, part => part.Of(report).All);
+
+    private static ImportNote NoteOf(JsonElement note) => new(note.Text("What"))
+    {
+        Count = note.Number("Count"),
+        Names = [.. note.Field("Names").Elements().Select(static name => name.AsText())],
+    };
+
+    private static void Print(CliOutput output, string version, string datacenter, Func<Part, IReadOnlyList<ImportNote>> read)
+    {
+        output.WriteLine($"Snapshot of Consul {GoQuote.Name(version)}, datacenter {GoQuote.Name(datacenter)}");
+        Print("Carried over:", new("Imported", static report => report.Imported));
+        Print("Changed:", new("Changed", static report => report.Changed));
+        Print("Left out:", new("LeftOut", static report => report.LeftOut));
+        Print("Needs attention:", new("Attention", static report => report.Attention));
+        Print("Changes its meaning:", new("MeaningLost", static report => report.MeaningLost));
+
+        void Print(string title, Part part)
         {
-            if (report.Field(part) is { ValueKind: JsonValueKind.Array } notes && notes.GetArrayLength() > 0)
+            IReadOnlyList<ImportNote> notes = read(part);
+            if (notes.Count > 0)
                 output.WriteLine(title);
-            foreach (JsonElement note in report.Field(part).Elements())
+            foreach (ImportNote note in notes)
             {
-                output.WriteLine($"  {CliOutput.Plain(note.Text("What"))}: {note.Number("Count")}");
-                foreach (JsonElement name in note.Field("Names").Elements())
-                    output.WriteLine($"    {CliOutput.Plain(name.AsText())}");
+                output.WriteLine($"  {CliOutput.Plain(note.What)}: {note.Count}");
+                foreach (string name in note.Names)
+                    output.WriteLine($"    {CliOutput.Plain(name)}");
             }
         }
     }
+
+    private sealed record Part(string Name, Func<ImportReport, ImportNotes> Of);
 }

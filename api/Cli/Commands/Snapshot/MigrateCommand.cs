@@ -1,10 +1,8 @@
-using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Client;
 using Praetor.Api.Migration;
 using Praetor.Core;
 using Praetor.Core.Import;
-using Praetor.Core.Json;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State.Restore;
 
@@ -126,9 +124,8 @@ internal sealed class MigrateCommand : ClientCommand
     private void Check(CliCall call, MigrationPlan plan)
     {
         Require(plan.Refusal());
-        if (!_acceptsLosses.Get(call.Flags) && plan.Source.State.Import?.Refusal() is { } losses)
-            throw new MigrationException(
-                losses.Replace("\n  ", " ", StringComparison.Ordinal).Replace("\n", ". ", StringComparison.Ordinal));
+        if (!_acceptsLosses.Get(call.Flags) && plan.Source.State.Import?.Refusal(isOneLine: true) is { } losses)
+            throw new MigrationException(losses);
         List(call.Io.Out, "Written at the target, and not by migrate:", plan.Conflicts, LinesOf(call));
         Require(!_force.Get(call.Flags) && plan.Risk() is { } risk ? $"{risk}. Nothing is changed; -force goes on regardless" : null);
     }
@@ -137,8 +134,7 @@ internal sealed class MigrateCommand : ClientCommand
     {
         if (plan.Source.State.Import is { } import)
         {
-            using var report = JsonDocument.Parse(CompactJson.BytesOf(import.Write));
-            ImportText.Print(call.Io.Out, report.RootElement);
+            ImportText.Print(call.Io.Out, import);
         }
         else if (!_back.Get(call.Flags))
         {

@@ -54,10 +54,10 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         """;
 
     /// <inheritdoc/>
-    public override string? FlagErrorTrailer(string error) => error.Split('-') switch
+    public override string? FlagAdvice(string word) => word.TrimStart('-').Split('-', '=')[0] switch
     {
-        [_, "aws" or "azure" or "google", ..] => $"Cloud storage is not supported: {BackupSettings.LocalOnly}",
-        [_, "login", ..] => $"Logins are not supported: {BackupSettings.LogInFirst}",
+        "aws" or "azure" or "google" => $"Cloud storage is not supported: {BackupSettings.LocalOnly}",
+        "login" => $"Logins are not supported: {BackupSettings.LogInFirst}",
         _ => null,
     };
 

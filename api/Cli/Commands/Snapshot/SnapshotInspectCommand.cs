@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Praetor.Api.Cli.Flags;
 using Praetor.Core.Import;
 using Praetor.Core.Json;
@@ -73,9 +72,8 @@ internal sealed class SnapshotInspectCommand : CliCommand
                     call.Io.Out.Write(Pretty(file.Summary, content));
                     if (file.State.Import is { } import)
                     {
-                        using var report = JsonDocument.Parse(CompactJson.BytesOf(import.Write));
                         call.Io.Out.WriteLine();
-                        ImportText.Print(call.Io.Out, report.RootElement);
+                        ImportText.Print(call.Io.Out, import);
                     }
 
                     return ExitCode.Success;

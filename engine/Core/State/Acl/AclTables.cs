@@ -10,9 +10,6 @@ namespace Praetor.Core.State.Acl;
 /// <summary>Access control in one root (acl 5). Immutable. Lookups by id or name ignore case; secrets must match exactly.</summary>
 public sealed class AclTables
 {
-    /// <summary>Start of the refusal of a second bootstrap.</summary>
-    public const string BootstrapDone = "ACL bootstrap no longer allowed";
-
     /// <summary>The initial state.</summary>
     public static readonly AclTables Empty = new();
 
@@ -102,7 +99,7 @@ public sealed class AclTables
 
     internal static string? BootstrapRefusal(long lastIndex, long resetIndex) =>
         lastIndex == 0 || lastIndex == resetIndex ? null
-        : resetIndex == 0 ? $"{BootstrapDone} (reset index: {lastIndex})"
+        : resetIndex == 0 ? $"ACL bootstrap no longer allowed (reset index: {lastIndex})"
         : $"Invalid bootstrap reset index (specified {resetIndex}, reset index: {lastIndex})";
 
     /// <summary>The hash of a secret. The time to find it tells nothing about how many characters of a guess are right.</summary>

@@ -62,6 +62,7 @@ public sealed class NamedPortLevelTests
             Service = new ServiceRecord { Proxy = new ServiceProxy { Upstreams = [new() { DestinationPort = "a" }] } },
         };
 
-        Assert.Equal(FeatureLevel.Refusal(FeatureLevel.Consul2, 6), (await catalog.RegisterAsync(request, "", CancellationToken.None))?.Text);
+        Assert.Equal(FeatureLevel.Refusal(FeatureLevel.Consul2, 6),
+            (await catalog.RegisterAsync(request, "", CancellationToken.None))?.Text);
     }
 }
