@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Cli.Commands.Connect.Proxy;
@@ -73,7 +72,8 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         return direct is null ? null
             : real is null ? direct with { Via = $"a connection of this command, because the caller's listener {whyNot}" }
             : direct.HasFailed ? direct with { Via = $"{real.Via}, then a connection of this command" }
-            : !real.HasFailed || example is not null ? real
+            // Of several instances, the proxy may have chosen another one.
+            : !real.HasFailed || example is not null || explained.Instances.Count() != 1 ? real
             : real with { Hop = ProbeResult.Listener, Text = $"it closes the session, but {direct.Text}" };
     }
 
@@ -86,18 +86,19 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
     {
         if (listener is not { IsInbound: false, IsTransparent: false, SocketPath: "", Port: > 0 and int port })
             return (null, "is not the TCP port of an upstream");
-        string host = listener.Address switch { Hosts.Any4 => Hosts.Loopback4, "::" => Hosts.Loopback6, var given => given };
+        string host = listener.Address switch { Hosts.Any4 => Hosts.Loopback4, Hosts.Any6 => Hosts.Loopback6, var given => given };
         if (!IsOwn(_way.Text("Address")) || !IsOwn(host))
             return (null, "is not known to be on this machine");
         string address = Hosts.WithPort(host, port);
+        using var limit = new CancellationTokenSource(ProxyLimits.Connect, time);
         try
         {
-            using var link = new Link(await Instance.DialAsync(host, port, cancellation).ConfigureAwait(false));
+            using var link = new Link(await Instance.DialAsync(host, port, limit.Token).ConfigureAwait(false));
             ProbeResult result = await (example?.SendAsync(link, address, cancellation)
                 ?? new FarEnd(link, address, _way.Text("Allowed"), time).ListenAsync(cancellation)).ConfigureAwait(false);
             return (result with { IsReal = true, Via = $"the listener {address} of {_way.Text("Node")}/{_way.Text("ID")}" }, "");
         }
-        catch (SocketException error)
+        catch (Exception error) when (Link.IsBreak(error) && !cancellation.IsCancellationRequested)
         {
             return (null, $"{address} cannot be dialed from here: {error.Message}");
         }
