@@ -1,11 +1,10 @@
 using System.Net.Security;
-using System.Runtime.Versioning;
 using System.Security.Authentication;
 
 namespace Praetor.Transport.Tls;
 
 /// <summary>Translates the names in the configuration (config, TLS).</summary>
-internal static class TlsNames
+public static class TlsNames
 {
     /// <summary>The named version and all later ones.</summary>
     public static SslProtocols Protocols(string minVersion) => minVersion switch
@@ -20,27 +19,16 @@ internal static class TlsNames
         _ => throw new TlsSettingsException($"no matching TLS version found for {minVersion}"),
     };
 
-    /// <summary>The named cipher suites and those of TLS 1.3, which are not configurable. Null if no name is given.</summary>
-    public static CipherSuitesPolicy? CipherSuites(IReadOnlyList<string> names)
-    {
-        if (names.Count == 0)
-            return null;
-        var suites = new List<TlsCipherSuite>
-        {
-            TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
-        };
-        foreach (string name in names)
-            suites.Add(Suite(name) ?? throw new TlsSettingsException($"no matching Consul Agent TLS cipher suite found for {name}"));
-        return Policy(suites);
-    }
+    /// <summary>The policy for the agent's own cipher suites. Null if no name is given.</summary>
+    public static CipherSuitesPolicy? CipherSuites(IReadOnlyList<string> names) => names.Count == 0 ? null
+        : Policy([.. names.Select(static name =>
+            Suite(name) ?? throw new TlsSettingsException($"no matching Consul Agent TLS cipher suite found for {name}"))]);
 
-    private static CipherSuitesPolicy Policy(List<TlsCipherSuite> suites) => OperatingSystem.IsWindows() || OperatingSystem.IsAndroid()
+    /// <summary>These cipher suites and those of TLS 1.3, which are not configurable.</summary>
+    public static CipherSuitesPolicy Policy(TlsCipherSuite[] suites) => OperatingSystem.IsWindows() || OperatingSystem.IsAndroid()
         ? throw new TlsSettingsException("TLS cipher suites are the system's on this platform")
-        : NewPolicy(suites);
-
-    [UnsupportedOSPlatform("windows")]
-    [UnsupportedOSPlatform("android")]
-    private static CipherSuitesPolicy NewPolicy(List<TlsCipherSuite> suites) => new(suites);
+        : new([TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
+            .. suites]);
 
     private static TlsCipherSuite? Suite(string name) => name switch
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Praetor.Api.Proxy.Messages;
+using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Entries;
 using Praetor.Transport.Http1;
 
@@ -85,21 +86,6 @@ internal sealed class RequestHygiene(RequestNormalization? settings)
     }
 
     /// <summary>RFC 3986, 5.2.4. Servlet containers also take <c>..;a</c> for a dot segment, and so does Envoy 1.40.</summary>
-    private static string WithoutDots(string path)
-    {
-        string[] segments = Array.ConvertAll(
-            path[1..].Split('/'), static segment => segment.Split(';', 2)[0] is ("." or "..") and var dots ? dots : segment);
-        var kept = new List<string>();
-        foreach (string segment in segments)
-        {
-            if (segment is not ("." or ".."))
-                kept.Add(segment);
-            else if (segment == ".." && kept.Count > 0)
-                kept.RemoveAt(kept.Count - 1);
-        }
-
-        if (segments[^1] is "." or "..")
-            kept.Add("");
-        return "/" + string.Join('/', kept);
-    }
+    private static string WithoutDots(string path) => GoUrl.WithoutDots("/" + string.Join('/', Array.ConvertAll(
+        path[1..].Split('/'), static segment => segment.Split(';', 2)[0] is ("." or "..") and var dots ? dots : segment)));
 }

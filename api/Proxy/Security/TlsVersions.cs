@@ -15,17 +15,7 @@ internal static class TlsVersions
     };
 
     /// <summary>Returns the named suites and those of TLS 1.3, which cannot be chosen. Null for the system's.</summary>
-    public static CipherSuitesPolicy? SuitesOf(TlsSettings? settings)
-    {
-        if (settings?.CipherSuites is not { Count: > 0 } names || !OperatingSystem.IsLinux())
-            return null;
-        List<TlsCipherSuite> suites = [TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256];
-        foreach (string name in names)
-        {
-            if (Enum.TryParse(name, out TlsCipherSuite suite))
-                suites.Add(suite);
-        }
-
-        return new CipherSuitesPolicy(suites);
-    }
+    public static CipherSuitesPolicy? SuitesOf(TlsSettings? settings) =>
+        settings?.CipherSuites is not { Count: > 0 } names || !OperatingSystem.IsLinux() ? null : Transport.Tls.TlsNames.Policy(
+            [.. names.Where(static name => Enum.TryParse(name, out TlsCipherSuite _)).Select(Enum.Parse<TlsCipherSuite>)]);
 }

@@ -87,7 +87,8 @@ public sealed partial record GoUrl
         return true;
     }
 
-    private static string WithoutDots(string path)
+    /// <summary>Resolves the dot segments of a path (RFC 3986 5.2.4).</summary>
+    public static string WithoutDots(string path)
     {
         var kept = new List<string>();
         var segments = path.Split('/');
