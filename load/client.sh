@@ -40,6 +40,6 @@ awk '$3 !~ /^[0-9]+$/ { next }
     $2 == "server" { server = $3; next }
     {
         name = $1 ($2 == "allow_stale" ? ", allow_stale = false" : $2 == "use_cache" ? ", use_cache = true" : "")
-        goal = ($1 == "health-service" || $1 == "kv-get" || $2 == "allow_stale") ? 0.7 : 0.9
-        printf "| %s | %d | %d | %.2f | %.1f | %s |\n", name, server, $3, $3 / server, goal, ($3 / server >= goal) ? "met" : "MISSED"
+        goal = $1 == "health-service" ? 0.85 : $1 == "kv-get" ? 0.8 : $2 == "allow_stale" ? 0.7 : 0.9
+        printf "| %s | %d | %d | %.2f | %g | %s |\n", name, server, $3, $3 / server, goal, ($3 / server >= goal) ? "met" : "MISSED"
     }' "$dir/rates"

@@ -118,7 +118,8 @@ public sealed partial class ApiRequest
         {
             await Services.Budgets.Filters.TakeTurnAsync(() =>
             {
-                write(BeginJson());
+                using (Services.Budgets.FilterPace.Measure(this))
+                    write(BeginJson());
                 return true;
             }, Aborted).ConfigureAwait(false);
         }

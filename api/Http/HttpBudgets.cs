@@ -33,6 +33,9 @@ internal sealed class HttpBudgets(HttpOptions options)
     /// <summary>Limits the time of slow filters.</summary>
     public FilterTime Filters { get; } = new(options.FilterTime);
 
+    /// <summary>Limits the processor time of all slow filters together.</summary>
+    public FilterPace FilterPace { get; } = new(Environment.ProcessorCount / 8.0, TimeProvider.System);
+
     /// <summary>Answers requests whose caller lacks a right, and limits their log lines.</summary>
     public Denials Denials { get; } = new();
 

@@ -39,14 +39,16 @@ class Sample:
 
 
 class Wrk:
-    """One thread that sends the given requests in turn. A request is a line: method, path, and an optional body."""
+    """Sends the given requests in turn. A request is a line: method, path, and an optional body."""
 
-    def __init__(self, lab: Lab, server: Server, requests: Sequence[str], connections: int = 64, is_https: bool = False) -> None:
+    def __init__(
+        self, lab: Lab, server: Server, requests: Sequence[str], connections: int = 64, is_https: bool = False, threads: int = 1
+    ) -> None:
         script = lab.write(SCRIPT.replace("REQUESTS", str(lab.write("\n".join(requests)))))
         url = f"https://{server.address}:{HTTPS_PORT}" if is_https else f"http://{server.address}:{HTTP_PORT}"
         token = ["-H", f"X-Consul-Token: {server.token}"] if server.token else []
         self._server = server
-        self._command = ["wrk", "-t1", f"-c{connections}", "--timeout=20s", "-s", str(script), *token, url]
+        self._command = ["wrk", f"-t{threads}", f"-c{connections}", "--timeout=20s", "-s", str(script), *token, url]
 
     def __call__(self, seconds: int) -> Sample:
         before = self._server.processor_seconds()
@@ -77,11 +79,12 @@ class Wrk:
 
 
 class Dnsperf:
-    """Eight clients that send the given queries in turn. A query is a line: name and type."""
+    """Eight clients for each thread send the given queries in turn. A query is a line: name and type."""
 
-    def __init__(self, lab: Lab, server: Server, queries: Sequence[str]) -> None:
+    def __init__(self, lab: Lab, server: Server, queries: Sequence[str], threads: int = 1) -> None:
         self._server = server
-        self._command = ["dnsperf", "-s", server.address, "-p", "8600", "-c", "8", "-d", str(lab.write("\n".join(queries) + "\n"))]
+        clients = ["-T", str(threads), "-c", str(8 * threads)]
+        self._command = ["dnsperf", "-s", server.address, "-p", "8600", *clients, "-d", str(lab.write("\n".join(queries) + "\n"))]
 
     def __call__(self, seconds: int) -> Sample:
         before = self._server.processor_seconds()

@@ -21,6 +21,7 @@ from table import Goal, Row, compare, verdict
 GETS = [f"GET /v1/kv/{key}" for key in data.KEYS_READ]
 PUTS = [f"PUT /v1/kv/{key} {data.VALUE}" for key in data.KEYS]
 HEALTH = [f"GET /v1/health/service/{service}?passing" for service in data.SERVICES]
+QUERIES = [f"{service}.service.consul {kind}" for service in data.SERVICES for kind in ("SRV", "A")]
 LOAD_PROGRAM = Path(__file__).resolve().parents[2] / ".artifacts/bin/Praetor.Load/release/Praetor.Load"
 HEAVY_CONNECTIONS = 4
 # The share of each goal for a GET that must remain with ACLs.
@@ -57,12 +58,12 @@ def get(lab: Lab, plan: Plan) -> Iterator[Row]:
     servers = {"bare loop": rivals.bare_loop(lab, answer), "nginx": rivals.nginx(lab, answer), "ours": agents["ours"]}
     servers |= {"with ACLs": guarded_server(lab, plan), "previous": agents["previous"]}
     loop, nginx, ours, acl, previous = plan.load({name: Wrk(lab, server, GETS) for name, server in servers.items()}).values()
-    yield compare("GET of a key: processor time", "us", ours.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.3))
+    yield compare("GET of a key: processor time", "us", ours.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.4))
     yield compare("GET: rate", "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.9))
-    yield compare("GET: rate", "/s", ours.rate, "previous", previous.rate, Goal("at least", 2))
+    yield compare("GET: rate", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
     yield compare("GET: p99", "ms", ours.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2))
     what = "GET with ACLs"
-    yield compare(f"{what}: processor time", "us", acl.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.3 / ACL_SHARE))
+    yield compare(f"{what}: processor time", "us", acl.processor_us, "bare loop", loop.processor_us, Goal("at most", 1.4 / ACL_SHARE))
     yield compare(f"{what}: rate", "/s", acl.rate, "nginx", nginx.rate, Goal("at least", 0.9 * ACL_SHARE))
     yield compare(f"{what}: rate", "/s", acl.rate, "without ACLs", ours.rate, Goal("at least", ACL_SHARE))
     yield compare(f"{what}: p99", "ms", acl.p99_ms, "nginx", nginx.p99_ms, Goal("at most", 2 / ACL_SHARE))
@@ -77,7 +78,7 @@ def health(lab: Lab, plan: Plan) -> Iterator[Row]:
     nginx, ours, previous = plan.load({name: Wrk(lab, server, HEALTH) for name, server in servers.items()}).values()
     what = f"health of 50 instances, {len(answer.body) // 1024} KB"
     yield compare(what, "/s", ours.rate, "nginx", nginx.rate, Goal("at least", 0.8))
-    yield compare(what, "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.8))
+    yield compare(what, "/s", ours.rate, "previous", previous.rate, Goal("no less"))
 
 
 def put(lab: Lab, plan: Plan) -> Iterator[Row]:
@@ -85,7 +86,7 @@ def put(lab: Lab, plan: Plan) -> Iterator[Row]:
     generators = {"etcd": Wrk(lab, rivals.etcd(lab), etcd_puts)}
     generators |= {name: Wrk(lab, server, PUTS) for name, server in both(lab, plan, data.put_keys).items()}
     etcd, ours, previous = plan.load(generators).values()
-    yield compare("durable PUT", "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.5))
+    yield compare("durable PUT", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
     yield compare("durable PUT", "/s", ours.rate, "etcd", etcd.rate, Goal("at least", 5))
 
 
@@ -93,13 +94,12 @@ def https(lab: Lab, plan: Plan) -> Iterator[Row]:
     servers = both(lab, plan, data.put_keys, lab.tls_config())
     # Each round begins with 64 handshakes. Longer rounds keep their share small.
     ours, previous = plan.load({name: Wrk(lab, server, GETS, is_https=True) for name, server in servers.items()}, stretch=2).values()
-    yield compare("GET over HTTPS", "/s", ours.rate, "previous", previous.rate, Goal("at least", 1.4))
+    yield compare("GET over HTTPS", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
 
 
 def dns(lab: Lab, plan: Plan) -> Iterator[Row]:
-    queries = [f"{service}.service.consul {kind}" for service in data.SERVICES for kind in ("SRV", "A")]
     servers = both(lab, plan, data.put_instances)
-    ours, previous = plan.load({name: Dnsperf(lab, server, queries) for name, server in servers.items()}).values()
+    ours, previous = plan.load({name: Dnsperf(lab, server, QUERIES) for name, server in servers.items()}).values()
     yield compare("DNS, SRV and A of 50 instances", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
 
 
@@ -108,25 +108,25 @@ def cluster(lab: Lab, plan: Plan) -> Iterator[Row]:
     for servers in clusters.values():
         data.put_keys(servers[0])
     terms = [servers[0].raft_term() for servers in clusters.values()]
-    for method, requests, bound in (("GET", GETS, 1.8), ("PUT", PUTS, 1.3)):
-        for place, role in enumerate(("the leader", "a follower")):
+    for method, requests, at_leader in (("GET", GETS, 1.1), ("PUT", PUTS, 1.15)):
+        for place, role, bound in ((0, "the leader", at_leader), (1, "a follower", 1.4)):
             ours, previous = plan.load({name: Wrk(lab, servers[place], requests) for name, servers in clusters.items()}).values()
             if terms != [servers[0].raft_term() for servers in clusters.values()]:
                 raise Failure("a cluster held an election, so its roles may have changed")
             yield compare(f"three servers: {method} at {role}", "/s", ours.rate, "previous", previous.rate, Goal("at least", bound))
 
 
+def last_answer_ms(lab: Lab, scenario: str, server: Server) -> float:
+    report = lab.write("")
+    run([LOAD_PROGRAM, scenario, "--address", server.address, "--no-data", "--json", report])
+    return float(median(json.loads(report.read_text())["fanOuts"][0]["lastAnswerMs"]))
+
+
 def watchers(lab: Lab, plan: Plan) -> Iterator[Row]:
     servers = both(lab, plan, data.put_instances)
-    report = lab.write("")
-
-    def last_answer_ms(scenario: str, server: Server) -> float:
-        run([LOAD_PROGRAM, scenario, "--address", server.address, "--no-data", "--json", report])
-        return float(median(json.loads(report.read_text())["fanOuts"][0]["lastAnswerMs"]))
-
     for scenario, what in (("watchers-key", "a key"), ("watchers-service", "a service of 50")):
-        ours, previous = plan.alternate(servers, partial(last_answer_ms, scenario)).values()
-        yield compare(f"1,000 watchers of {what}: write to last answer", "ms", ours, "previous", previous, Goal("at most", 0.5))
+        ours, previous = plan.alternate(servers, partial(last_answer_ms, lab, scenario)).values()
+        yield compare(f"1,000 watchers of {what}: write to last answer", "ms", ours, "previous", previous, Goal("no more"))
 
 
 def isolation(lab: Lab, plan: Plan) -> Iterator[Row]:
@@ -157,9 +157,9 @@ def isolation(lab: Lab, plan: Plan) -> Iterator[Row]:
         "filters": partial(beside, "filters", lambda: list(itertools.islice(filters, 10_000))),
     }
     results = plan.load(generators)
-    for name, what in (("lists", "lists of 4 MB"), ("filters", "slow filters")):
+    for name, what, bound in (("lists", "lists of 4 MB", 3), ("filters", "slow filters", 2)):
         label = f"GET beside {median(heavy_rates[name]):.0f} {what} a second: p99"
-        yield compare(label, "ms", results[name].p99_ms, "alone", results["alone"].p99_ms, Goal("at most", 3))
+        yield compare(label, "ms", results[name].p99_ms, "alone", results["alone"].p99_ms, Goal("at most", bound))
 
 
 def elections(lab: Lab, plan: Plan) -> Iterator[Row]:

@@ -12,33 +12,24 @@ public partial class OwnWordsTests
     /// <summary>Files whose texts come from outside the product's code in this process, by origin.</summary>
     private static readonly (string Origin, string Files)[] s_foreign =
     [
-        ("agents of older releases", "ProblemJson Examination ServerWrites"),
-        ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls DatacenterForwarder AgentRenewal"),
+        ("agents of older releases", "ProblemJson Examination RequestFailure"),
+        ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls ProbeRequest"),
         ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents"),
         ("Consul, in a move", "ConsulApi LockDelays SingleServer FileComparison FrontHost PassedTokens ChildRestart"),
         ("clients and Envoy", "StartLine GrpcTls ForeignBytes MetricsProxy AuthorityEndpoints XdsStatus"),
         (".NET and OpenSSL", "ConsulClient CertificateFault TlsDialer BoundedHttp HclJson"),
+        ("constants of the source", "LogTemplate"),
         ("files", "ConfigRules HostEndpoints AzureToken MemberSnapshotFile"),
     ];
 
     /// <summary>Files that do parse what this process has made, or have it parsed. This list may only shrink.</summary>
     private static readonly (string Reason, string Files)[] s_exceptions =
     [
-        ("a server's own requests take its HTTP pipeline, for rights, limits, the audit log and the way to the leader",
-            "ApiCalls Certificates LeafRequests OwnCoordinate LiveReports EnvoyReports RecentNeeds"),
-        ("the answer of this datacenter is read as those of others are", "Logins ServerAgent"),
-        ("the fallback for topics without a watch, which on a server is its own HTTP pipeline", "WatchedAnswers Followers"),
-        ("refusals travel between agents as bare texts, and a server reads its own in the same way",
-            "DatacenterRequest PermissionDeniedException AntiEntropy ServerCatalogAccess SyncRefusals WriteAdmission"),
-        ("the validators of entries and rules return only texts", "BootstrapEntries CheckEndpoint"),
-        ("an error is reworded or logged once, and nothing else depends on it", "BindErrors FlagKinds SnapshotAgentCommand"),
-        ("a record becomes a document by way of its only writer", "Documents EntryStatuses StateObject"),
-        ("a rehearsal compares the answers that clients would get", "Sampler DnsComparison"),
-        ("fairness knows a route only by its label", "RouteUsage"),
-        ("a probe reads what a caller would get from a proxy, also from the one in its own process", "CallProbe ProbeProxy"),
-        ("the log takes the names of fields from the template of a message", "LogTemplate"),
-        ("a command prints its own result with the code that prints a server's",
-            "MigrateCommand SnapshotInspectCommand ConnectExplainCommand LiveObstacles"),
+        ("a client's request is passed on in the form of HTTP, and its receiver may be this process: gRPC calls, for rights, limits and"
+            + " the audit log; the local part of dc=*; a rehearsal, which compares the answers that clients would get",
+            "ApiCalls Certificates Logins ServerAgent Sampler"),
+        ("the editor finds the place of an error by the names in its text", "CheckEndpoint"),
+        ("a record becomes a document by way of its only writer", "StateObject"),
     ];
 
     private static readonly Lazy<string[]> s_found = new(() =>

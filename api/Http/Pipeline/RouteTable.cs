@@ -66,7 +66,9 @@ internal sealed record Route(string Path, string[] Methods, ApiHandler Handler, 
     private ValueTask Enter(ApiRequest request, Caller caller)
     {
         request.Caller = caller;
-        return Rules.Admits(request, out Refusal refusal) ? Handler(request) : request.RefuseAsync(refusal);
+        return !Rules.Admits(request, out Refusal refusal) ? request.RefuseAsync(refusal)
+            : FilterPace.Concerns(request) ? request.Services.Budgets.FilterPace.AnswerAsync(request, Handler)
+            : Handler(request);
     }
 }
 

@@ -65,6 +65,7 @@ internal sealed class RenderedAnswer
     /// <summary>Renders an answer that is not shared, in the buffer of the request.</summary>
     public static RenderedAnswer OwnOf(BlockingQuery query, StateRoot root, ApiRequest request)
     {
+        using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
         var own = new RenderedAnswer { Outcome = query.Render(root, request.BeginJson()) };
         own.Body = request.TakeJson(own.Outcome);
         return own;
@@ -121,6 +122,7 @@ internal sealed class RenderedAnswer
             if (_isCostly)
                 throw new RegexMatchTimeoutException();
             _isCostly = true;
+            using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
             Outcome = query.Render(root, request.BeginJson());
             _isCostly = false;
