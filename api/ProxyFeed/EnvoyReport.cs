@@ -50,7 +50,8 @@ internal static class EnvoyReport
     /// <summary>Returns the report. It does not refer to the stream.</summary>
     public static OwnReport Of(IEnvoyStream envoy, IReadOnlyList<XdsStatus> status, string agent)
     {
-        var (end, version, since, problems, token) = (envoy.EndCause, envoy.Version, envoy.Since, envoy.Problems, envoy.Token);
+        var (end, version, since, token) = (envoy.EndCause, envoy.Version, envoy.Since, envoy.Token);
+        ProxyProblem[] problems = [.. envoy.Problems.Where(static each => each.IsReported)];
         return new(envoy.Node, envoy.Id, IsOfEnvoy: true, () => JsonValues.Object(
             ("Connected", end is null), ("Agent", agent), ("Version?", version), ("Since", GoTime.Format(since)),
             ("Counts", status.Select(CountsOf)), ("Services", ServicesOf(status)), ("Details", DetailsOf(status, problems, end, token))));

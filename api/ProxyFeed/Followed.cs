@@ -16,12 +16,11 @@ internal sealed record Followed(object? Value, DatacenterAnswer? Failure)
     public bool IsRefused => Failure is { Status: 403 or 404 };
 
     /// <summary>Why it comes by blocking queries, if a limit is the reason.</summary>
-    public string? Obstacle { get; init; }
+    public ProxyProblem? Obstacle { get; init; }
 
     /// <summary>Returns the failure or the obstacle as a problem; null without both.</summary>
     public ProxyProblem? ProblemOf(string subject, ProblemKind kind) =>
-        Failure is not null ? new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken }
-        : Obstacle is not null ? new($"the {subject} has no view, and comes by blocking queries: {Obstacle}", ProblemKind.NoView) : null;
+        Failure is not null ? new($"{subject}: {Failure.Text}", kind, subject) { IsOfToken = Failure.IsOfToken } : Obstacle;
 
     public bool IsSameAs(Followed other) =>
         ReferenceEquals(Value, other.Value) && Failure?.Text == other.Failure?.Text && Obstacle == other.Obstacle;

@@ -2,6 +2,7 @@ using Praetor.Core;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Plans.Sets;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.Views;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Views;
@@ -133,8 +134,8 @@ internal sealed class FollowedPlan : IAsyncDisposable
             });
     }
 
-    private string? ObstacleOf(ITopicSource topics, PlanLayout? layout) => layout is null ? topics.ObstacleOf(Topic)
-        : layout.Sets.Select(set => topics.ObstacleOf(new(ViewKind.EndpointSet, set))).OfType<string>().FirstOrDefault();
+    private ProxyProblem? ObstacleOf(ITopicSource topics, PlanLayout? layout) => layout is null ? topics.ObstacleOf(Topic)
+        : layout.Sets.Select(set => topics.ObstacleOf(new(ViewKind.EndpointSet, set))).OfType<ProxyProblem>().FirstOrDefault();
 
     private RunningFollower Run(Follower follower) => new(follower, () => _wake(Followed.Pending), _time);
 

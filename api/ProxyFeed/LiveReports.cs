@@ -50,7 +50,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             await RecheckServiceAsync(status, plan, stopping).ConfigureAwait(false);
             ProxyProblem[] problems = [.. status.Listeners.Where(static each => each.Error.Length > 0)
                 .Select(static each => new ProxyProblem($"listener {each.Name}: {each.Error}", ProblemKind.Bind, each.Name))
-                .Concat(proxy.Problems).Concat(_mismatches.Problems).Take(MaxItems)];
+                .Concat(proxy.Problems.Where(static each => each.IsReported)).Concat(_mismatches.Problems).Take(MaxItems)];
             List<string> closed = plan is null ? [] : Closed(plan, status);
             string trouble = string.Join('\n', problems.Select(static each => each.Text)
                 .Concat(closed).Concat(status.Clusters.Select(NewsOf)).Append($"{_isServiceDown}"));

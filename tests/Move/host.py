@@ -4,6 +4,7 @@ import json
 import signal
 import sys
 import threading
+import time
 import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -50,8 +51,9 @@ def main(description, directory, consul):
     threads = [threading.Thread(target=run, args=[program]) for program in programs]
     for thread in threads:
         thread.start()
-    for thread in threads:
-        thread.join()
+    # Python runs handlers on this thread, which a signal to another one does not wake.
+    while any(thread.is_alive() for thread in threads):
+        time.sleep(0.1)
     # Checks and other hosts still call the application. It ends with the namespace.
     (directory / f"{host.name}.ended").touch()
     threading.Event().wait()

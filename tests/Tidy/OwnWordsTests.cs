@@ -14,7 +14,8 @@ public partial class OwnWordsTests
     [
         ("agents of older releases", "ProblemJson Examination RequestFailure"),
         ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls ProbeRequest"),
-        ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents"),
+        ("a server that was called", "ServerExceptions ServerErrors ServerWrites RemoteCallers AgentRenewal DatacenterRequest"),
+        ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents SetupComposer"),
         ("Consul, in a move", "ConsulApi LockDelays SingleServer FileComparison FrontHost PassedTokens ChildRestart"),
         ("clients and Envoy", "StartLine GrpcTls ForeignBytes MetricsProxy AuthorityEndpoints XdsStatus"),
         (".NET and OpenSSL", "ConsulClient CertificateFault TlsDialer BoundedHttp HclJson"),
@@ -67,11 +68,11 @@ public partial class OwnWordsTests
         | (Message|Silence|\b([eE]rror|[rR]eason|[pP]roblem|[rR]efusal|[wW]arning)|\b(answer|[fF]ailure|failed|problem|warning)[?!]?\.Text)
             [?!]?\.(Contains|StartsWith|EndsWith|Split|IndexOf)\(
         | (\.Message|\b(answer|problem|warning)\.Text)[ ](==|!=|is)[ ]["A-Z]
-        | \bIsDenial\(
+        | \bRequestFailure\.OfWire\(
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Sentence();
 
-    [GeneratedRegex("""(new DatacenterRequest\(|new\("(GET|PUT|POST|DELETE)", [^,\n]*\))(?![^;]*\b(Subject|Datacenter) = )""")]
+    [GeneratedRegex("""(new DatacenterRequest\(|new\("(GET|PUT|POST|DELETE)", [^,{\n]*\))(?![^;]*\b(Subject|Datacenter) = )""")]
     private static partial Regex Request();
 
     [GeneratedRegex(@"(Json\w+\.Parse|JsonReader)\([^;]*(CompactJson\.|\.Encode\()")]

@@ -12,6 +12,7 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
     private const int SigHup = 1;
 
     private static readonly TimeSpan s_askLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>Consul syncs as soon as it has a leader. A reload in the middle of that would deregister its services.</summary>
     private static readonly TimeSpan s_firstSync = TimeSpan.FromSeconds(2);
@@ -33,7 +34,8 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
         {
             if (standIns.Write(_checks) is not [_, ..] arguments)
                 return;
-            if (!await front.Child.TryRunAsync(arguments, front.AnswersAsync).ConfigureAwait(false))
+            using var limit = new CancellationTokenSource(s_startLimit, time);
+            if (!await front.Child.TryRunAsync(arguments, front.AnswersAsync, limit.Token).ConfigureAwait(false))
                 throw new IOException("Consul did not start with them");
             TryAsync(() => ReloadAsync(token, cancellation)).Detach("reload of Consul");
         }).ConfigureAwait(false);
@@ -49,7 +51,9 @@ internal sealed class ChildRestart(FrontHost front, CheckStandIns standIns, Time
         await front.AwaitLeaderAsync(cancellation).ConfigureAwait(false);
         await Task.Delay(s_firstSync, time, cancellation).ConfigureAwait(false);
         var reload = new DatacenterRequest("PUT", "/v1/agent/reload") { Token = token };
-        if ((await front.Consul.AskAsync(reload, cancellation).ConfigureAwait(false)).Status != 200)
+        int status = 0;
+        await TryAsync(async () => status = (await front.Consul.AskAsync(reload, cancellation)).Status).ConfigureAwait(false);
+        if (status != 200 && await front.AnswersAsync().ConfigureAwait(false))
             front.Child.Signal(SigHup, stops: false);
         // A reload goes back to the tokens of the files.
         await front.Agent.Tokens.SetAgainAsync(token, time, cancellation).ConfigureAwait(false);

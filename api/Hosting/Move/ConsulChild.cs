@@ -31,8 +31,8 @@ internal sealed class ConsulChild(Func<string[], TiedProcess> start) : IAsyncDis
         }
     }
 
-    /// <summary>Starts Consul, and waits until it answers. False if it ends before, which does not end this host.</summary>
-    public async Task<bool> TryRunAsync(string[] arguments, Func<Task<bool>> answers)
+    /// <summary>Starts Consul, and waits until it answers. False if it ends or is too late, which does not end this host.</summary>
+    public async Task<bool> TryRunAsync(string[] arguments, Func<Task<bool>> answers, CancellationToken limit)
     {
         _isOnTrial = true;
         Run(arguments);
@@ -40,6 +40,8 @@ internal sealed class ConsulChild(Func<string[], TiedProcess> start) : IAsyncDis
         {
             Task<bool> asked = answers();
             hasAnswered = await Task.WhenAny(asked, _exit).ConfigureAwait(false) == asked && await asked.ConfigureAwait(false);
+            if (!hasAnswered && limit.IsCancellationRequested)
+                await KillAsync().ConfigureAwait(false);
         }
 
         lock (_gate)

@@ -34,7 +34,8 @@ internal sealed class Forwarder(Exchange exchange)
 
     private CallRecord Record => exchange.Record;
 
-    private bool IsProbe => Request.Headers.First(CallCounts.ProbeHeader) is not null;
+    /// <summary>Visitors of a gateway must not keep their calls out of its reports.</summary>
+    private bool IsProbe => exchange.Entrance.Forwarded is null && Request.Headers.First(CallCounts.ProbeHeader) is not null;
 
     private TimeProvider Time => exchange.Connection.Services.Time;
 
@@ -210,7 +211,8 @@ internal sealed class Forwarder(Exchange exchange)
                 await _call.SendAsync(Request, _body, Watchdog.Token).ConfigureAwait(false);
             }
 
-            instance.Cluster.Report(instance, _call.Response.Status < 500, isGatewayFailure: _call.Response.Status is >= 502 and <= 504);
+            if (!IsProbe)
+                instance.Cluster.Report(instance, _call.Response.Status < 500, isGatewayFailure: _call.Response.Status is >= 502 and <= 504);
         }
         catch (UpstreamException error)
         {
@@ -276,7 +278,8 @@ internal sealed class Forwarder(Exchange exchange)
         {
             case Expiry.Deadline when !hasBegun && _hasRequest:
                 _instance!.Cluster.Stats.Requests.Add(Answer.Late.Status, Record.Elapsed);
-                _instance.Cluster.Report(_instance, isSuccess: false);
+                if (!IsProbe)
+                    _instance.Cluster.Report(_instance, isSuccess: false);
                 return Fail(Answer.Late);
             case Expiry.Deadline:
                 return Fail(Answer.Late);

@@ -1,5 +1,6 @@
 using Praetor.Core;
 using Praetor.Core.Acl;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 
@@ -16,7 +17,7 @@ public interface ITopicSource
     ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation);
 
     /// <summary>Says which limit has last kept a topic from having a view; null if none is known to.</summary>
-    string? ObstacleOf(ViewTopic topic) => null;
+    ProxyProblem? ObstacleOf(ViewTopic topic) => null;
 }
 
 /// <summary>One topic that is followed with one token. It ends when the token's rights change. Thread-safe.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Acl;
 using Praetor.Core.Mesh.Entries.Gateways;
+using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
@@ -16,10 +17,10 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
     private const int MaxObstacles = 4096;
 
     private readonly long[] _quietUntilMs = new long[(int)ViewEnd.SlowFilter + 1];
-    private readonly ConcurrentDictionary<string, string> _obstacles = new();
+    private readonly ConcurrentDictionary<string, ProxyProblem> _obstacles = new();
 
     /// <inheritdoc/>
-    public string? ObstacleOf(ViewTopic topic) => _obstacles.GetValueOrDefault(topic.Name);
+    public ProxyProblem? ObstacleOf(ViewTopic topic) => _obstacles.GetValueOrDefault(topic.Name);
 
     /// <inheritdoc/>
     public async ValueTask<ITopicWatch?> OpenAsync(string token, ViewTopic topic, string datacenter, CancellationToken cancellation)
@@ -62,10 +63,13 @@ public sealed partial class ViewTopics(ViewFollower views, TimeProvider time, IL
             ViewEnd.SlowFilter => "a subset's filter has a regular expression",
             _ => null,
         };
+        if (_obstacles.Count >= MaxObstacles)
+            _obstacles.Clear();
+        ProblemKind kind = view.End == ViewEnd.Unsupported ? ProblemKind.OlderServer : ProblemKind.NoView;
         if (reason is null)
             _obstacles.TryRemove(view.Topic.Name, out _);
-        else if (_obstacles.TryAdd(view.Topic.Name, reason) && _obstacles.Count > MaxObstacles)
-            _obstacles.Clear();
+        else
+            _obstacles[view.Topic.Name] = new($"the plan has no view, and comes by blocking queries: {reason}", kind);
         if (reason is null || ViewMeters.NowMs(time) < _quietUntilMs[(int)view.End])
             return;
         _quietUntilMs[(int)view.End] = ViewMeters.NowMs(time) + LogIntervalMs;

@@ -31,6 +31,9 @@ public enum ProblemKind
 
     /// <summary>The plan is right, but has no view, so that each change costs a server more. No call is harmed.</summary>
     NoView,
+
+    /// <summary>The same because of an older server. It is only logged, since an older leader would take it for a fault.</summary>
+    OlderServer,
 }
 
 /// <summary>Something that is wrong with a plan, an input or a proxy. Immutable.</summary>
@@ -41,6 +44,9 @@ public sealed record ProxyProblem(string Text, ProblemKind Kind = ProblemKind.Co
 {
     /// <summary>True if the proxy's token is unknown or lacks a permission.</summary>
     public bool IsOfToken { get; init; }
+
+    /// <summary>False if the leader must not get it.</summary>
+    public bool IsReported => Kind != ProblemKind.OlderServer;
 
     /// <summary>The problem that all calls to a service fail.</summary>
     public static ProxyProblem OfCalls(string service, string reason) =>

@@ -72,6 +72,7 @@ internal sealed class CallProbe(ConsulClient client, ExplainedCall explained, Ti
         return direct is null ? null
             : real is null ? direct with { Via = $"a connection of this command, because the caller's listener {whyNot}" }
             : direct.HasFailed ? direct with { Via = $"{real.Via}, then a connection of this command" }
+            : real.IsOfProxy ? real with { Text = $"{real.Text}. Or the caller's proxy, whose plan may be old, reaches no instance" }
             // Of several instances, the proxy may have chosen another one.
             : !real.HasFailed || example is not null || explained.Instances.Count() != 1 ? real
             : real with { Hop = ProbeResult.Listener, Text = $"it closes the session, but {direct.Text}" };

@@ -120,6 +120,6 @@ internal sealed class ProbeRequest(RequestHead request, PlanWay way, bool isDeni
         if (status < 500 && ResponseVerdict.GrpcFailure(grpc) is null)
             return new("", text);
         bool isOfProxy = body.StartsWith("upstream ", StringComparison.Ordinal) || body == Answer.NoInstance.Text;
-        return new(TroubleCause.LocalService, isOfProxy ? $"{text}: {body}" : text);
+        return new(TroubleCause.LocalService, isOfProxy ? $"{text}: {body}" : text) { IsOfProxy = isOfProxy };
     }
 }

@@ -17,6 +17,9 @@ internal sealed record ProbeResult(string Hop, string Text)
     /// <summary>True if it has passed the caller's running proxy.</summary>
     public bool IsReal { get; init; }
 
+    /// <summary>True if a proxy has made the response, and not the service.</summary>
+    public bool IsOfProxy { get; init; }
+
     /// <summary>The way that it has taken, for the user; empty if it has made no connection.</summary>
     public string Via { get; init; } = "";
 
