@@ -24,6 +24,8 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
 
     public const string Others = "(others)";
 
+    private const int BusyRate = 2000;
+
     private RouteUsage[] _routes = [];
     private long _timedWrites;
     private long _timedWriteTicks;
@@ -45,6 +47,9 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
 
     /// <summary>How many of its next requests are measured. A lost update only changes the sample.</summary>
     public int ToMeasure { get; set; }
+
+    /// <summary>True if its sample is drawn by chance, because all cores would keep writing <see cref="ToMeasure"/>.</summary>
+    public bool IsBusy { get; private set; }
 
     /// <summary>True while it is light and another client is heavy. Its writes may then wait behind those of that client.</summary>
     public bool HasTimedWrites { get; set; }
@@ -96,6 +101,7 @@ internal sealed class ClientAccount(ClientKey key, string address, string agent)
             Standing.Rate += usage.Lane == Lane.Blocking ? 0 : usage.Rate;
         }
 
+        IsBusy = Standing.Rate >= BusyRate;
         IdlePeriods = Standing.Load > 0 ? 0 : IdlePeriods + 1;
     }
 }

@@ -51,6 +51,8 @@ internal sealed class RequestBill
         _timedSince = _client.HasTimedWrites && IsSmallLocalWrite(request) ? request.Services.Time.GetTimestamp() : null;
         if (_isMeasured)
             _client.ToMeasure--;
+        else if (_client.IsBusy)
+            _isMeasured = Random.Shared.Next(Sample) == 0;
         return _client;
     }
 
@@ -104,7 +106,7 @@ internal sealed class RequestBill
         long number = client.UsageOf(route, Lane).Add(costUs);
         if (isExpensive)
             client.ToMeasure = Sample;
-        else if (number % Sample == 1)
+        else if ((client.IsBusy ? number : number % Sample) == 1)
             client.ToMeasure = Math.Max(client.ToMeasure, 1);
     }
 

@@ -1,3 +1,5 @@
+using Praetor.Core;
+
 namespace Praetor.Runtime.Telemetry;
 
 /// <summary>What a series counts.</summary>
@@ -27,28 +29,27 @@ public readonly record struct MetricSummary(long Count, double Sum, double Min, 
     /// <summary>Sample standard deviation; 0 for less than two measurements.</summary>
     public double Deviation => Count < 2 ? 0 : Math.Sqrt(Math.Max(0, (Count * SumOfSquares) - (Sum * Sum)) / (Count * (double)(Count - 1)));
 
-    internal MetricSummary With(double value) => Count == 0
-        ? new MetricSummary(1, value, value, value, value * value)
-        : new MetricSummary(Count + 1, Sum + value, Math.Min(Min, value), Math.Max(Max, value), SumOfSquares + (value * value));
+    internal MetricSummary With(double value) => With(new MetricSummary(1, value, value, value, value * value));
+
+    internal MetricSummary With(in MetricSummary more) => Count == 0
+        ? more
+        : new(Count + more.Count, Sum + more.Sum, Math.Min(Min, more.Min), Math.Max(Max, more.Max), SumOfSquares + more.SumOfSquares);
 }
 
 /// <summary>One instrument with one set of labels. Any thread may measure and look.</summary>
 public sealed class MetricSeries
 {
-    private readonly Lock _gate = new();
-    private readonly QuantileSketch? _quantiles;
-    private MetricSummary _interval;
-    private long _totalCount;
-    private double _totalSum;
+    /// <summary>A stripe with quantiles takes 6 KB, so it needs a hundred measurements a second.</summary>
+    private readonly StripedSum<Figures> _figures = new(usesPerStripe: 1024);
+    private readonly bool _hasQuantiles;
     private long _changedAt;
-    private double _worstNew = double.NegativeInfinity;
 
     internal MetricSeries(MetricKind kind, string name, IReadOnlyList<KeyValuePair<string, string>> labels, bool isCumulative)
     {
         Kind = kind;
         Name = name;
         Labels = labels;
-        _quantiles = isCumulative && kind == MetricKind.Sample ? new QuantileSketch() : null;
+        _hasQuantiles = isCumulative && kind == MetricKind.Sample;
     }
 
     /// <summary>What it counts.</summary>
@@ -65,8 +66,8 @@ public sealed class MetricSeries
     {
         get
         {
-            lock (_gate)
-                return (_totalCount, _totalSum);
+            using StripedSum<Figures>.Access all = _figures.Read();
+            return (all.Value.Count, all.Value.Sum);
         }
     }
 
@@ -75,43 +76,42 @@ public sealed class MetricSeries
     {
         get
         {
-            lock (_gate)
-                return _interval.Count > 0 ? null : _changedAt;
+            using StripedSum<Figures>.Access all = _figures.Read();
+            return all.Value.Interval.Count > 0 ? null : _changedAt;
         }
     }
 
     /// <summary>About the value that this share of the last minutes' measurements does not exceed; NaN without any.</summary>
     public double Quantile(double share)
     {
-        lock (_gate)
-            return _quantiles?.Quantile(share) ?? double.NaN;
+        using StripedSum<Figures>.Access all = _figures.Read();
+        return all.Value.Quantiles?.Quantile(share) ?? double.NaN;
     }
 
     internal void Measure(double value, bool isWait)
     {
-        lock (_gate)
-        {
-            _interval = Kind == MetricKind.Gauge ? new MetricSummary(1, value, value, value, 0) : _interval.With(value);
-            _totalCount++;
-            _totalSum = Kind == MetricKind.Gauge ? value : _totalSum + value;
-            _quantiles?.Add(value, isCopied: isWait);
-            if (!isWait && value > _worstNew)
-                _worstNew = value;
-        }
+        bool isGauge = Kind == MetricKind.Gauge;
+        using StripedSum<Figures>.Access part = isGauge ? _figures.Read() : _figures.Add();
+        ref Figures figures = ref part.Value;
+        figures.Interval = isGauge ? new MetricSummary(1, value, value, value, 0) : figures.Interval.With(value);
+        figures.Count++;
+        figures.Sum = isGauge ? value : figures.Sum + value;
+        if (_hasQuantiles)
+            (figures.Quantiles ??= new QuantileSketch()).Add(value, isCopied: isWait);
+        if (!isWait)
+            figures.NoteNew(value);
     }
 
     /// <summary>What was measured since the last call.</summary>
     /// <param name="now">Timestamp of the store's clock.</param>
     internal MetricSummary TakeInterval(long now)
     {
-        lock (_gate)
-        {
-            MetricSummary taken = _interval;
-            if (taken.Count > 0)
-                _changedAt = now;
-            _interval = default;
-            return taken;
-        }
+        using StripedSum<Figures>.Access all = _figures.EndPeriod();
+        MetricSummary taken = all.Value.Interval;
+        if (taken.Count > 0)
+            _changedAt = now;
+        all.Value.Interval = default;
+        return taken;
     }
 
     /// <summary>What was measured since the last <see cref="TakeInterval"/>.</summary>
@@ -119,8 +119,8 @@ public sealed class MetricSeries
     {
         get
         {
-            lock (_gate)
-                return _interval;
+            using StripedSum<Figures>.Access all = _figures.Read();
+            return all.Value.Interval;
         }
     }
 
@@ -128,18 +128,41 @@ public sealed class MetricSeries
     /// <returns>The greatest of them; negative infinity for none.</returns>
     internal double CopyNewTo(ref QuantileSketch? sum)
     {
-        lock (_gate)
-        {
-            _quantiles?.CopyNewTo(sum ??= new QuantileSketch());
-            (double worst, _worstNew) = (_worstNew, double.NegativeInfinity);
-            return worst;
-        }
+        using StripedSum<Figures>.Access all = _figures.Read();
+        all.Value.Quantiles?.CopyNewTo(sum ??= new QuantileSketch());
+        (double? worst, all.Value.WorstNew) = (all.Value.WorstNew, null);
+        return worst ?? double.NegativeInfinity;
     }
 
     /// <summary>Lets measurements of long ago go.</summary>
     internal void Age()
     {
-        lock (_gate)
-            _quantiles?.Age();
+        using StripedSum<Figures>.Access all = _figures.Read();
+        all.Value.Quantiles?.Age();
+    }
+
+    private struct Figures : ISummand<Figures>
+    {
+        public MetricSummary Interval;
+        public long Count;
+        public double Sum;
+        public double? WorstNew;
+        public QuantileSketch? Quantiles;
+
+        public void NoteNew(double? value)
+        {
+            if (value > (WorstNew ?? double.NegativeInfinity))
+                WorstNew = value;
+        }
+
+        public void MoveTo(ref Figures sum)
+        {
+            if (Count == 0)
+                return;
+            (sum.Interval, sum.Count, sum.Sum) = (sum.Interval.With(Interval), sum.Count + Count, sum.Sum + Sum);
+            sum.NoteNew(WorstNew);
+            Quantiles?.MoveTo(sum.Quantiles ??= new QuantileSketch());
+            this = new Figures { Quantiles = Quantiles };
+        }
     }
 }

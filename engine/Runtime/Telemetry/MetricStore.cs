@@ -222,6 +222,7 @@ public sealed class MetricStore : IDisposable
         private readonly bool _isCumulative = store.Options.Retention > TimeSpan.Zero;
         private readonly ConcurrentDictionary<LabelValues, MetricSeries> _series = new();
         private MetricSeries? _bare;
+        private bool _isFull;
 
         public MetricKind Kind => kind;
 
@@ -249,7 +250,8 @@ public sealed class MetricStore : IDisposable
                 ValueOf(tags[0]), tags.Length > 1 ? ValueOf(tags[1]) : null, tags.Length > 2 ? ValueOf(tags[2]) : null);
             if (_series.TryGetValue(values, out MetricSeries? known))
                 return known;
-            if (_series.Count >= MaxSeries)
+            // Counting takes all locks of the dictionary.
+            if (_isFull || (_isFull = _series.Count >= MaxSeries))
                 return null;
             var labels = new List<KeyValuePair<string, string>>();
             foreach (KeyValuePair<string, object?> tag in tags[..Math.Min(tags.Length, 3)])

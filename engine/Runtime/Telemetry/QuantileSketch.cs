@@ -44,6 +44,21 @@ internal sealed class QuantileSketch
         _now.CopyTo(_copied, 0);
     }
 
+    /// <summary>Moves the window under way into that of another sketch.</summary>
+    public void MoveTo(QuantileSketch sum)
+    {
+        Move(_now, sum._now);
+        if (_copied is not null)
+            Move(_copied, sum._copied ??= new int[Buckets]);
+
+        static void Move(int[] from, int[] to)
+        {
+            for (int i = 0; i < Buckets; i++)
+                to[i] += from[i];
+            Array.Clear(from);
+        }
+    }
+
     /// <summary>How many numbers there are.</summary>
     public long Count
     {

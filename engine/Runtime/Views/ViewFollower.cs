@@ -34,7 +34,7 @@ public sealed class ViewFollower : IDisposable
     private readonly ITimer _retry;
     private long _pastResets;
     private long _pastStreams;
-    private long _hits;
+    private readonly ThreadCounter _hits = new();
 
     /// <summary>Creates a follower without views. It makes no call until it has one.</summary>
     public ViewFollower(IViewServers servers, long maxBytes, TimeProvider time, Meter meter)
@@ -57,7 +57,7 @@ public sealed class ViewFollower : IDisposable
     public bool LastAttemptFailed => _own.LastAttemptFailed;
 
     /// <summary>The present figures.</summary>
-    public ViewFigures Figures => new(_budget.Views, _budget.Bytes, Volatile.Read(ref _hits),
+    public ViewFigures Figures => new(_budget.Views, _budget.Bytes, _hits.Value,
         _pastResets + Total(static each => each.Resets), _own.Count == 0 ? 0 : NowMs - _own.Progress.ReceivedMs);
 
     private long NowMs => ViewMeters.NowMs(_time);
@@ -103,13 +103,17 @@ public sealed class ViewFollower : IDisposable
         return view;
     }
 
+    /// <summary>Returns a view of this datacenter if it exists. The question does not count towards a new one.</summary>
+    public View? FindExisting(string token, ViewTopic topic) =>
+        _views.TryGetValue(new ViewKey("", token, topic), out View? view) ? Use(view, waits: false) : null;
+
     /// <summary>Returns the time since a server has confirmed a content.</summary>
     public TimeSpan AgeOf(ViewContent content) => TimeSpan.FromMilliseconds(NowMs - content.Progress.ReceivedMs);
 
     /// <summary>Counts a question that a view has answered.</summary>
     public void CountHit()
     {
-        Interlocked.Increment(ref _hits);
+        _hits.Increment();
         _meters.Hits.Add(1);
     }
 
@@ -173,11 +177,13 @@ public sealed class ViewFollower : IDisposable
     /// </summary>
     public ValueTask<ViewContent?> ReadStaleAsync(View view, TimeSpan limit)
     {
-        (Follower follower, ViewContent? content) = (view.Follower, view.Content);
-        return content is { } had && Math.Max(had.Progress.Barrier, follower == _own ? follower.FailedBarrier : 0) < follower.WriteBarrier
-            ? ReadOwnWritesAsync(view, limit)
-            : new(content);
+        ViewContent? content = view.Content;
+        return content is { } had && !HasOwnWrites(view, had) ? ReadOwnWritesAsync(view, limit) : new(content);
     }
+
+    /// <summary>True if a stale read of this content need not wait for writes that passed this agent.</summary>
+    public bool HasOwnWrites(View view, ViewContent content) =>
+        Math.Max(content.Progress.Barrier, view.Follower == _own ? _own.FailedBarrier : 0) >= view.Follower.WriteBarrier;
 
     /// <summary>Drops all that came from a state which is known to be replaced.</summary>
     public void StartOver() => Run(_own, () => _followers.ForEach(static each => each.StartOver()));
@@ -201,7 +207,8 @@ public sealed class ViewFollower : IDisposable
 
     private View Use(View view, bool waits)
     {
-        view.LastUseMs = NowMs;
+        if (NowMs is var now && view.LastUseMs != now)
+            view.LastUseMs = now;
         if (waits)
             view.AddWaiter();
         return view;

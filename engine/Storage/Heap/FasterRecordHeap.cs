@@ -41,15 +41,12 @@ public sealed record RecordHeapOptions(long LeastMemoryBytes = 8L << 20, long Mo
 /// </summary>
 public sealed class FasterRecordHeap : IRecordHeap
 {
-    /// <summary>Maximum number of sessions kept for reuse. A session serves one operation at a time.</summary>
-    private const int MaxPooledSessions = 64;
-
     /// <summary>Room for the headers of a piece. Without it only one piece would fit into a page, and compaction would never end.</summary>
     private const int PieceHeaderBytes = 64;
 
     // Appended records have only pieces in the log, because their length changes.
     private readonly ConcurrentDictionary<long, Appended> _appended = new();
-    private readonly ConcurrentQueue<Session> _sessions = new();
+    private readonly SessionPool<Session> _sessions;
     private readonly RetryingDevice _device;
     private readonly FasterKV<long, SpanByte> _store;
     private readonly HeapMemory _memory;
@@ -77,6 +74,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         });
         _memory = new HeapMemory(_store, options);
         _compaction = new HeapCompaction(_store, _device, options, NewSession);
+        _sessions = new SessionPool<Session>(NewSession);
         _writer = NewSession();
     }
 
@@ -204,15 +202,14 @@ public sealed class FasterRecordHeap : IRecordHeap
         _device.Close();
         _compaction.Dispose();
         _writer.Dispose();
-        while (_sessions.TryDequeue(out Session? session))
-            session.Dispose();
+        _sessions.Dispose();
         _store.Dispose();
         _device.Dispose();
     }
 
     private RecordRead ReadOne<TReader>(long key, ref TReader reader, out int piecesTotal) where TReader : struct, IRecordReader
     {
-        Session session = Rent();
+        Session session = _sessions.Rent();
         HeapOutput output = default;
         Status status;
         long begin;
@@ -230,7 +227,7 @@ public sealed class FasterRecordHeap : IRecordHeap
             return RecordRead.OnDisk;
         }
 
-        Return(session);
+        _sessions.Return(session);
         if (status.Found)
             return RecordRead.Found;
         ThrowIfBroken();
@@ -271,7 +268,7 @@ public sealed class FasterRecordHeap : IRecordHeap
 
     private async ValueTask<HeapOutput> ReadOneAsync(long key, CancellationToken cancellation)
     {
-        Session session = Rent();
+        Session session = _sessions.Rent();
         Status status;
         HeapOutput output;
         long begin;
@@ -282,7 +279,7 @@ public sealed class FasterRecordHeap : IRecordHeap
         }
         while (!status.Found && WasCompactedSince(begin));
 
-        Return(session);
+        _sessions.Return(session);
         if (!status.Found)
         {
             ThrowIfBroken();
@@ -296,7 +293,7 @@ public sealed class FasterRecordHeap : IRecordHeap
     private async Task DrainAsync(Session session)
     {
         await session.CompletePendingAsync().ConfigureAwait(false);
-        Return(session);
+        _sessions.Return(session);
     }
 
     private void Grown(int bytes, long logBytes)
@@ -348,16 +345,6 @@ public sealed class FasterRecordHeap : IRecordHeap
 
     // Pieces have negative keys, which no version id uses. A record has fewer than 2^14 pieces.
     private static long PieceKey(long version, int piece) => -((version << 14) | (uint)piece) - 1;
-
-    private Session Rent() => _sessions.TryDequeue(out Session? session) ? session : NewSession();
-
-    private void Return(Session session)
-    {
-        if (_sessions.Count < MaxPooledSessions)
-            _sessions.Enqueue(session);
-        else
-            session.Dispose();
-    }
 
     private Session NewSession() => _store.For(default(HeapFunctions)).NewSession<HeapFunctions>();
 
