@@ -51,7 +51,10 @@ public sealed class DnsForwarder : IDnsListener
         _answers = new DeferredAnswers(AskAsync, _responders, new Recursors(() => _backend.Settings.Options, time, logger));
         _options = options;
         _servers = servers;
-        _listeners = new DnsListeners(_answers, static _ => null, time, new RequestLog(logger, time));
+        _listeners = new DnsListeners(_answers, static _ => null, time, new RequestLog(logger, time))
+        {
+            NewShortcut = loop => _views is null ? null : new ViewResponder(_views, _backend, _last, ~options.Seed + (ulong)loop).Answer,
+        };
         _settings = DnsQueryCodec.EncodeSettings(options.Domain, options.AltDomain, options.Options);
     }
 

@@ -45,12 +45,23 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     /// <remarks><paramref name="elsewhere"/> is another datacenter, or empty. Lists of names are those of this one.</remarks>
     public ViewQuestion? Find(ViewTopic topic, string elsewhere, ReadOnlySpan<byte> packet, LateAsker asker, ResolvedHosts? hosts)
     {
-        View? view = elsewhere.Length == 0 && ListOf(topic).View is { } names && names.Token == asker.Token
-            && names.Content is { } all && HasStream(all) && all.Find(topic.Name) is null
-            ? names
-            : views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false, elsewhere);
+        View? view = (elsewhere.Length == 0 ? ListWithout(topic, asker.Token) : null)
+            ?? views.Find(asker.Token ?? "", topic, willRepeat: false, waits: false, elsewhere);
         return view is null ? null : new ViewQuestion(this, view, topic, packet.ToArray(), asker, hosts);
     }
+
+    /// <summary>Returns the view of this datacenter that knows about a topic, or null. It begins none.</summary>
+    public View? FindExisting(ViewTopic topic, string token) => ListWithout(topic, token) ?? views.FindExisting(token, topic);
+
+    /// <summary>Returns the content of a view if it may answer without any wait; otherwise null.</summary>
+    public ViewContent? ReadAtOnce(View view, ViewTopic topic) =>
+        view.Content is { } content && HasLeader(content) && MayBeStale(content) && views.HasOwnWrites(view, content)
+        && Covers(view, topic, content)
+            ? content
+            : null;
+
+    /// <inheritdoc cref="ViewFollower.CountHit"/>
+    public void CountHit() => views.CountHit();
 
     /// <summary>Notes that a name was not found. If that happens often, the agent follows all names of its kind.</summary>
     public void NoteAbsence(ViewTopic topic, string token) => ListOf(topic).NoteAbsence(token);
@@ -60,9 +71,7 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
     {
         if (question.View.Content is not { } known || !HasLeader(known))
             return null;
-        DnsOptions options = backend.Settings.Options;
-        TimeSpan sinceLeader = views.AgeOf(known) + TimeSpan.FromMilliseconds(known.Progress.Leader.AgeMs);
-        ViewContent? read = options.AllowStale && sinceLeader <= options.MaxStale
+        ViewContent? read = MayBeStale(known)
             ? await views.ReadStaleAsync(question.View, s_ownWritesLimit).ConfigureAwait(false)
             : await views.ReadAfterAsync(question.View, BarrierKind.Default).ConfigureAwait(false);
         if (read is not { } content || !HasLeader(content) || Answer(question, content, lastKnownAge: null) is not { } reply)
@@ -129,12 +138,22 @@ internal sealed class DnsViews(ViewFollower views, DnsBackend backend, Responder
 
     private bool HasLeader(ViewContent content) => HasStream(content) && content.Progress.Leader.IsKnown;
 
+    private bool MayBeStale(ViewContent content) => backend.Settings.Options is { AllowStale: true } options
+        && views.AgeOf(content) + TimeSpan.FromMilliseconds(content.Progress.Leader.AgeMs) <= options.MaxStale;
+
+    private View? ListWithout(ViewTopic topic, string? token) =>
+        ListOf(topic).View is { Content: { } all } names && names.Token == token && HasStream(all) && all.Find(topic.Name) is null
+            ? names
+            : null;
+
+    /// <summary>False if the token has expired, or the name has appeared in the list that lacked it.</summary>
+    private bool Covers(View view, ViewTopic topic, ViewContent content) =>
+        (content.Rights.ExpirationTime is not { } end || end > backend.Time.GetUtcNow())
+        && (view.Topic == topic || content.Find(topic.Name) is null);
+
     private PooledReply? Answer(ViewQuestion question, ViewContent content, TimeSpan? lastKnownAge)
     {
-        if (content.Rights.ExpirationTime <= backend.Time.GetUtcNow())
-            return null;
-        // The name has appeared during a wait.
-        if (question.View.Topic != question.Topic && content.Find(question.Topic.Name) is not null)
+        if (!Covers(question.View, question.Topic, content))
             return null;
         var state = new ViewedState(content.Root, content.Rights.Caller.Authorizer, lastKnownAge);
         var inputs = new ResolvedInputs(question.Hosts, null, View: state);

@@ -33,6 +33,10 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
     private string _token = "";
     private Caller? _caller;
     private long? _rightsChangedAt;
+    private volatile int _drops;
+
+    /// <summary>Changes when replies are dropped other than for room. One that was noted before must then be noted again.</summary>
+    public int Drops => _drops;
 
     /// <summary>Notes the result of an attempt, unless it is for a person or still lacks hosts.</summary>
     public void Note(ReadOnlySpan<byte> packet, LateAsker asker, PooledReply reply)
@@ -63,6 +67,8 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
                 _older.Remove(name, out forms);
             if (kept is not null)
                 Add(name, forms ?? [], kept);
+            else if (forms is not null)
+                _drops++;
         }
     }
 
@@ -105,6 +111,7 @@ internal sealed class LastReplies(DnsBackend backend, Func<string, Caller?> call
             _recent.Clear();
             _older.Clear();
             _recentBytes = 0;
+            _drops++;
         }
     }
 

@@ -4,7 +4,7 @@ namespace Praetor.Api.Dns.Lookups;
 
 /// <summary>
 /// Caches prepared answers by name, so that a lookup allocates no string. Existing names are remembered and checked again when the tables
-/// have changed. Keeps only one version of the tables. One per answering loop; not thread-safe.
+/// have changed. Keeps only one version of a name's tables. One per answering loop; not thread-safe.
 /// </summary>
 /// <param name="load">Returns the answers of a name, or null. Also receives the previous answers, to reuse unchanged parts.</param>
 /// <param name="bytesOf">Estimates the memory that answers keep alive.</param>
@@ -24,6 +24,7 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load, Fu
         public readonly T Answers = answers;
         public readonly long Bytes = bytes;
         public int Version;
+        public CatalogTables? OfView;
     }
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
@@ -56,6 +57,20 @@ public sealed class CatalogCache<T>(Func<CatalogTables, string, T?, T?> load, Fu
             return answers;
         Remove(text, entry);
         return Keep(text, answers);
+    }
+
+    /// <summary>The same for a query. On a client agent each name has tables of its own, so its entry remembers them.</summary>
+    public T? Find(LookupScope scope, ReadOnlySpan<char> name)
+    {
+        if (!scope.IsOfView)
+            return Find(scope.Tables, name);
+        Dictionary<string, Entry>.AlternateLookup<ReadOnlySpan<char>> byName = _entries.GetAlternateLookup<ReadOnlySpan<char>>();
+        if (byName.TryGetValue(name, out Entry? entry) && ReferenceEquals(entry.OfView, scope.Tables))
+            return entry.Answers;
+        T? answers = Find(scope.Tables, name);
+        if (byName.TryGetValue(name, out entry))
+            entry.OfView = scope.Tables;
+        return answers;
     }
 
     private T? Keep(string name, T? answers)

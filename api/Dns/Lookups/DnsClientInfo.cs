@@ -73,4 +73,8 @@ public sealed class CompiledToken(string secret, Caller? caller, CompiledToken? 
 /// <param name="Root">A state with only the rows of that view.</param>
 /// <param name="Rights">Rights of the DNS token, as a server has decided them.</param>
 /// <param name="LastKnownAge">Its age while no server answers (dns 10.1); otherwise null.</param>
-public sealed record ViewedState(StateRoot Root, Authorizer Rights, TimeSpan? LastKnownAge);
+public sealed record ViewedState(StateRoot Root, Authorizer Rights, TimeSpan? LastKnownAge)
+{
+    /// <summary>The root as the token may read it. Not thread-safe.</summary>
+    public StateRoot Visible => field ??= Root.VisibleTo(Rights);
+}

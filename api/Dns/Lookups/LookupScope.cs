@@ -119,6 +119,13 @@ public sealed class LookupScope
         (_complete, Root, Rights) = (root, visible, rights);
     }
 
+    /// <summary>Sets the state and rights of a view. Views never answer a <see cref="Reader"/>.</summary>
+    public void See(ViewedState view)
+    {
+        if (!ReferenceEquals(view.Root, _complete) || !ReferenceEquals(view.Rights, Rights))
+            (_complete, Root, Rights) = (view.Root, view.Visible, view.Rights);
+    }
+
     /// <summary>The caller with a token; null if the token is unknown, or has become <see cref="WantedToken"/>.</summary>
     public Caller? CallerOf(string secret, Func<string, Caller?> find)
     {

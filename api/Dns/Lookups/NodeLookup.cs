@@ -23,7 +23,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
 
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
-        if ((question.Parts.Peer.IsEmpty ? _nodes.Find(scope.Tables, name) : OfPeer(scope, question.PeerName(), name.ToString())) is not { } node)
+        if ((question.Parts.Peer.IsEmpty ? _nodes.Find(scope, name) : OfPeer(scope, question.PeerName(), name.ToString())) is not { } node)
             return LookupOutcome.NotFound;
 
         uint ttlS = scope.Settings.NodeTtlS;

@@ -375,7 +375,7 @@ public sealed class Responder
     /// <summary>Answers a question that has an <see cref="AskedTopic"/> from the rows of that topic.</summary>
     private void FillFromView(LookupScope scope, ViewedState view)
     {
-        scope.See(view.Root, view.Rights);
+        scope.See(view);
         LookupOutcome outcome = _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0);
         bool isAbsent = outcome == LookupOutcome.NotFound;
         if (scope.LacksRows || (isAbsent && MayBeFoundElsewhere(scope)))

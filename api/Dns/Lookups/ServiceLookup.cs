@@ -47,9 +47,9 @@ public sealed class ServiceLookup
             NameKind.ApiGateway => OfGateways(name.ToString(), MeshView.ApiGateways(scope.Root, name.ToString())),
             // Answers with gateways depend on more than the catalog, so they are not kept.
             NameKind.Connect when MeshView.HasTerminatingGateways(scope.Root) => OfGateways(name.ToString(), MeshView.Endpoints(scope.Root, name.ToString())),
-            NameKind.Connect => _meshEndpoints.Find(scope.Tables, name),
+            NameKind.Connect => _meshEndpoints.Find(scope, name),
             _ when !question.Parts.Peer.IsEmpty => Load(null, name.ToString(), AnswersOf(scope.Root.OfPeer(question.PeerName()).Catalog.Service(name.ToString()), _zone)),
-            _ => _services.Find(scope.Tables, name),
+            _ => _services.Find(scope, name),
         };
         if (service is null || Asked(question, service.Answers) is not { } instances)
             return LookupOutcome.NotFound;

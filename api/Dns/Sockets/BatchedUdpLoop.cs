@@ -28,10 +28,14 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
     {
         _repliesFromTarget = BoundSocket.IsWildcard((socket.LocalEndPoint as IPEndPoint)?.Address);
         if (_repliesFromTarget)
-        {
-            SocketOptionLevel level = socket.AddressFamily == AddressFamily.InterNetwork ? SocketOptionLevel.IP : SocketOptionLevel.IPv6;
-            socket.SetSocketOption(level, SocketOptionName.PacketInformation, true);
-        }
+            AskForTargets(socket);
+    }
+
+    /// <summary>Lets the kernel tell to which address each datagram was sent.</summary>
+    public static void AskForTargets(Socket socket)
+    {
+        SocketOptionLevel level = socket.AddressFamily == AddressFamily.InterNetwork ? SocketOptionLevel.IP : SocketOptionLevel.IPv6;
+        socket.SetSocketOption(level, SocketOptionName.PacketInformation, true);
     }
 
     /// <inheritdoc/>
@@ -68,7 +72,7 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
     private void Serve(LinuxDatagrams.Message* incoming, LinuxDatagrams.Message* outgoing)
     {
         int socket = (int)Socket.SafeHandle.DangerousGetHandle();
-        int failuresInARow = 0;
+        int failuresInARow = 0, backlog = 0;
         while (!IsStopping)
         {
             for (int i = 0; i < Batch; i++)
@@ -88,6 +92,11 @@ internal sealed unsafe class BatchedUdpLoop : UdpLoop
             }
             failuresInARow = 0;
             SendAll(socket, outgoing, Answer(incoming, received, outgoing));
+            backlog = Math.Max(0, backlog + received - SocketPolicy.CalmUdpBatch);
+            if (backlog < SocketPolicy.UdpBacklog)
+                continue;
+            backlog = 0;
+            OnBacklog?.Invoke();
         }
     }
 

@@ -14,10 +14,13 @@ internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> ne
     : IAsyncDisposable
 {
     private readonly List<IPEndPoint> _endPoints = [];
-    private readonly List<Socket> _udpSockets = [];
-    private readonly List<UdpLoop> _udpLoops = [];
+    private readonly List<UdpLoops> _udpLoops = [];
     private readonly List<TcpListenerLoop> _tcpLoops = [];
     private int _isDisposed;
+    private int _loopsMade;
+
+    /// <summary>Gives the UDP thread with this number its <see cref="UdpLoop.Shortcut"/>. Optional.</summary>
+    public Func<int, AnswerInPlace?>? NewShortcut { get; init; }
 
     /// <summary>The addresses with their actual ports.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints => _endPoints;
@@ -30,13 +33,7 @@ internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> ne
     {
         var endPoint = (IPEndPoint)BoundSocket.PlaceOf(tcp);
         _endPoints.Add(endPoint);
-        _udpSockets.Add(udp);
-        for (int i = 0; i < SocketPolicy.UdpThreads; i++)
-        {
-            _udpLoops.Add(UdpLoop.Create(udp, newResponder(_udpLoops.Count), answers, log));
-            _udpLoops[^1].Start();
-        }
-
+        _udpLoops.Add(new UdpLoops(udp, SocketPolicy.UdpThreads, NewLoop));
         DnsLog.Started(log.Logger, endPoint.ToString(), "udp");
         _tcpLoops.Add(new TcpListenerLoop(tcp, answers, time, log));
         _tcpLoops[^1].Start();
@@ -48,15 +45,18 @@ internal sealed class DnsListeners(IDnsAnswers answers, Func<int, Responder?> ne
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
-        foreach (UdpLoop loop in _udpLoops)
-            loop.RequestStop();
-        foreach (Socket socket in _udpSockets)
-            BoundSockets.Wake(socket);
+        foreach (UdpLoops loops in _udpLoops)
+            await loops.DisposeAsync().ConfigureAwait(false);
         foreach (TcpListenerLoop loop in _tcpLoops)
             await loop.DisposeAsync().ConfigureAwait(false);
-        foreach (UdpLoop loop in _udpLoops)
-            await loop.Completion.ConfigureAwait(false);
-        foreach (Socket socket in _udpSockets)
-            socket.Dispose();
+    }
+
+    /// <summary>Creates a loop, and does not start it.</summary>
+    internal UdpLoop NewLoop(Socket socket)
+    {
+        int number = Interlocked.Increment(ref _loopsMade) - 1;
+        var loop = UdpLoop.Create(socket, newResponder(number), answers, log);
+        loop.Shortcut = NewShortcut?.Invoke(number);
+        return loop;
     }
 }

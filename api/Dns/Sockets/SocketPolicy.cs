@@ -48,9 +48,15 @@ internal static class SocketPolicy
     /// <summary>Maximum number of answers of one loop that wait for recursors or the leader.</summary>
     public const int MaxLaterAnswers = 4096;
 
+    /// <summary>A loop that finds no more datagrams at a time keeps up with its clients.</summary>
+    public const int CalmUdpBatch = 4;
+
+    /// <summary>When its batches have exceeded that by so many datagrams, a further loop starts. A short burst starts none.</summary>
+    public const int UdpBacklog = 4096;
+
     /// <summary>
-    /// Number of UDP threads per address: half of the cores, because clients need the others. More than four would only wait for the
-    /// socket's lock.
+    /// Most UDP threads per address: half of the cores, because clients need the others. Where they share a socket, more than four would
+    /// only wait for its lock.
     /// </summary>
-    public static int UdpThreads => Math.Clamp(Environment.ProcessorCount / 2, 1, 4);
+    public static int UdpThreads => Math.Clamp(Environment.ProcessorCount / 2, 1, OperatingSystem.IsLinux() ? 32 : 4);
 }

@@ -9,6 +9,9 @@ using Praetor.Transport.Sockets;
 
 namespace Praetor.Api.Dns.Sockets;
 
+/// <summary>Writes the reply to a datagram if that needs no wait. Returns its length, or 0.</summary>
+internal delegate int AnswerInPlace(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply);
+
 /// <summary>
 /// A thread that receives and answers datagrams. It may block, because it is no pool thread. Bad packets and unreachable clients never end
 /// it. A failing socket is used again after a pause.
@@ -36,6 +39,12 @@ internal abstract class UdpLoop
     /// <summary>Completes when the loop has ended after <see cref="RequestStop"/>.</summary>
     public Task Completion => _completion.Task;
 
+    /// <summary>Tried first by a loop without a responder. Optional.</summary>
+    public AnswerInPlace? Shortcut { get; set; }
+
+    /// <summary>Called on the loop's thread when datagrams keep queueing up. Optional.</summary>
+    public Action? OnBacklog { get; set; }
+
     protected Socket Socket { get; }
 
     /// <summary>Provides answers that need recursors or the leader, without blocking the loop.</summary>
@@ -60,10 +69,12 @@ internal abstract class UdpLoop
     public void RequestStop() => _stopping = true;
 
     /// <summary>Returns the length of the reply; 0 for none. After a negative one, call <see cref="AnswerLater"/>.</summary>
-    protected int Answer(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply)
+    protected internal int Answer(ReadOnlySpan<byte> packet, ReadOnlySpan<byte> client, Span<byte> reply)
     {
         if (_responder is not null)
             return _responder.Answer(packet, new DnsClientInfo(DnsTransport.Udp, client), reply);
+        if (Shortcut?.Invoke(packet, client, reply) is > 0 and int written)
+            return written;
         if (Volatile.Read(ref _later) >= SocketPolicy.MaxLaterAnswers)
             return 0;
         ValueTask<(byte[]? Frame, int Length)> answer =

@@ -133,13 +133,19 @@ public sealed class DnsViewsTests
         await FollowAsync(cluster, s_web);
         var tagged = new DnsQuery("a.web.service.consul");
         await FollowAsync(cluster, tagged);
+        // The loop still remembers the question, and must note the changed reply and the other type all the same.
+        await RegisterAsync(cluster.Server, "n1", "web", address: "10.1.0.1");
+        await cluster.Client.UntilAsync(async () => (await AskAsync(cluster.Client, tagged)).AnswerData.Contains("10.1.0.1"), "change");
+        var srv = new DnsQuery("a.web.service.consul", "SRV");
+        await FollowAsync(cluster, srv);
         byte[] archive = (await cluster.Server.GetAsync("/v1/snapshot")).Bytes;
         Assert.Equal(200, (await cluster.Server.SendAsync("PUT", "/v1/snapshot", archive)).Status);
         await cluster.Client.UntilAsync(async () => await cluster.MetricAsync("views_count") == 0, "end of the view");
 
         await cluster.Server.StopAsync();
 
-        Assert.Equal("a.web.service.consul. 7 A 10.0.0.1", Assert.Single((await AskAsync(cluster.Client, tagged)).Answers).ToString());
+        Assert.Single((await AskAsync(cluster.Client, srv)).Answers);
+        Assert.Equal("a.web.service.consul. 7 A 10.1.0.1", Assert.Single((await AskAsync(cluster.Client, tagged)).Answers).ToString());
     }
 
     [Theory]
