@@ -165,6 +165,14 @@ public interface IRpcClient
     ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>
+    /// Makes a call whose server may send parts before its answer. Each part starts the timeout again. For a server that does not offer
+    /// parts in its welcome, it is an ordinary call.
+    /// </summary>
+    ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, PartReceiver? receiver, TimeSpan timeout,
+        CancellationToken cancellation) => CallAsync(to, method, request, timeout, cancellation);
+
+    /// <summary>
     /// Sends a header and a stream of any length, at the receiver's pace. Completes when the receiver has accepted all of it. Data that the
     /// receiver sends back goes to <paramref name="reply"/>, without a time limit. Null if none is expected.
     /// </summary>
@@ -176,7 +184,8 @@ public interface IRpcClient
 /// <summary>The node that calls a server.</summary>
 /// <param name="Id">Node id.</param>
 /// <param name="ClusterId">Id of the caller's cluster; empty if it belongs to none.</param>
-public readonly record struct Caller(string Id, string ClusterId);
+/// <param name="Call">The running call, if the caller takes parts of it.</param>
+public readonly record struct Caller(string Id, string ClusterId, IOpenCall? Call = null);
 
 /// <summary>Handles messages, calls and streams from other nodes.</summary>
 public interface IRpcHandler
