@@ -99,7 +99,7 @@ public sealed class AgentHost : IAsyncDisposable
             }
 
             telemetry ??= await Telemetry.StartAsync(context, cancellation).ConfigureAwait(false);
-            await datacenter.BindAsync(cancellation).ConfigureAwait(false);
+            datacenter.Bind();
             LocalServices services = context.Keep(new LocalServices(context, certificates, datacenter));
             var events = new UserEvents(config.NodeName, services.ForEvents, context.Time);
             datacenter.Pools.Start(new PoolEvents(context, datacenter, services.Agent, events), services.Agent.TriggerFullSync);

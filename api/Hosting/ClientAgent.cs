@@ -77,7 +77,7 @@ internal sealed class ClientAgent : IDatacenter
 
     public Func<ConsensusStatus>? Consensus => null;
 
-    public Task BindAsync(CancellationToken cancellation) => Pools.BindAsync();
+    public void Bind() => Pools.Bind();
 
     public void ServeCopy(RouteTable state, HttpOptions options)
     {

@@ -49,9 +49,9 @@ internal interface IDatacenter
 
     /// <summary>Binds the ports for other nodes.</summary>
     /// <exception cref="AgentStartException">A port is in use, or a key ring is unreadable.</exception>
-    Task BindAsync(CancellationToken cancellation);
+    void Bind();
 
-    /// <summary>Starts to answer reads from the copy of a move, before <see cref="BindAsync"/>.</summary>
+    /// <summary>Starts to answer reads from the copy of a move, before <see cref="Bind"/>.</summary>
     void ServeCopy(RouteTable state, HttpOptions options);
 
     /// <summary>Sends a request about the move from Consul to the leader.</summary>

@@ -43,6 +43,7 @@ internal static class NodeCalls
     public static RpcOptions OptionsOf(AgentConfig config) => new()
     {
         MaxConnectionsPerClient = config.Limits.RpcMaxConnsPerClient,
+        UseEventLoops = config.Http.UseEventLoops,
         HandshakeTimeout = config.Limits.RpcHandshakeTimeout,
         SourceAddress = config.Addresses.Bind.Equals(IPAddress.Any) || config.Addresses.Bind.Equals(IPAddress.IPv6Any) ? null : config.Addresses.Bind,
     };

@@ -61,7 +61,7 @@ internal sealed class DoctorBench(Cluster cluster) : IPoolListener
             EndPoint = address,
             Tags = OwnMember.Client(agent, new ServerFacts()).Tags,
         };
-        await using GossipPort port = await GossipPort.BindAsync(
+        await using GossipPort port = GossipPort.Bind(
             "lan", address, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
         await using var loop = new GossipLoop(identity, GossipProfile.Lan, null, number, TimeProvider.System, NullLogger.Instance);
         loop.Start(port, this);

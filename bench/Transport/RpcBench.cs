@@ -24,7 +24,7 @@ public class RpcBench
     public async Task StartAsync()
     {
         _server = new RpcServer(new NodeIdentity("s", "s", "dc1", IsServer: true), new Echo(), new RpcOptions(), null, TimeProvider.System, NullLogger.Instance);
-        await _server.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
+        _server.Start(new IPEndPoint(IPAddress.Loopback, 0));
         _client = new RpcClient(new NodeIdentity("c", "c", "dc1", IsServer: true), new RpcOptions(), null, TimeProvider.System, NullLogger.Instance);
         _to = new ServerAddress("s", _server.EndPoint.ToString());
     }

@@ -57,14 +57,6 @@ public sealed class FrameBuffer
         Length += size;
     }
 
-    /// <summary>Appends raw bytes without a frame header.</summary>
-    public void AppendRaw(ReadOnlySpan<byte> bytes)
-    {
-        EnsureFree(bytes.Length);
-        bytes.CopyTo(_bytes.AsSpan(Length));
-        Length += bytes.Length;
-    }
-
     /// <summary>Removes all content.</summary>
     public void Clear()
     {

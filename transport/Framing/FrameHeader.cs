@@ -40,6 +40,9 @@ public enum FrameType : byte
 
     /// <summary>The stream is complete. A connection that ends without it has lost the stream.</summary>
     StreamEnd = 12,
+
+    /// <summary>A part of a running call that has <see cref="FrameFlags.Parts"/>, in either direction.</summary>
+    Part = 13,
 }
 
 /// <summary>Properties of a frame's body.</summary>
@@ -51,6 +54,9 @@ public enum FrameFlags : byte
 
     /// <summary>The body has the format of <see cref="CompressedBody"/>.</summary>
     Compressed = 1,
+
+    /// <summary>On a call: the caller takes parts. Only for a server with <see cref="Features.Parts"/>.</summary>
+    Parts = 2,
 }
 
 /// <summary>
@@ -70,6 +76,15 @@ public readonly record struct FrameHeader(int Length, FrameType Type, FrameFlags
     /// <summary>Bytes of a header.</summary>
     public const int SizeBytes = 12;
 
+    /// <summary>Returns one frame without a stream id.</summary>
+    internal static byte[] Frame(FrameType type, byte method, ReadOnlySpan<byte> body)
+    {
+        byte[] frame = new byte[SizeBytes + body.Length];
+        new FrameHeader(body.Length, type, FrameFlags.None, method, 0).Write(frame);
+        body.CopyTo(frame.AsSpan(SizeBytes));
+        return frame;
+    }
+
     /// <summary>Writes the header, <see cref="SizeBytes"/> long.</summary>
     public void Write(Span<byte> to)
     {
@@ -86,6 +101,7 @@ public readonly record struct FrameHeader(int Length, FrameType Type, FrameFlags
     {
         header = new FrameHeader(BinaryPrimitives.ReadInt32LittleEndian(from), (FrameType)from[4], (FrameFlags)from[5], from[6],
             BinaryPrimitives.ReadUInt32LittleEndian(from[8..]));
-        return header.Type is >= FrameType.Hello and <= FrameType.StreamEnd && (header.Flags & ~FrameFlags.Compressed) == 0 && from[7] == 0;
+        return header.Type is >= FrameType.Hello and <= FrameType.Part && header.Flags <= (FrameFlags.Compressed | FrameFlags.Parts)
+            && from[7] == 0;
     }
 }

@@ -36,6 +36,9 @@ public enum Features : uint
     /// Understands the empty data frames that a server sends while it works on an answer. If they stop, the connection is broken.
     /// </summary>
     Pulse = 2,
+
+    /// <summary>Understands <see cref="FrameType.Part"/>.</summary>
+    Parts = 4,
 }
 
 /// <summary>

@@ -1,7 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Codec;
@@ -28,7 +26,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly GossipOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly IConnectionListener _listener;
+    private readonly SocketListener _listener;
     private readonly DatagramSocket _datagrams;
     private readonly ByteBudget _budget;
     private readonly AddressLimit _sources;
@@ -36,7 +34,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly LogPace _refusals = new(Enum.GetValues<PacketDrop>().Length);
     private int _inbound;
 
-    private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log, IConnectionListener listener, Socket datagrams)
+    private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log, SocketListener listener, Socket datagrams)
     {
         _pool = pool;
         _seal = seal;
@@ -69,21 +67,20 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     /// <param name="time">Clock for timeouts.</param>
     /// <param name="log">Log of the pool.</param>
     /// <exception cref="IOException">The address is in use or cannot be bound. Nothing stays bound.</exception>
-    public static async Task<GossipPort> BindAsync(string pool, IPEndPoint endPoint, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log)
+    public static GossipPort Bind(string pool, IPEndPoint endPoint, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log)
     {
         for (int attempt = 1; ; attempt++)
         {
-            (IConnectionListener listener, IPEndPoint place) =
-                await ConnectionListener.BindAsync(endPoint, new SocketTransportOptions(), null, default).ConfigureAwait(false);
+            var listener = SocketListener.Open(endPoint);
             try
             {
-                Socket socket = BoundSocket.Open(
-                    place, SocketType.Dgram, udp => (udp.Blocking, udp.ReceiveBufferSize) = (false, options.ReceiveBufferBytes));
+                Socket socket = BoundSocket.Open(listener.EndPoint, SocketType.Dgram,
+                    udp => (udp.Blocking, udp.ReceiveBufferSize) = (false, options.ReceiveBufferBytes));
                 return new GossipPort(pool, seal, options, time, log, listener, socket);
             }
             catch (SocketException inUse)
             {
-                await listener.DisposeAsync().ConfigureAwait(false);
+                listener.Dispose();
                 if (endPoint.Port != 0 || attempt == MaxBindAttempts)
                     throw new IOException($"Failed to bind to address udp://{endPoint}: {inUse.Message}", inUse);
             }
@@ -94,11 +91,10 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     public void Start(IPacketReceiver receiver)
     {
         GossipLog.Listening(_log, _pool, EndPoint);
-        void OnFailure(Exception fault) => GossipLog.SocketFailed(_log, _pool, fault);
-        void Serve(ConnectionContext connection) => ServeAsync(connection, receiver).Detach("gossip exchange");
-        Running = Task.WhenAll(
-            ConnectionListener.KeepReceivingAsync(() => _datagrams.ReceiveAllAsync(receiver), OnFailure, _time, _stopping.Token),
-            ConnectionListener.AcceptAllAsync(_listener, Serve, OnFailure, _time, _log, _stopping.Token));
+        CancellationToken stopping = _stopping.Token;
+        Running = KeepReceivingAsync(receiver, stopping);
+        // A probe must not wait for a loop that serves requests.
+        _listener.Start(socket => ServeAsync(socket, receiver, stopping).Detach("gossip exchange"), useLoops: false, _time, _log);
     }
 
     /// <inheritdoc/>
@@ -136,10 +132,9 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         if (_stopping.IsCancellationRequested)
             return;
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _listener.UnbindAsync().ConfigureAwait(false);
+        _listener.Dispose();
         _datagrams.Dispose();
         await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _listener.DisposeAsync().ConfigureAwait(false);
         _stopping.Dispose();
     }
 
@@ -162,38 +157,51 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         return content != ExchangeContent.Error ? answer : throw new PacketExchangeException(GoQuote.Printable(System.Text.Encoding.UTF8.GetString(answer.AsSpan(0, Math.Min(answer.Length, MaxErrorBytes)))));
     }
 
-    private async Task ServeAsync(ConnectionContext connection, IPacketReceiver receiver)
+    /// <summary>If the socket fails for lack of buffers, pauses and tries again: a node that stops receiving is lost to its cluster.</summary>
+    private async Task KeepReceivingAsync(IPacketReceiver receiver, CancellationToken stopping)
     {
+        while (!stopping.IsCancellationRequested)
+        {
+            Task receiving = _datagrams.ReceiveAllAsync(receiver);
+            await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (receiving.Exception?.InnerException is { } fault && !stopping.IsCancellationRequested)
+                GossipLog.SocketFailed(_log, _pool, fault);
+            await Task.Delay(TimeSpan.FromSeconds(1), _time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ServeAsync(AcceptedSocket socket, IPacketReceiver receiver, CancellationToken stopping)
+    {
+        using var stream = new NodeStream(socket);
         using var timer = new CancellationTokenSource(_options.FirstByteTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, _stopping.Token);
-        using CancellationTokenRegistration abort = either.Token.UnsafeRegister(static open => ((ConnectionContext)open!).Abort(), connection);
-        IPAddress source = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, stopping);
+        using CancellationTokenRegistration abort = either.Token.Register(socket.Abort);
+        IPAddress source = socket.Client?.Address ?? IPAddress.None;
         bool isCounted = _sources.TryEnter(source);
         bool mayEnter = Interlocked.Increment(ref _inbound) <= _options.MaxInboundExchanges && isCounted;
-        var stream = new PipeStream(connection.Transport);
-        await using (stream.ConfigureAwait(false))
+        try
         {
-            try
-            {
-                // Wait for the first byte without consuming it. A refused caller gets its answer at once.
-                if (mayEnter)
-                    connection.Transport.Input.AdvanceTo((await connection.Transport.Input.ReadAsync(either.Token).ConfigureAwait(false)).Buffer.Start);
-                timer.CancelAfter(_options.ExchangeTimeout);
-                (ExchangeContent content, ReadOnlyMemory<byte> answer, bool isSealed) = await AnswerAsync(stream, connection.RemoteEndPoint as IPEndPoint, mayEnter, receiver, either.Token).ConfigureAwait(false);
-                await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Answer, content, answer, isSealed, either.Token).ConfigureAwait(false);
-            }
-            catch (Exception broken) when (broken is IOException or OperationCanceledException or ObjectDisposedException)
-            {
-                Drops.Count(PacketDrop.ExchangeBroken);
-            }
-            finally
-            {
-                Interlocked.Decrement(ref _inbound);
-                if (isCounted)
-                    _sources.Leave(source);
-                await connection.DisposeAsync().ConfigureAwait(false);
-            }
+            // A refused caller gets its answer at once. The others leave the thread that accepts.
+            if (mayEnter)
+                await stream.PeekAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            timer.CancelAfter(_options.ExchangeTimeout);
+            (ExchangeContent content, ReadOnlyMemory<byte> answer, bool isSealed) =
+                await AnswerAsync(stream, socket.Client, mayEnter, receiver, either.Token).ConfigureAwait(false);
+            await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Answer, content, answer, isSealed, either.Token).ConfigureAwait(false);
         }
+        catch (Exception broken) when (broken is IOException or OperationCanceledException or ObjectDisposedException)
+        {
+            Drops.Count(PacketDrop.ExchangeBroken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _inbound);
+            if (isCounted)
+                _sources.Leave(source);
+        }
+
+        if (socket.MayHaveUnread)
+            await socket.LingerAsync(_time).ConfigureAwait(false);
     }
 
     internal async Task<(ExchangeContent Content, ReadOnlyMemory<byte> Answer, bool IsSealed)> AnswerAsync(Stream stream, IPEndPoint? from, bool mayEnter, IPacketReceiver receiver, CancellationToken cancellation)
@@ -214,21 +222,21 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
             Drops.Count(refused.Drop);
             if (_refusals.MayWrite((int)refused.Drop, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
                 GossipLog.ExchangeRefused(_log, _pool, from, refused.Message + LogPace.More(leftOut));
-            return (ExchangeContent.Error, FrameBody.Text(refused.Message), isSealed);
+            return (ExchangeContent.Error, FrameInput.BodyOf(refused.Message), isSealed);
         }
         catch (PacketExchangeException refusal)
         {
-            return (ExchangeContent.Error, FrameBody.Text(refusal.Message), isSealed);
+            return (ExchangeContent.Error, FrameInput.BodyOf(refusal.Message), isSealed);
         }
         catch (InvalidDataException)
         {
             Drops.Count(PacketDrop.Malformed);
-            return (ExchangeContent.Error, FrameBody.Text(PacketCipher.Text(PacketDrop.Malformed)), isSealed);
+            return (ExchangeContent.Error, FrameInput.BodyOf(PacketCipher.Text(PacketDrop.Malformed)), isSealed);
         }
         catch (Exception fault) when (fault is not (IOException or OperationCanceledException))
         {
             GossipLog.ExchangeFailed(_log, _pool, from, fault);
-            return (ExchangeContent.Error, FrameBody.Text("internal error"), isSealed);
+            return (ExchangeContent.Error, FrameInput.BodyOf("internal error"), isSealed);
         }
     }
 }

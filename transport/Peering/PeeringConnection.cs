@@ -19,9 +19,7 @@ public sealed class PeeringConnection(Stream stream, TimeProvider time) : IPeeri
     /// <inheritdoc/>
     public async Task SendAsync(PeeringMessage kind, ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
-        byte[] frame = new byte[FrameHeader.SizeBytes + body.Length];
-        new FrameHeader(body.Length, FrameType.Message, FrameFlags.None, (byte)kind, 0).Write(frame);
-        body.CopyTo(frame.AsMemory(FrameHeader.SizeBytes));
+        byte[] frame = FrameHeader.Frame(FrameType.Message, (byte)kind, body.Span);
         await _sending.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {

@@ -1,9 +1,7 @@
-using System.Buffers;
-using System.Net.Sockets;
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
 
@@ -15,13 +13,11 @@ namespace Praetor.Transport.Rpc;
 internal sealed class ClientConnection
 #pragma warning restore CA1001
 {
-    private readonly Dialer _dialer;
     private readonly ServerAddress _to;
     private readonly Lane _lane;
     private readonly RpcOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly Action<ClientConnection> _onClosed;
     private readonly FrameSender _sender;
     private readonly CancellationTokenSource _closing = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -32,20 +28,20 @@ internal sealed class ClientConnection
     /// <summary>Only between datacenters. Within one, gossip finds a frozen server as quickly.</summary>
     private readonly SilenceWatch? _silence;
     private ServerCallException? _closed;
+    private EventLoop? _loop;
+    private bool _hasParts;
     private long _armedFor = long.MaxValue;
     private long _lastUseAt;
     private uint _lastStreamId;
 
-    /// <summary>Creates a connection without starting it. <paramref name="onClosed"/> is called once, after it has ended.</summary>
-    public ClientConnection(Dialer dialer, ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log, Action<ClientConnection> onClosed)
+    /// <summary>Creates a connection without starting it.</summary>
+    public ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
     {
-        _dialer = dialer;
         _to = to;
         _lane = lane;
         _options = options;
         _time = time;
         _log = log;
-        _onClosed = onClosed;
         _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
         _sender = new FrameSender(broken => Close(broken.Message, broken));
         _deadline = time.CreateTimer(static connection => ((ClientConnection)connection!).ExpireCalls(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -62,27 +58,30 @@ internal sealed class ClientConnection
     public bool IsClosed => Volatile.Read(ref _closed) is not null;
 
     /// <summary>Establishes the connection and serves it until it ends. Never throws.</summary>
-    public async Task RunAsync()
+    public async Task RunAsync(Dialer dialer, EpollLoop? loop)
     {
         try
         {
             TimeSpan timeout = _lane == Lane.Messages ? _options.MessageDialTimeout : _options.DialTimeout;
-            using DialedConnection dialed = await _dialer.DialAsync(_to, _lane, timeout, _closing.Token).ConfigureAwait(false);
+            using DialedConnection dialed = await dialer.DialAsync(_to, _lane, timeout, _closing.Token, loop).ConfigureAwait(false);
+            // The wait on a loop takes no token.
+            using CancellationTokenRegistration closing = dialed.Plain is NodeStream own ? _closing.Token.Register(own.Dispose) : default;
+            (_loop, _hasParts) = (loop, dialed.Welcome.Features.HasFlag(Features.Parts));
             RpcLog.Connected(_log, _to.Address, _lane);
             WasOpened = true;
             _sender.Attach(dialed.Output, _options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression));
             using ITimer? watch = _silence is null ? null : _time.CreateTimer(_ => Watch(_silence), null, SilenceWatch.Period, SilenceWatch.Period);
             _opened.TrySetResult();
-            Close(await ReadAllAsync(dialed).ConfigureAwait(false), null);
+            dialed.Input.OnWait = _silence is null ? null : NoteHeard;
+            CancellationToken ended = dialed.Plain is NodeStream ? default : _closing.Token;
+            while (await dialed.Input.NextAsync(_options.MaxFrameBytes, ended).ConfigureAwait(false))
+                Take(dialed.Input);
+            Close("the server closed it, or cannot be reached", null);
         }
         catch (ServerCallException failure)
         {
             RpcLog.NotConnected(_log, _to.Address, _lane, failure.Message);
             Close(failure);
-        }
-        catch (Exception broken) when (broken is IOException or OperationCanceledException or ObjectDisposedException or SocketException or CryptographicException)
-        {
-            Close(broken is OperationCanceledException ? "the connection was closed here" : broken.Message, broken);
         }
 #pragma warning disable CA1031 // Every pending call fails with this error.
         catch (Exception fault)
@@ -92,7 +91,6 @@ internal sealed class ClientConnection
         }
 
         await _deadline.DisposeAsync().ConfigureAwait(false);
-        _onClosed(this);
     }
 
     /// <summary>Sends a message; false if it was dropped.</summary>
@@ -108,17 +106,19 @@ internal sealed class ClientConnection
     /// <summary>Sends a call and waits for its answer until <paramref name="dueAt"/>, a timestamp.</summary>
     /// <exception cref="ServerCallException">No answer arrived.</exception>
     /// <exception cref="ServerErrorException">The server answered with an error.</exception>
-    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(byte method, ReadOnlyMemory<byte> request, long dueAt, CancellationToken cancellation)
+    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        byte method, ReadOnlyMemory<byte> request, PartReceiver? receiver, long dueAt, CancellationToken cancellation)
     {
+        long timeout = receiver is null ? 0 : dueAt - _time.GetTimestamp();
+        if (request.Length > FrameInput.MaxLoopBytes && EventLoop.Current is not null)
+            await Task.Yield();
         if (!_opened.Task.IsCompletedSuccessfully)
             await WaitAsync(_opened.Task, dueAt, cancellation).ConfigureAwait(false);
         PendingCall call;
-        while ((call = Start(method, request.Span, dueAt)) is { SentAt: FrameSender.NotAppended })
+        while ((call = Start(method, request.Span, dueAt, receiver, timeout)) is { SentAt: FrameSender.NotAppended })
             await WaitAsync(_sender.WhenRoomAsync(request.Length, _options.MaxQueuedCallBytes), dueAt, cancellation).ConfigureAwait(false);
-        if (!cancellation.CanBeCanceled)
-            return await call.Task.ConfigureAwait(false);
-        using (cancellation.UnsafeRegister(static (state, token) => { (ClientConnection c, PendingCall p) = ((ClientConnection, PendingCall))state!; c.Cancel(p, token); }, (this, call)))
-            return await call.Task.ConfigureAwait(false);
+        using (cancellation.UnsafeRegister(Cancel, call))
+            return await new ValueTask<ReadOnlyMemory<byte>>(call, 0).ConfigureAwait(false);
     }
 
     /// <summary>Ends the connection.</summary>
@@ -149,19 +149,19 @@ internal sealed class ClientConnection
             _calls.Clear();
         }
 
-        _sender.Close(reason);
+        _sender.Close();
         if (WasOpened)
             RpcLog.Lost(_log, _to.Address, _lane, reason.Message);
         // The counter no longer grows after the sender is closed. Bytes beyond it never left this node.
         long handedOver = _sender.HandedOverBytes;
         foreach (PendingCall call in calls)
-            call.TrySetException(call.SentAt < handedOver ? new ServerCallException(reason.Message, mayHaveRun: true, reason.InnerException) : reason);
+            call.Fail(call.SentAt < handedOver ? new ServerCallException(reason.Message, mayHaveRun: true, reason.InnerException) : reason);
         _opened.TrySetResult();
         _closing.Cancel();
     }
 
     /// <summary>Registers and sends a call. If the queue is full, <see cref="PendingCall.SentAt"/> says so.</summary>
-    private PendingCall Start(byte method, ReadOnlySpan<byte> request, long dueAt)
+    private PendingCall Start(byte method, ReadOnlySpan<byte> request, long dueAt, PartReceiver? receiver, long timeout)
     {
         PendingCall call;
         int underWay;
@@ -173,7 +173,9 @@ internal sealed class ClientConnection
             do
                 _lastStreamId = _lastStreamId == SilenceWatch.PingStreamId - 1 ? 1 : _lastStreamId + 1;
             while (_calls.ContainsKey(_lastStreamId));
-            call = new PendingCall(_lastStreamId, dueAt) { RequestBytes = request.Length };
+            call = new PendingCall(_lastStreamId, request.Length, dueAt);
+            if (receiver is not null && _hasParts)
+                call.Parts = (new OpenCall(_sender, call.StreamId, _loop, _options, null) { Receiver = receiver }, timeout);
             _silence?.Called();
             underWay = _calls.Count;
             _calls.Add(call.StreamId, call);
@@ -182,76 +184,68 @@ internal sealed class ClientConnection
                 Arm(dueAt);
         }
 
-        long sentAt = _sender.TryAppend(FrameType.Call, method, call.StreamId, request, _options.MaxQueuedCallBytes, underWay);
-        call.SentAt = sentAt;
-        if (sentAt == FrameSender.NotAppended)
-            TryTake(call.StreamId, out _);
+        FrameFlags flags = call.Parts is null ? FrameFlags.None : FrameFlags.Parts;
+        call.SentAt = _sender.TryAppend(FrameType.Call, method, call.StreamId, request, _options.MaxQueuedCallBytes, underWay, flags);
+        if (call.SentAt == FrameSender.NotAppended)
+            Remove(call.StreamId);
         return call;
     }
 
-    private async Task<string> ReadAllAsync(DialedConnection dialed)
-    {
-        while (true)
-        {
-            System.IO.Pipelines.ReadResult read = await dialed.Input.ReadAsync(_closing.Token).ConfigureAwait(false);
-            if (_silence is not null)
-            {
-                lock (_gate)
-                    _silence.Heard();
-            }
-
-            ReadOnlySequence<byte> buffer = read.Buffer;
-            FrameRead found;
-            while ((found = FrameReader.TryRead(ref buffer, _options.MaxFrameBytes, out FrameHeader header, out ReadOnlySequence<byte> body)) == FrameRead.Frame)
-            {
-                if (!Take(header, body))
-                    return $"the server sent a frame that has no place here ({header.Type})";
-            }
-
-            dialed.Input.AdvanceTo(buffer.Start, buffer.End);
-            if (found != FrameRead.Incomplete)
-                return found == FrameRead.TooLong ? "the server sent a frame that is too long" : "the server sent a malformed frame";
-            if (read.IsCompleted)
-                return "the server closed it";
-        }
-    }
-
-    private bool Take(in FrameHeader header, in ReadOnlySequence<byte> body)
-    {
-        if (header.Type is not (FrameType.Answer or FrameType.Error or FrameType.Rejected))
-            return false;
-        // No call waits for this answer: it was cancelled while the answer was on its way.
-        if (!TryTake(header.StreamId, out PendingCall? call))
-            return header.StreamId != 0;
-        switch (header.Type)
-        {
-            case FrameType.Answer when FrameBody.Own(header, body, _options.MaxFrameBytes) is { } answer:
-                call.TrySetResult(answer);
-                return true;
-            case FrameType.Answer:
-                call.TrySetException(new ServerCallException("the answer does not decompress", mayHaveRun: true));
-                return false;
-            case FrameType.Error:
-                call.TrySetException(new ServerErrorException(header.Method, FrameBody.Text(body)));
-                return true;
-            default:
-                call.TrySetException(new ServerCallException(FrameBody.Text(body), mayHaveRun: false));
-                return true;
-        }
-    }
-
-    private bool TryTake(uint streamId, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out PendingCall? call)
+    private void NoteHeard(long bytes)
     {
         lock (_gate)
-            return _calls.Remove(streamId, out call);
+            _silence!.Heard();
     }
 
-    private void Cancel(PendingCall call, CancellationToken token)
+    /// <summary>A frame may find no call: that was cancelled while the frame was on its way.</summary>
+    private void Take(FrameInput input)
     {
-        if (!TryTake(call.StreamId, out _))
+        uint id = input.Header.StreamId;
+        switch (id == 0 ? default : input.Header.Type)
+        {
+            case FrameType.Answer:
+                // If this throws, the call is still in the table, and fails with the connection.
+                byte[] answer = input.Copy(_options.MaxFrameBytes);
+                Remove(id)?.Answer(answer);
+                break;
+            case FrameType.Error:
+                Remove(id)?.Fail(new ServerErrorException(input.Header.Method, input.Text));
+                break;
+            case FrameType.Rejected:
+                Remove(id)?.Fail(new ServerCallException(input.Text, mayHaveRun: false));
+                break;
+            case FrameType.Part:
+                OpenCall? open = Prolong(id);
+                open?.Receiver?.Invoke(input.Borrow(_options.MaxFrameBytes), open);
+                break;
+            default:
+                throw input.Unexpected();
+        }
+    }
+
+    private OpenCall? Prolong(uint streamId)
+    {
+        lock (_gate)
+        {
+            if (!_calls.TryGetValue(streamId, out PendingCall? call) || call.Parts is not { } parts)
+                return null;
+            call.DueAt = _time.GetTimestamp() + parts.Timeout;
+            return parts.Call;
+        }
+    }
+
+    private PendingCall? Remove(uint streamId)
+    {
+        lock (_gate)
+            return _calls.Remove(streamId, out PendingCall? call) ? call : null;
+    }
+
+    private void Cancel(object? cancelled, CancellationToken token)
+    {
+        if (Remove(((PendingCall)cancelled!).StreamId) is not { } call)
             return;
         _sender.TryAppend(FrameType.Cancel, 0, call.StreamId, default, int.MaxValue);
-        call.TrySetCanceled(token);
+        call.Fail(new TaskCanceledException(null, null, token));
     }
 
     private async ValueTask WaitAsync(Task task, long dueAt, CancellationToken cancellation)
@@ -307,7 +301,7 @@ internal sealed class ClientConnection
         foreach (PendingCall call in expired)
         {
             _sender.TryAppend(FrameType.Cancel, 0, call.StreamId, default, int.MaxValue);
-            call.TrySetException(new ServerCallException($"server {_to.Id} at {_to.Address} did not answer in time", mayHaveRun: true));
+            call.Fail(new ServerCallException($"server {_to.Id} at {_to.Address} did not answer in time", mayHaveRun: true));
         }
     }
 

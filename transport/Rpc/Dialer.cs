@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -13,17 +11,12 @@ using Praetor.Transport.Tls;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>An established connection that the server has accepted.</summary>
-internal sealed class DialedConnection(Stream stream, PipeReader input, Welcome welcome) : IDisposable
+/// <param name="Plain">The connection below TLS. Any thread may dispose it, which ends all waits.</param>
+/// <param name="Output">Receives outgoing frames.</param>
+/// <param name="Input">Delivers incoming frames.</param>
+/// <param name="Welcome">Identity and abilities of the server.</param>
+internal sealed record DialedConnection(Stream Plain, Stream Output, FrameInput Input, Welcome Welcome) : IDisposable
 {
-    /// <summary>Receives outgoing frames.</summary>
-    public Stream Output { get; } = stream;
-
-    /// <summary>Delivers incoming frames.</summary>
-    public PipeReader Input { get; } = input;
-
-    /// <summary>Identity and abilities of the server.</summary>
-    public Welcome Welcome { get; } = welcome;
-
     /// <inheritdoc/>
     public void Dispose() => Output.Dispose();
 }
@@ -31,9 +24,6 @@ internal sealed class DialedConnection(Stream stream, PipeReader input, Welcome 
 /// <summary>Establishes connections to servers: TCP, TLS if configured, then the hello. Thread-safe.</summary>
 internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsContext? tls, TimeProvider time)
 {
-    private const int ReadBytes = 16 * 1024;
-    private const int MaxRefusalBytes = 16 * 1024;
-
     /// <summary>Id of this server's cluster, as the next hello sends it.</summary>
     public string ClusterId => identity.ClusterId();
 
@@ -43,25 +33,32 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>True if connections use TLS.</summary>
     public bool UsesTls => tls is { Settings.IsOutgoing: true };
 
-    /// <summary>Connects within <paramref name="timeout"/>.</summary>
+    /// <summary>Connects within <paramref name="timeout"/>. A direct connection is read on <paramref name="loop"/>, if given.</summary>
     /// <exception cref="ServerCallException">The server cannot be reached; nothing has run.</exception>
-    public Task<DialedConnection> DialAsync(ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation) => Gateways is { } routes && to.Datacenter.Length > 0
-        ? DialThroughGatewayAsync(routes, to, lane, timeout, cancellation)
-        : DialAsync(to, serverName: null, lane, timeout, cancellation);
+    public Task<DialedConnection> DialAsync(
+        ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation, EpollLoop? loop = null) =>
+        Gateways is { } routes && to.Datacenter.Length > 0
+            ? DialThroughGatewayAsync(routes, to, lane, timeout, cancellation)
+            : DialAsync(to, serverName: null, lane, timeout, cancellation, loop);
 
     /// <summary>Connects to exactly this address. A server name only changes the TLS hello, not what the certificate must prove.</summary>
-    public async Task<DialedConnection> DialAsync(ServerAddress to, string? serverName, Lane lane, TimeSpan timeout, CancellationToken cancellation)
+    public async Task<DialedConnection> DialAsync(
+        ServerAddress to, string? serverName, Lane lane, TimeSpan timeout, CancellationToken cancellation, EpollLoop? loop = null)
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
             // A mesh gateway of another datacenter has no route back to the address that this server has in its LAN.
-            Socket socket = await ConnectAsync(to.Address, serverName is null ? options.SourceAddress : null, either.Token).ConfigureAwait(false);
-            return await GreetAsync(socket, to, serverName, lane, either.Token).ConfigureAwait(false);
+            IPAddress? source = serverName is null ? options.SourceAddress : null;
+            Stream plain = await ConnectAsync(to.Address, source, either.Token, options.UnacknowledgedTimeoutOf(lane), loop)
+                .ConfigureAwait(false);
+            using (either.Token.Register(plain.Dispose))
+                return await GreetAsync(plain, to, serverName, lane, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (timer.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        catch (Exception) when (either.IsCancellationRequested)
         {
+            cancellation.ThrowIfCancellationRequested();
             throw Failed(to, $"no connection within {timeout.TotalSeconds:0.#}s", null);
         }
         catch (Exception cause) when (cause is SocketException or IOException or AuthenticationException or InvalidDataException or FormatException)
@@ -75,20 +72,24 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         new($"failed to connect to server {to.Id}{(to.Id.Length > 0 ? " " : "")}at {to.Address}: {reason}", mayHaveRun: false, cause);
 
     /// <summary>Opens a TCP connection to host:port, from a source address if one is given.</summary>
-    public static async Task<Socket> ConnectAsync(string address, IPAddress? source, CancellationToken cancellation)
+    public static async Task<Stream> ConnectAsync(
+        string address, IPAddress? source, CancellationToken cancellation, TimeSpan unacknowledged = default, EpollLoop? loop = null)
     {
         IPEndPoint endPoint = await ResolveAsync(address, cancellation).ConfigureAwait(false);
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        LoopSocket? onLoop = loop is null ? null : new LoopSocket(socket);
         try
         {
-            SocketTuning.SetKeepAlive(socket);
             if (source?.AddressFamily == endPoint.AddressFamily)
                 BoundSocket.SetSource(socket, source);
-            await socket.ConnectAsync(endPoint, cancellation).ConfigureAwait(false);
-            return socket;
+            await (onLoop?.ConnectAsync(endPoint, loop!, cancellation) ?? socket.ConnectAsync(endPoint, cancellation).AsTask())
+                .ConfigureAwait(false);
+            KeepAlive.SetBetweenNodes(socket, unacknowledged);
+            return onLoop is null ? new NetworkStream(socket, ownsSocket: true) : new NodeStream(onLoop);
         }
         catch
         {
+            onLoop?.Dispose();
             socket.Dispose();
             throw;
         }
@@ -139,10 +140,10 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         return found.Length > 0 ? new IPEndPoint(found[0], port) : throw new FormatException("the name has no address");
     }
 
-    private async Task<DialedConnection> GreetAsync(Socket socket, ServerAddress to, string? serverName, Lane lane, CancellationToken cancellation)
+    private async Task<DialedConnection> GreetAsync(
+        Stream plain, ServerAddress to, string? serverName, Lane lane, CancellationToken cancellation)
     {
-        SocketTuning.SetUnacknowledgedTimeout(socket, options.UnacknowledgedTimeoutOf(lane));
-        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        Stream stream = plain;
         try
         {
             if (tls is { Settings.IsOutgoing: true })
@@ -155,10 +156,13 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             }
 
             await stream.WriteAsync(HelloBytes(to, lane), cancellation).ConfigureAwait(false);
-            PipeReader input = PipeReader.Create(stream, new StreamPipeReaderOptions(bufferSize: ReadBytes, leaveOpen: true, useZeroByteReads: true));
+            var input = new FrameInput(stream);
             Welcome welcome = await ReadWelcomeAsync(input, cancellation).ConfigureAwait(false);
+            (plain as NodeStream)?.ReadsOnLoop = true;
             // Each datacenter is a cluster of its own.
-            return to.Datacenter.Length == 0 && identity.OtherCluster(to.Id, welcome.ClusterId) is { } reason ? throw new InvalidDataException(reason) : new DialedConnection(stream, input, welcome);
+            return to.Datacenter.Length == 0 && identity.OtherCluster(to.Id, welcome.ClusterId) is { } reason
+                ? throw new InvalidDataException(reason)
+                : new DialedConnection(plain, stream, input, welcome);
         }
         catch
         {
@@ -181,36 +185,21 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             WantedServerId = to.Id,
             ClusterId = ClusterId,
         };
-        var buffer = new FrameBuffer();
-        buffer.AppendRaw(Hello.Preface);
-        buffer.Append(FrameType.Hello, FrameFlags.None, 0, 0, hello.Encode());
-        byte[] bytes = buffer.Memory.ToArray();
-        buffer.Release();
-        return bytes;
+        return [.. Hello.Preface, .. FrameHeader.Frame(FrameType.Hello, 0, hello.Encode())];
     }
 
-    private static async Task<Welcome> ReadWelcomeAsync(PipeReader input, CancellationToken cancellation)
+    private static async Task<Welcome> ReadWelcomeAsync(FrameInput input, CancellationToken cancellation)
     {
-        while (true)
+        try
         {
-            ReadResult read = await input.ReadAsync(cancellation).ConfigureAwait(false);
-            ReadOnlySequence<byte> buffer = read.Buffer;
-            FrameRead found = FrameReader.TryRead(ref buffer, MaxRefusalBytes, out FrameHeader header, out ReadOnlySequence<byte> body);
-            byte[] bytes = found == FrameRead.Frame ? body.ToArray() : [];
-            input.AdvanceTo(buffer.Start, found == FrameRead.Frame ? buffer.Start : read.Buffer.End);
-            switch (found)
-            {
-                case FrameRead.Frame when header.Type == FrameType.Welcome:
-                    return Welcome.Decode(bytes);
-                case FrameRead.Frame when header.Type == FrameType.Refused:
-                    throw new InvalidDataException(System.Text.Encoding.UTF8.GetString(bytes));
-                case FrameRead.Incomplete when !read.IsCompleted:
-                    continue;
-                case FrameRead.Incomplete:
-                    throw new EndOfStreamException("the connection was closed during the handshake");
-                default:
-                    throw new InvalidDataException("the other side does not speak Praetor's server protocol");
-            }
+            if (!await input.NextAsync(FrameInput.MaxTextBytes, cancellation).ConfigureAwait(false))
+                throw new EndOfStreamException("the connection was closed during the handshake");
+            return input.Header.Type == FrameType.Welcome ? Welcome.Decode(input.Borrow(FrameInput.MaxTextBytes))
+                : throw (input.Header.Type == FrameType.Refused ? new InvalidDataException(input.Text) : (Exception)input.Unexpected());
+        }
+        catch (RpcDropException wrong) when (wrong.Drop != RpcDrop.FrameCut)
+        {
+            throw new InvalidDataException("the other side does not speak Praetor's server protocol");
         }
     }
 }

@@ -1,14 +1,17 @@
 using System.Buffers;
 using Praetor.Core;
+using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
 
 namespace Praetor.Transport.Rpc;
 
 /// <summary>
 /// The sending side of a connection. All threads append frames to one buffer. While that buffer is written to the network, new frames fill
-/// a second one and leave together. Batches therefore grow with the load. Thread-safe.
+/// a second one and leave together. The calls and answers of an event loop leave at the end of its turn. Thread-safe.
 /// </summary>
-internal sealed class FrameSender : IThreadPoolWorkItem
+/// <param name="onBroken">Called once if writing fails.</param>
+/// <param name="unsent">Budget for long frames that the network has not accepted yet. Optional.</param>
+internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent = null) : IThreadPoolWorkItem
 {
     // Writing a few bytes is cheaper than waking a thread. Writing many would delay the thread that appends them.
     private const int InlineBytes = 32 * 1024;
@@ -17,27 +20,16 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     // callers would only lose the time until that thread runs (36 us a call). Figures: bench/README.md.
     private const int CallsToGather = 8;
 
-    private readonly Action<Exception> _onBroken;
     private readonly Lock _gate = new();
-    private FrameBuffer _pending;
+    private FrameBuffer _pending = new(unsent);
     private Stream? _output;
     private bool _compress;
-    private FrameBuffer _writing;
+    private FrameBuffer _writing = new(unsent);
     private TaskCompletionSource? _room;
-    private Exception? _closed;
+    private bool _isClosed;
     private bool _isRunning;
     private long _appendedBytes;
     private long _handedOverBytes;
-
-    /// <summary>Creates a sender without a network connection.</summary>
-    /// <param name="onBroken">Called once if writing fails.</param>
-    /// <param name="unsent">Budget for long frames that the network has not accepted yet. Optional.</param>
-    public FrameSender(Action<Exception> onBroken, ByteBudget? unsent = null)
-    {
-        _onBroken = onBroken;
-        _pending = new FrameBuffer(unsent);
-        _writing = new FrameBuffer(unsent);
-    }
 
     /// <summary>Returned in place of a frame's position if the frame was not appended.</summary>
     public const long NotAppended = -1;
@@ -48,14 +40,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <summary>
     /// Number of appended bytes that the network has received. A frame that begins at or beyond this position has certainly not left.
     /// </summary>
-    public long HandedOverBytes
-    {
-        get
-        {
-            lock (_gate)
-                return _handedOverBytes;
-        }
-    }
+    public long HandedOverBytes => Volatile.Read(ref _handedOverBytes);
 
     /// <summary>Starts to write frames to <paramref name="output"/>, beginning with the queued ones. Call it at most once.</summary>
     /// <param name="output">The stream. The writing loop uses it alone and does not close it.</param>
@@ -66,7 +51,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         {
             _compress = compress;
             _output = output;
-            if (_closed is not null || _pending.Length == 0)
+            if (_isClosed || _pending.Length == 0)
                 return;
             _isRunning = true;
         }
@@ -79,10 +64,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <paramref name="maxQueuedBytes"/> would queue. An empty queue accepts a frame of any length. While many calls are in progress, the
     /// frame leaves together with the next ones.
     /// </summary>
-    public long TryAppend(FrameType type, byte method, uint streamId, ReadOnlySpan<byte> body, int maxQueuedBytes, int callsUnderWay = 0)
+    public long TryAppend(
+        FrameType type, byte method, uint streamId, ReadOnlySpan<byte> body, int maxQueuedBytes, int callsUnderWay = 0,
+        FrameFlags flags = FrameFlags.None)
     {
         if (!_compress || body.Length < CompressedBody.MinBodyBytes)
-            return TryAppend(type, FrameFlags.None, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
+            return TryAppend(type, flags, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
         // Compression costs time. Do not compress a frame that finds no room now and comes again later.
         lock (_gate)
         {
@@ -92,9 +79,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
         byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
         int size = CompressedBody.TryCompress(body, compressed);
-        long at = size > 0
-            ? TryAppend(type, FrameFlags.Compressed, method, streamId, default, compressed.AsSpan(0, size), maxQueuedBytes, callsUnderWay)
-            : TryAppend(type, FrameFlags.None, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
+        flags |= size > 0 ? FrameFlags.Compressed : FrameFlags.None;
+        long at = TryAppend(
+            type, flags, method, streamId, default, size > 0 ? compressed.AsSpan(0, size) : body, maxQueuedBytes, callsUnderWay);
         ArrayPool<byte>.Shared.Return(compressed);
         return at;
     }
@@ -118,7 +105,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            if (_closed is not null || HasRoom(bodyBytes, maxQueuedBytes))
+            if (_isClosed || HasRoom(bodyBytes, maxQueuedBytes))
                 return Task.CompletedTask;
             _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _room.Task;
@@ -126,23 +113,17 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     }
 
     /// <summary>Accepts no more frames and drops the queued ones.</summary>
-    public void Close(Exception reason)
+    public void Close()
     {
-        TaskCompletionSource? room;
         lock (_gate)
         {
-            if (_closed is not null)
-                return;
-            _closed = reason;
-            room = _room;
-            _room = null;
+            _isClosed = true;
+            _room?.TrySetResult();
             // The writing loop may still use the other buffer and returns it itself.
             _pending.Release();
             if (!_isRunning)
                 _writing.Release();
         }
-
-        room?.TrySetResult();
     }
 
     /// <inheritdoc/>
@@ -157,7 +138,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         lock (_gate)
         {
             int size = FrameHeader.SizeBytes + head.Length + body.Length;
-            if (_closed is not null || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size))
+            if (_isClosed || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size))
                 return NotAppended;
             _pending.Append(type, flags, method, streamId, head, body);
             at = _appendedBytes;
@@ -168,7 +149,10 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isInline = callsUnderWay < CallsToGather && size <= InlineBytes;
         }
 
-        if (isInline)
+        // Raft does not wait for a turn. Nor do parts: one turn may send to thousands of agents, and each would hold a buffer.
+        if (type is not (FrameType.Message or FrameType.Part) && EventLoop.Current is { } loop)
+            loop.AtEndOfTurn(static sender => ((IThreadPoolWorkItem)sender!).Execute(), this);
+        else if (isInline)
             WriteAllAsync().Detach("RPC sender");
         else
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
@@ -182,34 +166,33 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         try
         {
-            while (TakePending() is { } buffer)
+            for (int writes = 0; TakePending() is { } buffer; writes++)
+            {
+                // Neither a long write nor the frames of other threads may keep a loop.
+                if ((buffer.Length > FrameInput.MaxLoopBytes || writes > CallsToGather) && !Thread.CurrentThread.IsThreadPoolThread)
+                    await Task.Yield();
                 await _output!.WriteAsync(buffer.Memory).ConfigureAwait(false);
+            }
         }
 #pragma warning disable CA1031 // The owner of the connection receives every error.
         catch (Exception broken)
 #pragma warning restore CA1031
         {
-            lock (_gate)
-            {
-                _isRunning = false;
-                _writing.Release();
-            }
-
-            Close(broken);
-            _onBroken(broken);
+            onBroken(broken);
+            Close();
+            _writing.Release();
         }
     }
 
     private FrameBuffer? TakePending()
     {
-        TaskCompletionSource? room;
         lock (_gate)
         {
             _writing.Clear();
-            if (_closed is not null || _pending.Length == 0)
+            if (_isClosed || _pending.Length == 0)
             {
                 _isRunning = false;
-                if (_closed is not null || ReleasesWhenIdle)
+                if (_isClosed || ReleasesWhenIdle)
                 {
                     _writing.Release();
                     _pending.Release();
@@ -220,11 +203,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
             (_pending, _writing) = (_writing, _pending);
             _handedOverBytes = _appendedBytes;
-            room = _room;
+            _room?.TrySetResult();
             _room = null;
+            return _writing;
         }
-
-        room?.TrySetResult();
-        return _writing;
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
@@ -10,93 +9,77 @@ namespace Praetor.Transport.Rpc;
 internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held, RpcOptions options, RpcDrops drops, ILogger log)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<uint, CancellationTokenSource> _running = [];
-    private bool _isClosed;
+    private readonly Dictionary<uint, RunningCall> _running = [];
     private bool _hasLoggedRefusal;
 
     /// <summary>Number of running calls.</summary>
-    public int Count
-    {
-        get
-        {
-            lock (_gate)
-                return _running.Count;
-        }
-    }
+    public int Count => _running.Count;
 
-    /// <summary>
-    /// Starts or rejects a call. Returns the reason if the connection must be closed, otherwise null. The body is only valid during this
-    /// method.
-    /// </summary>
-    public RpcDrop? Start(in FrameHeader header, in ReadOnlySequence<byte> body)
+    /// <summary>Starts or rejects the call in the current frame.</summary>
+    /// <exception cref="RpcDropException">The connection must be closed.</exception>
+    public void Start(FrameInput input, EventLoop? loop)
     {
+        (FrameHeader header, int bytes) = (input.Header, input.BodyBytes);
         if (header is { StreamId: SilenceWatch.PingStreamId, Method: 0, Length: 0 })
         {
             sender.TryAppend(FrameType.Answer, header.Method, header.StreamId, default, int.MaxValue);
-            return null;
+            return;
         }
 
         if (caller.Refusal(MethodForm.Call, header.Method) is { } refusal)
         {
             CountRefusal(RpcDrop.NotAllowed, refusal);
-            sender.TryAppend(FrameType.Error, 0, header.StreamId, FrameBody.Text(refusal), int.MaxValue);
-            return null;
+            sender.TryAppend(FrameType.Error, 0, header.StreamId, FrameInput.BodyOf(refusal), int.MaxValue);
+            return;
         }
 
-        int bytes = header.Flags.HasFlag(FrameFlags.Compressed) ? CompressedBody.ClaimedBytes(body) : header.Length;
-        if (bytes < 0)
-            return RpcDrop.MalformedBody;
-        if (bytes > options.MaxBodyBytes(header))
-            return RpcDrop.FrameTooLong;
-        var cancel = new CancellationTokenSource();
-        RpcDrop? rejected;
-        lock (_gate)
+        if (bytes < 0 || bytes > options.MaxBodyBytes(header))
+            throw new RpcDropException(bytes < 0 ? RpcDrop.MalformedBody : RpcDrop.FrameTooLong);
+        bool isFull = Count >= options.MaxCallsPerConnection;
+        if (isFull || !held.TryTake(bytes))
         {
-            if (_isClosed)
-                return null;
-            rejected = _running.Count >= options.MaxCallsPerConnection ? RpcDrop.TooManyCalls : held.TryTake(bytes) ? null : RpcDrop.TooManyBytes;
-            if (rejected is null && !_running.TryAdd(header.StreamId, cancel))
-            {
-                held.Return(bytes);
-                return RpcDrop.UnexpectedFrame;
-            }
-        }
-
-        if (rejected is { } reason)
-        {
-            drops.Count(reason);
+            drops.Count(isFull ? RpcDrop.TooManyCalls : RpcDrop.TooManyBytes);
             sender.TryAppend(FrameType.Rejected, 0, header.StreamId,
-                reason == RpcDrop.TooManyCalls ? "too many calls run on this connection"u8 : "the server holds as many bytes of requests as it may"u8, int.MaxValue);
-            return null;
+                isFull ? "too many calls run on this connection"u8 : "the server holds as many bytes of requests as it may"u8, int.MaxValue);
+            return;
         }
 
-        byte[]? request = FrameBody.Own(header, body, bytes);
-        if (request is null)
+        try
+        {
+            bool hasParts = header.Flags.HasFlag(FrameFlags.Parts);
+            var call = new RunningCall { Parts = hasParts ? new OpenCall(sender, header.StreamId, loop, options, drops) : null };
+            lock (_gate)
+            {
+                if (!_running.TryAdd(header.StreamId, call))
+                    throw input.Unexpected();
+            }
+
+            AnswerAsync(header.Method, header.StreamId, input.Copy(bytes), call.Parts, call.Token).Detach("RPC call");
+        }
+        catch (RpcDropException)
         {
             held.Return(bytes);
-            return RpcDrop.MalformedBody;
+            throw;
         }
-
-        AnswerAsync(header.Method, header.StreamId, request, cancel.Token).Detach("RPC call");
-        return null;
     }
 
-    /// <summary>Cancels a call. The call may have ended already, while the cancellation was on its way.</summary>
-    public void Cancel(uint streamId) => Take(streamId, out _)?.Cancel();
+    /// <summary>Passes on the part in the current frame, unless its call has ended.</summary>
+    public void TakePart(FrameInput input)
+    {
+        OpenCall? open;
+        lock (_gate)
+            open = _running.GetValueOrDefault(input.Header.StreamId)?.Parts;
+        open?.Receiver?.Invoke(input.Borrow(options.MaxQueuedCallBytes), open);
+    }
 
-    /// <summary>Cancels all calls, because the connection is closed.</summary>
+    /// <summary>Cancels a call, whose handler learns it on the thread pool. The call may have ended already.</summary>
+    public void Cancel(uint streamId) => Take(streamId, out _)?.CancelAsync().Detach("end of an RPC call");
+
+    /// <summary>Cancels all calls, after the last frame of the connection.</summary>
     public void CancelAll()
     {
-        CancellationTokenSource[] running;
         lock (_gate)
-        {
-            _isClosed = true;
-            running = [.. _running.Values];
-            _running.Clear();
-        }
-
-        foreach (CancellationTokenSource cancel in running)
-            cancel.Cancel();
+            Array.ForEach<uint>([.. _running.Keys], Cancel);
     }
 
     /// <summary>Counts a refused call. Logs only the first one of a connection, so that a caller cannot flood the log.</summary>
@@ -108,29 +91,33 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         _hasLoggedRefusal = true;
     }
 
-    private CancellationTokenSource? Take(uint streamId, out int left)
+    private RunningCall? Take(uint streamId, out int left)
     {
         lock (_gate)
         {
-            bool isTaken = _running.Remove(streamId, out CancellationTokenSource? cancel);
+            _running.Remove(streamId, out RunningCall? call);
+            call?.Parts?.End();
             left = _running.Count;
-            return isTaken ? cancel : null;
+            return call;
         }
     }
 
-    private async Task AnswerAsync(byte method, uint streamId, byte[] request, CancellationToken cancellation)
+    private async Task AnswerAsync(byte method, uint streamId, byte[] request, OpenCall? parts, CancellationToken cancellation)
     {
         (FrameType Type, byte Code, ReadOnlyMemory<byte> Body) answer;
         try
         {
-            ReadOnlyMemory<byte> result = await callee.AnswerAsync(caller.Hello.Caller, (ServerMethod)method, request, cancellation).ConfigureAwait(false);
+            Caller from = caller.Hello.Caller with { Call = parts };
+            ReadOnlyMemory<byte> result = await callee.AnswerAsync(from, (ServerMethod)method, request, cancellation).ConfigureAwait(false);
+            if (result.Length > FrameInput.MaxLoopBytes && EventLoop.Current is not null)
+                await Task.Yield();
             answer = result.Length <= options.MaxFrameBytes
                 ? (FrameType.Answer, method, result)
-                : (FrameType.Error, (byte)0, FrameBody.Text($"the answer has {result.Length} bytes, more than {options.MaxFrameBytes}"));
+                : (FrameType.Error, (byte)0, FrameInput.BodyOf($"the answer has {result.Length} bytes, more than {options.MaxFrameBytes}"));
         }
         catch (ServerErrorException refusal)
         {
-            answer = (FrameType.Error, refusal.Code, FrameBody.Text(refusal.Message));
+            answer = (FrameType.Error, refusal.Code, FrameInput.BodyOf(refusal.Message));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -140,14 +127,14 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         catch (InvalidDataException malformed)
         {
             CountRefusal(RpcDrop.MalformedMessage, malformed.Message);
-            answer = (FrameType.Error, (byte)0, FrameBody.Text(malformed.Message));
+            answer = (FrameType.Error, (byte)0, FrameInput.BodyOf(malformed.Message));
         }
 #pragma warning disable CA1031 // Reported to the caller and logged. Other calls continue.
         catch (Exception fault)
 #pragma warning restore CA1031
         {
             RpcLog.CallFailed(log, caller.Hello.NodeId, method, fault);
-            answer = (FrameType.Error, (byte)0, FrameBody.Text(fault.Message));
+            answer = (FrameType.Error, (byte)0, FrameInput.BodyOf(fault.Message));
         }
 
         // Return the budget only now, not when the caller cancels: the handler may use the request until it ends.
@@ -159,5 +146,10 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         // The queue is full, or the connection is closed. Short frames always fit into the queue.
         if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue, left) != FrameSender.NotAppended)
             drops.Count(RpcDrop.TooManyBytes);
+    }
+
+    private sealed class RunningCall : CancellationTokenSource
+    {
+        public OpenCall? Parts { get; init; }
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using System.Net.Sockets;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
@@ -104,33 +103,27 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
     {
         // After a partition TCP may stay silent for as long as the partition lasted. An early error lets the caller retry sooner.
         TimeSpan longestSilence = reply is not null && connection.Welcome.Features.HasFlag(Features.Pulse) ? options.UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
+        using var silent = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(silent.Token, cancellation);
+        FrameInput input = connection.Input;
+        input.OnWait = _ => silent.CancelAfter(longestSilence);
         try
         {
-            while (true)
+            while (await input.NextAsync(options.MaxFrameBytes, either.Token).ConfigureAwait(false))
             {
-                ReadResult read = await connection.Input.ReadAsync(cancellation).AsTask().WaitAsync(longestSilence, time, cancellation).ConfigureAwait(false);
-                ReadOnlySequence<byte> buffer = read.Buffer;
-                FrameRead found = FrameReader.TryRead(ref buffer, options.MaxFrameBytes, out FrameHeader header, out ReadOnlySequence<byte> body);
-                byte[]? piece = reply is not null && found == FrameRead.Frame && header.Type == FrameType.StreamData ? FrameBody.Own(header, body, options.StreamPieceBytes * 2) : null;
-                string text = found == FrameRead.Frame && piece is null ? FrameBody.Text(body) : "";
-                connection.Input.AdvanceTo(buffer.Start, found == FrameRead.Frame ? buffer.Start : read.Buffer.End);
-                switch (found)
-                {
-                    case FrameRead.Frame when header.Type == FrameType.Answer:
-                        return;
-                    case FrameRead.Frame when header.Type == FrameType.Error:
-                        throw new ServerErrorException(header.Method, text);
-                    case FrameRead.Frame when piece is not null:
-                        await reply!.WriteAsync(piece, cancellation).ConfigureAwait(false);
-                        continue;
-                    case FrameRead.Incomplete when !read.IsCompleted:
-                        continue;
-                    default:
-                        throw Lost("the server closed it", null);
-                }
+                silent.CancelAfter(Timeout.InfiniteTimeSpan);
+                if (input.Header.Type == FrameType.Answer)
+                    return;
+                if (input.Header.Type == FrameType.Error)
+                    throw new ServerErrorException(input.Header.Method, input.Text);
+                if (input.Header.Type != FrameType.StreamData || reply is null)
+                    throw input.Unexpected();
+                await reply.WriteAsync(input.Copy(options.StreamPieceBytes * 2), cancellation).ConfigureAwait(false);
             }
+
+            throw Lost("the server closed it", null);
         }
-        catch (TimeoutException)
+        catch (OperationCanceledException) when (silent.IsCancellationRequested)
         {
             throw Lost("the server is silent", null);
         }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
 
@@ -10,30 +11,31 @@ namespace Praetor.Transport.Rpc;
 /// followed by a pause; calls retry at once, because they are rare after a failure. <c>onLost</c> reports whether an open connection broke;
 /// false means that it was never established or was closed as idle. Thread-safe.
 /// </summary>
-internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log, Action<ServerAddress, Lane, bool> onLost)
+internal sealed class PeerLink(
+    Dialer dialer, ServerAddress to, Lane lane, int number, RpcOptions options, TimeProvider time, ILogger log,
+    Action<ServerAddress, Lane, bool>? onLost)
 {
+    /// <summary>With more calls than this between two sweeps, a loop deserves a connection of its own.</summary>
+    internal const int BusyCalls = 500;
+
     private readonly Lock _gate = new();
     private readonly Backoff _backoff = new(options.FirstDialPause, options.MaxDialPause);
-    private ClientConnection? _connection;
+    private volatile ClientConnection? _connection;
     private ClientConnection? _outdated;
     private string _clusterId = "";
     private int _failures;
     private long _failedAt;
     private bool _isClosed;
+    private int _calls;
 
-    /// <summary>True if no connection is open or being established.</summary>
-    public bool IsEmpty
-    {
-        get
-        {
-            lock (_gate)
-                return _connection is null;
-        }
-    }
+    /// <summary>Counts a call, roughly. Under load it connects, and returns the connection once that is open; otherwise null.</summary>
+    public ClientConnection? TryGetIfBusy() => ++_calls > BusyCalls && TryGet() is { WasOpened: true } open ? open : null;
 
     /// <summary>The connection, which may still be being established. Null if the last attempt failed too recently.</summary>
     public ClientConnection? TryGet()
     {
+        if (lane == Lane.Calls && _connection is { IsClosed: false } known)
+            return known;
         ClientConnection connection;
         ClientConnection? outdated = null;
         string clusterId = dialer.ClusterId;
@@ -43,53 +45,45 @@ internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOp
             bool isOutdated = lane == Lane.Messages && clusterId != _clusterId;
             if (!isOutdated && _connection is { IsClosed: false })
                 return _connection;
-            if (_isClosed || (lane == Lane.Messages && _failures > 0 && time.GetElapsedTime(_failedAt) < _backoff.After(_failures)))
+            bool mayPause = lane == Lane.Messages || number > 0;
+            if (_isClosed || (mayPause && _failures > 0 && time.GetElapsedTime(_failedAt) < _backoff.After(_failures)))
                 return null;
-            connection = new ClientConnection(dialer, to, lane, options, time, log, OnClosed);
+            connection = new ClientConnection(to, lane, options, time, log);
             if (isOutdated)
                 outdated = _outdated = _connection;
             (_connection, _clusterId) = (connection, clusterId);
         }
 
         outdated?.Close("this server has joined a cluster", null);
-        // Connect on another thread: the caller may be the Raft loop.
-        Task.Run(connection.RunAsync).Detach("RPC connection");
+        RunAsync(connection).Detach("RPC connection");
         return connection;
     }
 
-    /// <summary>Ends the connection if it is idle.</summary>
-    public void CloseIfIdle()
+    /// <summary>Ends the connection if it is idle. True if no connection is open or being established.</summary>
+    public bool Sweep()
     {
-        ClientConnection? connection;
-        lock (_gate)
-            connection = _connection;
-        connection?.CloseIfIdle();
+        _calls = _calls > 2 * BusyCalls ? BusyCalls : 0;
+        _connection?.CloseIfIdle();
+        return _connection is null;
     }
 
     /// <summary>Ends the connection; the next use creates a new one.</summary>
-    public void Renew(string reason)
-    {
-        ClientConnection? connection;
-        lock (_gate)
-            connection = _connection;
-        connection?.Close(reason, null);
-    }
+    public void Renew(string reason) => _connection?.Close(reason, null);
 
     /// <summary>Ends the connection permanently.</summary>
     public void Close()
     {
-        ClientConnection? connection;
         lock (_gate)
-        {
             _isClosed = true;
-            connection = _connection;
-        }
-
-        connection?.Close("this node stops", null);
+        Renew("this node stops");
     }
 
-    private void OnClosed(ClientConnection connection)
+    private async Task RunAsync(ClientConnection connection)
     {
+        // Connect on another thread: the caller may be the Raft loop.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        bool isOnLoop = lane == Lane.Calls && options.UseEventLoops && to.Datacenter.Length == 0;
+        await connection.RunAsync(dialer, isOnLoop ? EpollLoop.At(number) : null).ConfigureAwait(false);
         lock (_gate)
         {
             if (_outdated == connection)
@@ -102,6 +96,6 @@ internal sealed class PeerLink(Dialer dialer, ServerAddress to, Lane lane, RpcOp
                 return;
         }
 
-        onLost(to, lane, connection is { WasOpened: true, WasIdle: false });
+        onLost?.Invoke(to, lane, connection is { WasOpened: true, WasIdle: false });
     }
 }

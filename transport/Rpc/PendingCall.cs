@@ -1,20 +1,52 @@
+using System.Threading.Tasks.Sources;
+using Praetor.Core.Ports;
+
 namespace Praetor.Transport.Rpc;
 
-/// <summary>A call that waits for its answer.</summary>
-internal sealed class PendingCall(uint streamId, long dueAt) : TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously)
+/// <summary>A call that waits for its answer. Whoever takes it from its connection's table ends it, once.</summary>
+internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) : IValueTaskSource<ReadOnlyMemory<byte>>
 {
-    /// <summary>Id of the call on its connection.</summary>
-    public uint StreamId { get; } = streamId;
+    private readonly EventLoop? _loop = EventLoop.Current;
+    private ManualResetValueTaskSourceCore<ReadOnlyMemory<byte>> _end = new() { RunContinuationsAsynchronously = true };
 
-    /// <summary>Length of the request.</summary>
-    public int RequestBytes { get; init; }
+    /// <summary>Id of the call on its connection.</summary>
+    public uint StreamId => streamId;
+
+    public int RequestBytes => requestBytes;
 
     /// <summary>Timestamp of the deadline.</summary>
-    public long DueAt { get; } = dueAt;
+    public long DueAt { get; set; } = dueAt;
+
+    /// <summary>For a call that takes parts: its side, and the time from a part to the new deadline.</summary>
+    public (OpenCall Call, long Timeout)? Parts { get; set; }
 
     /// <summary>
     /// Position of the call's frame among all bytes that the connection sends. Until it is known, the call counts as sent, because it may
     /// have run.
     /// </summary>
     public long SentAt { get; set; } = -1;
+
+    /// <summary>The caller continues on its loop if it has one and the answer is short, otherwise on the thread pool.</summary>
+    public void Answer(byte[] answer)
+    {
+        Parts?.Call.End();
+        _end.RunContinuationsAsynchronously = _loop is null || answer.Length > FrameInput.MaxLoopBytes;
+        if (_end.RunContinuationsAsynchronously || _loop == EventLoop.Current)
+            _end.SetResult(answer);
+        else
+            _loop!.Post(posted => _end.SetResult((byte[])posted!), answer);
+    }
+
+    public void Fail(Exception failure)
+    {
+        Parts?.Call.End();
+        _end.SetException(failure);
+    }
+
+    public ReadOnlyMemory<byte> GetResult(short token) => _end.GetResult(token);
+
+    public ValueTaskSourceStatus GetStatus(short token) => _end.GetStatus(token);
+
+    public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _end.OnCompleted(continuation, state, token, flags);
 }

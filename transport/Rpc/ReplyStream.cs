@@ -1,30 +1,19 @@
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Transport.Rpc;
 
 /// <summary>
 /// Data that the receiver of a stream sends back before its answer. Writing waits while the other side is slow. One writer beside
-/// <see cref="PulseAsync"/>. Asynchronous only.
+/// <see cref="PulseAsync"/>. A write that is cancelled while it waits aborts the connection.
 /// </summary>
-internal sealed class ReplyStream(Stream output, RpcOptions options) : Stream
+internal sealed class ReplyStream(Stream output, RpcOptions options, Action abort) : AsyncStream
 {
     private readonly FrameBuffer _frames = new();
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <inheritdoc/>
     public override bool CanRead => false;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
-    public override bool CanWrite => true;
-
-    /// <inheritdoc/>
-    public override long Length => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <inheritdoc/>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -44,35 +33,19 @@ internal sealed class ReplyStream(Stream output, RpcOptions options) : Stream
             await SendPieceAsync(default, gone).ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
-    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    /// <inheritdoc/>
-    public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public override void Flush() => throw new NotSupportedException("asynchronous only");
-
-    /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
-
-    /// <inheritdoc/>
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
-
     private async ValueTask SendPieceAsync(ReadOnlyMemory<byte> piece, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             _frames.Append(FrameType.StreamData, FrameFlags.None, 0, 0, piece.Span);
-            await output.WriteAsync(_frames.Memory, cancellation).ConfigureAwait(false);
+            ValueTask sent = output.WriteAsync(_frames.Memory, CancellationToken.None);
+            using (sent.IsCompleted ? default : cancellation.Register(abort))
+                await sent.ConfigureAwait(false);
+        }
+        catch (IOException lost)
+        {
+            throw new OperationCanceledException("the caller has gone", lost, cancellation);
         }
         finally
         {

@@ -2,13 +2,14 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
 
 /// <summary>
 /// Sends messages, calls and streams to other servers. Each server has shared connections, opened on demand: for messages, for messages that may overtake
-/// these, and for calls. Each stream has its own. Thread-safe.
+/// these, and for calls. Busy event loops get further ones for their calls. Each stream has its own. Thread-safe.
 /// </summary>
 public sealed class RpcClient : IRpcClient, IAsyncDisposable
 {
@@ -18,9 +19,12 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly Dialer _dialer;
-    private readonly ConcurrentDictionary<(ServerAddress To, Lane Lane, bool IsAhead), PeerLink> _links = new();
+    private readonly ConcurrentDictionary<(ServerAddress To, Lane Lane, int Number), PeerLink> _links = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly ITimer _sweep;
+
+    /// <summary>Most connections for calls to one server. More loops than that share them.</summary>
+    private readonly int _maxCallLinks;
 
     /// <summary>Creates a client without connecting. Connections use TLS if <paramref name="tls"/> is given.</summary>
     public RpcClient(NodeIdentity identity, RpcOptions options, TlsContext? tls, TimeProvider time, ILogger log)
@@ -28,6 +32,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         _options = options;
         _time = time;
         _log = log;
+        _maxCallLinks = identity.IsServer ? 16 : 4;
         _dialer = new Dialer(identity, options, tls, time);
         _sweep = time.CreateTimer(static client => ((RpcClient)client!).Sweep(), this, s_sweepPeriod, s_sweepPeriod);
     }
@@ -47,7 +52,7 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
     public void SendAhead(ServerAddress to, ServerMethod method, ReadOnlySpan<byte> message)
     {
         if (to.Address.Length > 0)
-            LinkTo(to, Lane.Messages, isAhead: true).TryGet()?.TrySend((byte)method, message);
+            LinkTo(to, Lane.Messages, number: 1).TryGet()?.TrySend((byte)method, message);
     }
 
     /// <summary>As <see cref="Send"/>, but returns false if the message was dropped on this node.</summary>
@@ -55,7 +60,13 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         to.Address.Length > 0 && LinkTo(to, Lane.Messages).TryGet() is { } connection && connection.TrySend((byte)method, message);
 
     /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout,
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation) =>
+        CallAsync(to, method, request, null, timeout, cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        ServerAddress to, ServerMethod method, ReadOnlyMemory<byte> request, PartReceiver? receiver, TimeSpan timeout,
         CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
@@ -65,10 +76,15 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         long dueAt = _time.GetTimestamp() + (long)(timeout.TotalSeconds * _time.TimestampFrequency);
         for (int attempt = 1; ; attempt++)
         {
-            ClientConnection connection = LinkTo(to, Lane.Calls).TryGet() ?? throw new ServerCallException("this node stops", mayHaveRun: false);
+            // A call with parts lasts, and would keep a further connection open after the load has ended.
+            int number = receiver is null && to.Datacenter.Length == 0 && EventLoop.Current is EpollLoop loop
+                ? loop.Number % _maxCallLinks
+                : 0;
+            ClientConnection connection = (number > 0 ? LinkTo(to, Lane.Calls, number).TryGetIfBusy() : null)
+                ?? LinkTo(to, Lane.Calls).TryGet() ?? throw new ServerCallException("this node stops", mayHaveRun: false);
             try
             {
-                return await connection.CallAsync((byte)method, request, dueAt, cancellation).ConfigureAwait(false);
+                return await connection.CallAsync((byte)method, request, receiver, dueAt, cancellation).ConfigureAwait(false);
             }
             catch (ServerCallException lost) when (attempt == 1 && !lost.MayHaveRun && connection is { WasOpened: true, IsClosed: true })
             {
@@ -97,12 +113,13 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private PeerLink LinkTo(ServerAddress to, Lane lane, bool isAhead = false)
+    private PeerLink LinkTo(ServerAddress to, Lane lane, int number = 0)
     {
-        if (_links.TryGetValue((to, lane, isAhead), out PeerLink? link))
+        if (_links.TryGetValue((to, lane, number), out PeerLink? link))
             return link;
         // The connection for overtaking messages is mostly idle. Its end tells nothing about the server.
-        link = _links.GetOrAdd((to, lane, isAhead), new PeerLink(_dialer, to, lane, _options, _time, _log, isAhead ? static (_, _, _) => { } : OnLost));
+        link = _links.GetOrAdd((to, lane, number),
+            new PeerLink(_dialer, to, lane, number, _options, _time, _log, number > 0 ? null : OnLost));
         if (_stopping.IsCancellationRequested)
             link.Close();
         return link;
@@ -114,18 +131,17 @@ public sealed class RpcClient : IRpcClient, IAsyncDisposable
             return;
         // Both connections use the same network path. After a partition, TCP may delay the calls for minutes, so a new connection is
         // faster.
-        if (isBroken && _links.TryGetValue((to, Lane.Calls, false), out PeerLink? calls))
-            calls.Renew("the connection for messages broke");
+        for (int number = 0; isBroken && number < _maxCallLinks; number++)
+            _links.GetValueOrDefault((to, Lane.Calls, number))?.Renew("the connection for messages broke");
         Unreachable?.Invoke(to.Id);
     }
 
     /// <summary>Closes idle connections and removes servers without one, so that old addresses do not accumulate.</summary>
     private void Sweep()
     {
-        foreach (KeyValuePair<(ServerAddress To, Lane Lane, bool IsAhead), PeerLink> link in _links)
+        foreach (KeyValuePair<(ServerAddress To, Lane Lane, int Number), PeerLink> link in _links)
         {
-            link.Value.CloseIfIdle();
-            if (link.Value.IsEmpty)
+            if (link.Value.Sweep())
                 _links.TryRemove(link);
         }
     }

@@ -71,6 +71,21 @@ public enum RpcDrop
 
     /// <summary>A long frame arrives too slowly.</summary>
     FrameTooSlow,
+
+    /// <summary>The connection has ended within a frame.</summary>
+    FrameCut,
+
+    /// <summary>The caller does not read what is sent to it.</summary>
+    NotRead,
+}
+
+/// <summary>The other side has broken the protocol or a limit, which ends its connection.</summary>
+internal sealed class RpcDropException(RpcDrop drop, string? reason = null) : IOException(reason ?? drop.ToString())
+{
+    public RpcDrop Drop => drop;
+
+    /// <summary>The text of a refusal, if it differs from that for the log.</summary>
+    public string? ForCaller { get; init; }
 }
 
 /// <summary>Counts refused and dropped items by reason. Thread-safe.</summary>

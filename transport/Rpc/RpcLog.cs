@@ -24,9 +24,6 @@ internal static partial class RpcLog
     [LoggerMessage(405, LogLevel.Error, "Call failed: from={From} method={Method}")]
     public static partial void CallFailed(ILogger logger, string from, byte method, Exception fault);
 
-    [LoggerMessage(406, LogLevel.Error, "Accepting server connections failed")]
-    public static partial void AcceptFailed(ILogger logger, Exception fault);
-
     [LoggerMessage(407, LogLevel.Error, "Message could not be taken: from={From} method={Method}")]
     public static partial void MessageFailed(ILogger logger, string from, byte method, Exception fault);
 

@@ -90,7 +90,7 @@ public sealed record RpcOptions
     /// <summary>Maximum of this pause. Short, because a restarted server must receive a heartbeat before it starts an election.</summary>
     public TimeSpan MaxDialPause { get; init; } = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>Maximum bytes of messages that queue for one server; more are dropped.</summary>
+    /// <summary>Maximum bytes of messages, or of parts of calls, that queue for one connection; more are dropped.</summary>
     public int MaxQueuedMessageBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>Maximum bytes of messages that queue while the connection is being established; more are dropped.</summary>
@@ -123,6 +123,9 @@ public sealed record RpcOptions
     /// <summary>True to compress large bodies if the other side supports it.</summary>
     public bool Compress { get; init; } = true;
 
+    /// <summary>False for the sockets of the runtime also where there are event loops.</summary>
+    public bool UseEventLoops { get; init; } = true;
+
     /// <summary>Source address of outgoing connections; null lets the system choose.</summary>
     public IPAddress? SourceAddress { get; init; }
 
@@ -135,5 +138,5 @@ public sealed record RpcOptions
     /// <summary>Interval of the empty frames that a server sends while it answers a stream.</summary>
     internal TimeSpan PulseInterval => UnacknowledgedTimeout / 3;
 
-    internal Features Features => Features.Pulse | (Compress ? Features.Compression : Features.None);
+    internal Features Features => Features.Pulse | Features.Parts | (Compress ? Features.Compression : Features.None);
 }

@@ -1,13 +1,10 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
+using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
@@ -16,64 +13,54 @@ namespace Praetor.Transport.Rpc;
 /// One accepted connection from handshake to end. One loop reads the frames. Calls run at the same time and are answered in any order.
 /// While a caller does not read its answers, the server reads no further frames from it.
 /// </summary>
-internal sealed class RpcServerConnection(ConnectionContext transport, IPAddress source, NodeIdentity identity, IRpcHandler callee, RpcOptions options, TlsContext? tls,
-    HeldBytes held, TimeProvider time, RpcDrops drops, ILogger log)
+internal sealed class RpcServerConnection(
+    AcceptedSocket socket, NodeIdentity identity, IRpcHandler callee, RpcOptions options, TlsContext? tls, HeldBytes held,
+    TimeProvider time, RpcDrops drops, ILogger log)
 {
     private readonly Lock _gate = new();
     private InboundCalls? _calls;
     private ArrivingFrame? _arriving;
     private InboundStream? _stream;
     private long _lastFrameAt = time.GetTimestamp();
+    private AcceptedConnection? _accepted;
     private bool _isClosed;
+    private volatile bool _isUnread;
 
     /// <summary>Serves until either side closes. Never throws.</summary>
     public async Task ServeAsync()
     {
-        AcceptedConnection? accepted = null;
+        var plain = new NodeStream(socket);
+        using var handshake = new ServerHandshake(plain, identity, tls);
         try
         {
-            accepted = await new ServerHandshake(identity, options, tls, time, drops, log).AcceptAsync(transport).ConfigureAwait(false);
-            if (accepted is not null && transport.Features.Get<IConnectionSocketFeature>() is { } accessible)
-                SocketTuning.SetUnacknowledgedTimeout(accessible.Socket, options.UnacknowledgedTimeoutOf(accepted.Hello.Lane));
-            if (accepted is { Hello.Lane: Lane.Stream or Lane.AgentStream })
-                await ServeStreamAsync(accepted).ConfigureAwait(false);
-            else if (accepted is not null)
-                await ServeFramesAsync(accepted).ConfigureAwait(false);
+            if ((_accepted = await GreetAsync(handshake).ConfigureAwait(false)) is null)
+                return;
+            plain.ReadsOnLoop = _accepted.Hello.Lane is Lane.Calls or Lane.Messages;
+            await (plain.ReadsOnLoop ? ServeFramesAsync(_accepted) : ServeStreamAsync(_accepted)).ConfigureAwait(false);
+        }
+        catch (RpcDropException wrong)
+        {
+            Close(wrong.Drop, wrong.Message);
         }
         catch (Exception broken) when (broken
             is IOException or SocketException or OperationCanceledException or ObjectDisposedException or CryptographicException)
         {
-            // Either side closed the connection. Only the cleanup below remains.
+            // Either side closed the connection.
         }
 #pragma warning disable CA1031 // A fault ends this connection, not the server.
         catch (Exception fault)
 #pragma warning restore CA1031
         {
-            RpcLog.CallFailed(log, accepted?.Hello.NodeId ?? "", 0, fault);
-        }
-        finally
-        {
-            await EndAsync(accepted).ConfigureAwait(false);
+            RpcLog.CallFailed(log, _accepted?.Hello.NodeId ?? "", 0, fault);
         }
     }
 
     /// <summary>Closes the connection at once and counts <paramref name="drop"/> if given.</summary>
     public void Close(RpcDrop? drop, string reason)
     {
+        Report(drop, reason);
         lock (_gate)
-        {
-            if (_isClosed)
-                return;
-            _isClosed = true;
-        }
-
-        if (drop is { } counted)
-        {
-            if (drops.CountToTell(counted, out string more) && counted != RpcDrop.Idle)
-                RpcLog.Closed(log, transport.RemoteEndPoint, reason + more);
-        }
-
-        transport.Abort(new ConnectionAbortedException(reason));
+            socket.Abort();
     }
 
     /// <summary>
@@ -90,135 +77,152 @@ internal sealed class RpcServerConnection(ConnectionContext transport, IPAddress
             Close(RpcDrop.Idle, "the stream does not move");
     }
 
+    /// <summary>Counts and logs the first reason for the connection's end.</summary>
+    private void Report(RpcDrop? drop, string reason)
+    {
+        if (Interlocked.Exchange(ref _isClosed, true) || drop is null || !drops.CountToTell(drop.Value, out string more)
+            || drop is RpcDrop.Idle or RpcDrop.FrameCut)
+            return;
+        if (drop == RpcDrop.Plaintext)
+            RpcLog.Plaintext(log, socket.Client);
+        else if (drop == RpcDrop.TlsFailed)
+            RpcLog.TlsFailed(log, socket.Client, reason + more);
+        else if (_accepted is null)
+            RpcLog.Refused(log, socket.Client, reason + more);
+        else
+            RpcLog.Closed(log, socket.Client, reason + more);
+    }
+
+    /// <summary>Runs on the thread pool. Returns null if the caller was refused, and tells it why if that is possible.</summary>
+    private async Task<AcceptedConnection?> GreetAsync(ServerHandshake handshake)
+    {
+        using ITimer limit = time.CreateTimer(
+            _ => Close(RpcDrop.HandshakeTimeout, "the handshake took too long"), null, options.HandshakeTimeout, Timeout.InfiniteTimeSpan);
+        await Task.Yield();
+        try
+        {
+            AcceptedConnection accepted = await handshake.AcceptAsync().ConfigureAwait(false);
+            KeepAlive.SetBetweenNodes(socket.Socket!, options.UnacknowledgedTimeoutOf(accepted.Hello.Lane));
+            lock (_gate)
+            {
+                if (!_isClosed && accepted.Hello.Lane == Lane.Calls && socket is LoopSocket aside)
+                    aside.Loop!.Move(aside, EpollLoop.LeastUsed() ?? throw new InvalidOperationException("no event loop can start"));
+            }
+
+            var welcome = new Welcome(options.Features, identity.NodeId, identity.NodeName, identity.ClusterId());
+            await accepted.Output.WriteAsync(FrameHeader.Frame(FrameType.Welcome, 0, welcome.Encode())).ConfigureAwait(false);
+            return accepted;
+        }
+        catch (RpcDropException refused)
+        {
+            Report(refused.Drop, refused.Message);
+            byte[] refusal = FrameHeader.Frame(FrameType.Refused, 0, FrameInput.BodyOf(refused.ForCaller ?? refused.Message));
+            await (handshake.Output ?? Stream.Null).WriteAsync(refusal).ConfigureAwait(false);
+            await socket.LingerAsync(time).ConfigureAwait(false);
+            return null;
+        }
+    }
+
     private async Task ServeFramesAsync(AcceptedConnection accepted)
     {
-        HeldShare share = held.Of(accepted.Role, source);
-        var sender = new FrameSender(_ => Close(null, "broken"), share.Answers) { ReleasesWhenIdle = true };
+        HeldShare share = held.Of(accepted.Role, socket.Client?.Address ?? IPAddress.None);
+        void OnBroken(Exception cause) => Close(_isUnread ? RpcDrop.NotRead : null, "the caller does not read its answers");
+        var sender = new FrameSender(OnBroken, share.Answers) { ReleasesWhenIdle = true };
         sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression));
-        var arriving = new ArrivingFrame(share.Arriving);
-        var calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
-        _arriving = arriving;
-        _calls = calls;
+        _arriving = new ArrivingFrame(share.Arriving);
+        _calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
+        FrameInput input = accepted.Input;
+        input.OnWait = bytesHere =>
+        {
+            // Refuse a frame by its header, before the rest arrives.
+            if (input.Header.Length > options.MaxBodyBytes(input.Header))
+                throw new RpcDropException(RpcDrop.FrameTooLong);
+            if (!_arriving.TryGrow(input.Header.Length, bytesHere))
+                throw new RpcDropException(RpcDrop.TooManyBytes);
+        };
         try
         {
-            while (true)
+            while (!_isClosed && await input.NextAsync(options.MaxFrameBytes).ConfigureAwait(false))
             {
-                ReadResult read = await accepted.Input.ReadAsync().ConfigureAwait(false);
-                ReadOnlySequence<byte> buffer = read.Buffer;
-                FrameRead found;
-                FrameHeader header;
-                while ((found = FrameReader.TryRead(ref buffer, options.MaxFrameBytes, out header, out ReadOnlySequence<byte> body)) == FrameRead.Frame)
-                {
-                    Volatile.Write(ref _lastFrameAt, time.GetTimestamp());
-                    arriving.End();
-                    if (Take(accepted, calls, header, body) is { } wrong)
-                    {
-                        Close(wrong, $"{wrong} ({header.Type})");
-                        return;
-                    }
-
-                    await sender.WhenRoomAsync(0, options.MaxQueuedCallBytes).ConfigureAwait(false);
-                }
-
-                accepted.Input.AdvanceTo(buffer.Start, buffer.End);
-                // Refuse a frame by its header, before the rest arrives.
-                RpcDrop? drop = found == FrameRead.Malformed ? RpcDrop.MalformedFrame
-                    : found == FrameRead.TooLong || header.Length > options.MaxBodyBytes(header) ? RpcDrop.FrameTooLong
-                    : arriving.TryGrow(header.Length, buffer.Length - FrameHeader.SizeBytes) ? null : RpcDrop.TooManyBytes;
-                if (drop is not null)
-                {
-                    Close(drop, $"{drop}");
-                    return;
-                }
-
-                if (read.IsCompleted)
-                    return;
+                Volatile.Write(ref _lastFrameAt, time.GetTimestamp());
+                _arriving.End();
+                Take(accepted, _calls, input);
+                Task room = sender.WhenRoomAsync(0, options.MaxQueuedCallBytes);
+                _isUnread = !room.IsCompleted;
+                await room.ConfigureAwait(false);
             }
-        }
-        finally
-        {
-            arriving.End();
-            sender.Close(new ConnectionAbortedException());
-            calls.CancelAll();
-        }
-    }
-
-    /// <summary>Handles a frame. Returns the reason if the connection must be closed, otherwise null.</summary>
-    private RpcDrop? Take(AcceptedConnection accepted, InboundCalls calls, in FrameHeader header, in ReadOnlySequence<byte> body)
-    {
-        switch (header.Type)
-        {
-            case FrameType.Message when accepted.Hello.Lane == Lane.Messages && header.StreamId == 0:
-                return accepted.Refusal(MethodForm.Message, header.Method) is null ? TakeMessage(accepted.Hello.Caller, header, body) : RpcDrop.NotAllowed;
-            case FrameType.Call when accepted.Hello.Lane == Lane.Calls && header.StreamId != 0:
-                return calls.Start(header, body);
-            case FrameType.Cancel when accepted.Hello.Lane == Lane.Calls && header.Length == 0:
-                calls.Cancel(header.StreamId);
-                return null;
-            default:
-                return RpcDrop.UnexpectedFrame;
-        }
-    }
-
-    private RpcDrop? TakeMessage(in Caller from, in FrameHeader header, in ReadOnlySequence<byte> body)
-    {
-        byte[]? message = FrameBody.Own(header, body, options.MaxFrameBytes);
-        if (message is null)
-            return RpcDrop.MalformedBody;
-        try
-        {
-            callee.Receive(from, (ServerMethod)header.Method, message);
-            return null;
         }
         catch (InvalidDataException malformed)
         {
-            RpcLog.MessageFailed(log, from.Id, header.Method, malformed);
-            return RpcDrop.MalformedMessage;
+            RpcLog.MessageFailed(log, accepted.Hello.NodeId, input.Header.Method, malformed);
+            throw new RpcDropException(RpcDrop.MalformedMessage);
+        }
+        finally
+        {
+            _arriving.End();
+            _calls.CancelAll();
+            sender.Close();
+        }
+    }
+
+    private void Take(AcceptedConnection accepted, InboundCalls calls, FrameInput input)
+    {
+        FrameHeader header = input.Header;
+        switch (accepted.Hello.Lane, header.Type)
+        {
+            case (Lane.Messages, FrameType.Message) when header.StreamId == 0:
+                if (accepted.Refusal(MethodForm.Message, header.Method) is { } reason)
+                    throw new RpcDropException(RpcDrop.NotAllowed, reason);
+                callee.Receive(accepted.Hello.Caller, (ServerMethod)header.Method, input.Copy(options.MaxFrameBytes));
+                break;
+            case (Lane.Calls, FrameType.Call) when header.StreamId != 0:
+                calls.Start(input, (socket as LoopSocket)?.Loop);
+                break;
+            case (Lane.Calls, FrameType.Part) when header.Length <= options.MaxQueuedCallBytes:
+                calls.TakePart(input);
+                break;
+            case (Lane.Calls, FrameType.Cancel) when header.Length == 0:
+                calls.Cancel(header.StreamId);
+                break;
+            default:
+                throw input.Unexpected();
         }
     }
 
     private async Task ServeStreamAsync(AcceptedConnection accepted)
     {
-        var stream = new InboundStream(accepted.Input, options, onFrame: () => Volatile.Write(ref _lastFrameAt, time.GetTimestamp()));
-        _stream = stream;
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(transport.ConnectionClosed);
-        var answer = new FrameBuffer();
+        _stream = new InboundStream(accepted.Input, options, onFrame: () => Volatile.Write(ref _lastFrameAt, time.GetTimestamp()));
+        socket.OnHalfClosed = static closed => closed.Interrupt();
+        (byte method, byte[] header) = await _stream.OpenAsync().ConfigureAwait(false);
+        CancellationToken gone = socket.Gone;
+        byte[] answer = FrameHeader.Frame(FrameType.Answer, method, default);
         try
         {
-            (byte method, byte[] header) = await stream.OpenAsync(gone.Token).ConfigureAwait(false);
-            try
+            if (accepted.Refusal(MethodForm.Stream, method) is { } reason)
             {
-                if (accepted.Refusal(MethodForm.Stream, method) is { } reason)
-                {
-                    drops.Count(RpcDrop.NotAllowed);
-                    throw new ServerErrorException(0, reason);
-                }
+                drops.Count(RpcDrop.NotAllowed);
+                throw new ServerErrorException(0, reason);
+            }
 
-                var reply = new ReplyStream(accepted.Output, options);
-                Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, stream, reply, gone.Token);
-                bool isHeard = accepted.Hello.Lane == Lane.AgentStream && accepted.Hello.Features.HasFlag(Features.Pulse);
-                await (isHeard ? PulseUntilAsync(taken, reply, gone.Token) : taken).ConfigureAwait(false);
-                answer.Append(FrameType.Answer, FrameFlags.None, method, 0, default);
-            }
-            catch (ServerErrorException refusal)
-            {
-                answer.Append(FrameType.Error, FrameFlags.None, refusal.Code, 0, FrameBody.Text(refusal.Message));
-            }
-            catch (Exception fault) when (fault is not OperationCanceledException && stream.Violation is null && !gone.IsCancellationRequested)
-            {
-                RpcLog.CallFailed(log, accepted.Hello.NodeId, method, fault);
-                answer.Append(FrameType.Error, FrameFlags.None, 0, 0, FrameBody.Text(fault.Message));
-            }
+            var reply = new ReplyStream(accepted.Output, options, socket.Abort);
+            Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, _stream, reply, gone);
+            bool isHeard = accepted.Hello.Lane == Lane.AgentStream && accepted.Hello.Features.HasFlag(Features.Pulse);
+            await (isHeard ? PulseUntilAsync(taken, reply, gone) : taken).ConfigureAwait(false);
         }
-        catch (InvalidDataException) when (stream.Violation is { } drop)
+        catch (ServerErrorException refusal)
         {
-            Close(drop, $"{drop} in a stream");
-            return;
+            answer = FrameHeader.Frame(FrameType.Error, refusal.Code, FrameInput.BodyOf(refusal.Message));
+        }
+        catch (Exception fault) when (fault is not OperationCanceledException && _stream.Violation is null && !gone.IsCancellationRequested)
+        {
+            RpcLog.CallFailed(log, accepted.Hello.NodeId, method, fault);
+            answer = FrameHeader.Frame(FrameType.Error, 0, FrameInput.BodyOf(fault.Message));
         }
 
-        await accepted.Output.WriteAsync(answer.Memory, gone.Token).ConfigureAwait(false);
-        answer.Release();
-        await stream.DrainAsync(gone.Token).ConfigureAwait(false);
+        // Closing with unread bytes would send a reset, which could destroy the answer on its way.
+        using ITimer limit = socket.AbortAfter(options.StreamStallTimeout, time);
+        await accepted.Output.WriteAsync(answer, gone).ConfigureAwait(false);
+        await _stream.CopyToAsync(Stream.Null, CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task PulseUntilAsync(Task taken, ReplyStream reply, CancellationToken gone)
@@ -234,24 +238,5 @@ internal sealed class RpcServerConnection(ConnectionContext transport, IPAddress
             await complete.CancelAsync().ConfigureAwait(false);
             await pulse.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    }
-
-    private async Task EndAsync(AcceptedConnection? accepted)
-    {
-        try
-        {
-            if (accepted is not null && !_isClosed)
-                await accepted.Output.FlushAsync().ConfigureAwait(false);
-            await transport.Transport.Output.CompleteAsync().ConfigureAwait(false);
-            await transport.Transport.Input.CompleteAsync().ConfigureAwait(false);
-            if (accepted?.Output is System.Net.Security.SslStream secured)
-                await secured.DisposeAsync().ConfigureAwait(false);
-        }
-        catch (Exception broken) when (broken is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
-        {
-            // The connection is already closed.
-        }
-
-        await transport.DisposeAsync().ConfigureAwait(false);
     }
 }

@@ -1,13 +1,8 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Transport.Framing;
-using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
 namespace Praetor.Transport.Rpc;
@@ -17,7 +12,7 @@ namespace Praetor.Transport.Rpc;
 /// <param name="NotServer">Reason why the caller does not count as a server of this datacenter; null if it is one.</param>
 /// <param name="Input">Delivers incoming frames.</param>
 /// <param name="Output">Receives outgoing frames.</param>
-internal sealed record AcceptedConnection(Hello Hello, string? NotServer, PipeReader Input, Stream Output)
+internal sealed record AcceptedConnection(Hello Hello, string? NotServer, FrameInput Input, Stream Output)
 {
     /// <summary>The role that the caller has proven.</summary>
     public CallerRole Role => Hello.IsNewcomer ? CallerRole.Newcomer : NotServer is null ? CallerRole.Server : CallerRole.Client;
@@ -31,187 +26,90 @@ internal sealed record AcceptedConnection(Hello Hello, string? NotServer, PipeRe
 
 /// <summary>
 /// Handshake of an accepted connection. The first byte tells TLS from plain; then the hello arrives and is accepted or refused with a
-/// reason. Limited in time and bytes.
+/// reason. It owns the connection's streams.
 /// </summary>
-internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options, TlsContext? tls, TimeProvider time, RpcDrops drops, ILogger log)
+internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, TlsContext? tls) : IDisposable
 {
     // First byte of a TLS handshake record.
     private const byte TlsHandshake = 0x16;
 
     // The highest role that the caller may claim. Without verify_incoming, claims need no proof.
     private CallerRole _proven = CallerRole.Newcomer;
+    private SslStream? _secured;
 
-    /// <summary>Returns null if the connection was refused. The reason is counted, logged and, if possible, sent to the caller.</summary>
-    public async Task<AcceptedConnection?> AcceptAsync(ConnectionContext transport)
+    /// <summary>The stream on which the caller can be told of a refusal; null while there is none.</summary>
+    public Stream? Output { get; private set; }
+
+    /// <summary>Returns the connection, which is still owed its welcome.</summary>
+    /// <exception cref="RpcDropException">The caller is refused.</exception>
+    public async Task<AcceptedConnection> AcceptAsync()
     {
-        using var timeout = new CancellationTokenSource(options.HandshakeTimeout, time);
-        try
+        if (await plain.PeekAsync().ConfigureAwait(false) == TlsHandshake)
+            await SecureAsync().ConfigureAwait(false);
+        else if (tls is { Settings.VerifyIncoming: true })
+            throw new RpcDropException(RpcDrop.Plaintext);
+        else
+            (_proven, Output) = (CallerRole.Server, plain);
+        byte[] next = new byte[1];
+        for (int at = 0; at < Hello.Preface.Length; at++)
         {
-            bool isTls = await PeekAsync(transport.Transport.Input, timeout.Token).ConfigureAwait(false) == TlsHandshake;
-            if (!isTls)
-            {
-                if (tls is { Settings.VerifyIncoming: true })
-                {
-                    if (drops.CountToTell(RpcDrop.Plaintext, out _))
-                        RpcLog.Plaintext(log, transport.RemoteEndPoint);
-                    return null;
-                }
-
-                _proven = CallerRole.Server;
-                Stream plain = transport.Transport.Output.AsStream(leaveOpen: true);
-                return await GreetAsync(transport, transport.Transport.Input, plain, timeout.Token).ConfigureAwait(false);
-            }
-
-            SslStream? secured = await SecureAsync(transport, timeout.Token).ConfigureAwait(false);
-            if (secured is null)
-                return null;
-            // An idle connection then holds no buffer.
-            var input = PipeReader.Create(secured, new StreamPipeReaderOptions(useZeroByteReads: true));
-            return await GreetAsync(transport, input, secured, timeout.Token).ConfigureAwait(false);
+            await Output!.ReadExactlyAsync(next).ConfigureAwait(false);
+            if (next[0] != Hello.Preface[at])
+                throw new RpcDropException(RpcDrop.NotThisProtocol, "this port speaks Praetor's server protocol");
         }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-        {
-            Refuse(transport, RpcDrop.HandshakeTimeout, "the handshake took too long");
-            return null;
-        }
+
+        var input = new FrameInput(Output!);
+        Hello hello = await ReadHelloAsync(input).ConfigureAwait(false);
+        (RpcDrop drop, string reason) = Judge(hello, out string? notServer);
+        return reason.Length == 0 ? new AcceptedConnection(hello, notServer, input, Output!) : throw new RpcDropException(drop, reason);
     }
 
-    private static async ValueTask<byte> PeekAsync(PipeReader input, CancellationToken cancellation)
+    public void Dispose()
     {
-        ReadResult read = await input.ReadAsync(cancellation).ConfigureAwait(false);
-        if (read.Buffer.IsEmpty)
-            throw new EndOfStreamException();
-        byte first = read.Buffer.FirstSpan[0];
-        input.AdvanceTo(read.Buffer.Start);
-        return first;
+        plain.Dispose();
+        _secured?.Dispose();
     }
 
-    private async Task<SslStream?> SecureAsync(ConnectionContext transport, CancellationToken cancellation)
+    private async Task SecureAsync()
     {
         if (tls is not { HasCertificate: true })
-        {
-            ReportTls(transport, "no certificate is configured here");
-            return null;
-        }
-
-        var secured = new SslStream(new PipeStream(transport.Transport));
+            throw new RpcDropException(RpcDrop.TlsFailed, "no certificate is configured here");
+        _secured = new SslStream(plain);
+        CertificateFault? fault = CertificateFault.Missing;
         try
         {
-            CertificateFault? fault = CertificateFault.Missing;
-            SslServerAuthenticationOptions settings = tls.NodeOptions(judged => (_proven, fault) = judged);
-            await secured.AuthenticateAsServerAsync(settings, cancellation).ConfigureAwait(false);
-            if (fault is null)
-                return secured;
-            ReportTls(transport, fault.Text);
-            await using (secured.ConfigureAwait(false))
-                await SendRefusalAsync(secured, fault, cancellation).ConfigureAwait(false);
-            return null;
+            await _secured.AuthenticateAsServerAsync(tls.NodeOptions(judged => (_proven, fault) = judged)).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)
         {
-            ReportTls(transport, failure.GetBaseException().Message);
-            await secured.DisposeAsync().ConfigureAwait(false);
-            return null;
+            throw new RpcDropException(RpcDrop.TlsFailed, failure.GetBaseException().Message);
         }
+
+        Output = _secured;
+        if (fault is not null)
+            throw new RpcDropException(RpcDrop.TlsFailed, fault.Text) { ForCaller = $"{CertificateFault.CallerRefused}: {fault.Text}" };
     }
 
-    /// <summary>Waits for the first bytes: closing a connection with unread ones resets it, and the reason might be lost.</summary>
-    private static async Task SendRefusalAsync(SslStream secured, CertificateFault fault, CancellationToken cancellation)
+    private static async Task<Hello> ReadHelloAsync(FrameInput input)
     {
-        string reason = $"{CertificateFault.CallerRefused}: {fault.Text}";
-        var answer = new FrameBuffer();
         try
         {
-            answer.Append(FrameType.Refused, FrameFlags.None, 0, 0, System.Text.Encoding.UTF8.GetBytes(reason));
-            await secured.ReadAtLeastAsync(new byte[1], 1, throwOnEndOfStream: true, cancellation).ConfigureAwait(false);
-            await secured.WriteAsync(answer.Memory, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception gone) when (gone is IOException or OperationCanceledException)
-        {
-            // The refusal is counted and logged already.
-        }
-        finally
-        {
-            answer.Release();
-        }
-    }
-
-    private void ReportTls(ConnectionContext transport, string reason)
-    {
-        if (drops.CountToTell(RpcDrop.TlsFailed, out string more))
-            RpcLog.TlsFailed(log, transport.RemoteEndPoint, reason + more);
-    }
-
-    private async Task<AcceptedConnection?> GreetAsync(ConnectionContext transport, PipeReader input, Stream output, CancellationToken cancellation)
-    {
-        (Hello? hello, RpcDrop drop, string reason) = await ReadHelloAsync(input, cancellation).ConfigureAwait(false);
-        string? notServer = null;
-        if (hello is not null)
-            (drop, reason) = Judge(hello, out notServer);
-        var answer = new FrameBuffer();
-        if (hello is null || reason.Length > 0)
-        {
-            Refuse(transport, drop, reason);
-            answer.Append(FrameType.Refused, FrameFlags.None, 0, 0, System.Text.Encoding.UTF8.GetBytes(reason));
-            hello = null;
-        }
-        else
-        {
-            answer.Append(FrameType.Welcome, FrameFlags.None, 0, 0, new Welcome(options.Features, identity.NodeId, identity.NodeName, identity.ClusterId()).Encode());
-        }
-
-        await output.WriteAsync(answer.Memory, cancellation).ConfigureAwait(false);
-        answer.Release();
-        return hello is null ? null : new AcceptedConnection(hello, notServer, input, output);
-    }
-
-    private static async Task<(Hello? Hello, RpcDrop Drop, string Reason)> ReadHelloAsync(PipeReader input, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            ReadResult read = await input.ReadAsync(cancellation).ConfigureAwait(false);
-            ReadOnlySequence<byte> buffer = read.Buffer;
-            (Hello? hello, RpcDrop drop, string reason) = TryReadHello(ref buffer);
-            input.AdvanceTo(buffer.Start, hello is null ? read.Buffer.End : buffer.Start);
-            if (hello is not null || reason.Length > 0)
-                return (hello, drop, reason);
-            if (read.IsCompleted)
+            if (!await input.NextAsync(Hello.MaxBytes).ConfigureAwait(false))
                 throw new EndOfStreamException();
+            if (input.Header is not { Type: FrameType.Hello, Flags: FrameFlags.None, StreamId: 0 })
+                throw input.Unexpected();
+            byte[] body = input.Copy(Hello.MaxBytes);
+            byte version = Hello.VersionOf(body);
+            return version == Hello.CurrentVersion ? Hello.Decode(body) : throw new RpcDropException(
+                RpcDrop.WrongVersion, $"wrong protocol version: this server speaks {Hello.CurrentVersion}, the caller {version}");
         }
-    }
-
-    /// <summary>Reads the hello. Returns neither a hello nor a reason while bytes are missing.</summary>
-    private static (Hello? Hello, RpcDrop Drop, string Reason) TryReadHello(ref ReadOnlySequence<byte> buffer)
-    {
-        Span<byte> preface = stackalloc byte[Hello.Preface.Length];
-        int have = (int)Math.Min(buffer.Length, preface.Length);
-        buffer.Slice(0, have).CopyTo(preface);
-        if (!Hello.Preface.StartsWith(preface[..have]))
-            return (null, RpcDrop.NotThisProtocol, "this port speaks Praetor's server protocol");
-        ReadOnlySequence<byte> frames = buffer.Slice(have);
-        switch (FrameReader.TryRead(ref frames, Hello.MaxBytes, out FrameHeader header, out ReadOnlySequence<byte> body))
+        catch (RpcDropException wrong) when (wrong.Drop is not (RpcDrop.WrongVersion or RpcDrop.FrameCut))
         {
-            case FrameRead.Incomplete:
-                return (null, default, "");
-            case FrameRead.Frame when header is { Type: FrameType.Hello, Flags: FrameFlags.None, StreamId: 0 }:
-                break;
-            default:
-                return (null, RpcDrop.MalformedHello, "the first frame is no hello");
-        }
-
-        try
-        {
-            byte[] bytes = body.ToArray();
-            byte version = Hello.VersionOf(bytes);
-            if (version != Hello.CurrentVersion)
-                return (null, RpcDrop.WrongVersion, $"wrong protocol version: this server speaks {Hello.CurrentVersion}, the caller {version}");
-            var hello = Hello.Decode(bytes);
-            buffer = frames;
-            return (hello, default, "");
+            throw new RpcDropException(RpcDrop.MalformedHello, "the first frame is no hello");
         }
         catch (InvalidDataException malformed)
         {
-            return (null, RpcDrop.MalformedHello, $"malformed hello: {malformed.Message}");
+            throw new RpcDropException(RpcDrop.MalformedHello, $"malformed hello: {malformed.Message}");
         }
     }
 
@@ -251,21 +149,10 @@ internal sealed class ServerHandshake(NodeIdentity identity, RpcOptions options,
             : (RpcDrop.NotAServer, $"the caller's certificate is not valid for {tls.Settings.ServerHostname}");
     }
 
-    private void Refuse(ConnectionContext transport, RpcDrop drop, string reason)
-    {
-        if (drops.CountToTell(drop, out string more))
-            RpcLog.Refused(log, transport.RemoteEndPoint, reason + more);
-    }
-
     /// <summary>Escapes control characters, because names from outside appear in logs and terminals.</summary>
     private static string Quoted(string name)
     {
         const int maxCharacters = 128;
-        string shown = name.Length > maxCharacters ? name[..maxCharacters] : name;
-        return $"\"{string.Create(shown.Length, shown, static (text, name) =>
-        {
-            for (int i = 0; i < text.Length; i++)
-                text[i] = char.IsControl(name[i]) ? '?' : name[i];
-        })}\"";
+        return $"\"{new string([.. name.Take(maxCharacters).Select(static letter => char.IsControl(letter) ? '?' : letter)])}\"";
     }
 }

@@ -1,6 +1,4 @@
 using System.ComponentModel;
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Praetor.Core.Ports;
 
@@ -19,6 +17,7 @@ public sealed class EpollLoop : EventLoop
 
     private static readonly Lock s_starting = new();
     private static volatile EpollLoop[] s_running = [];
+    private static EpollLoop? s_aside;
 
     private readonly int _epoll;
     private readonly int _wake;
@@ -40,8 +39,24 @@ public sealed class EpollLoop : EventLoop
     /// <summary>The loops that have started.</summary>
     public static IReadOnlyList<EventLoop> Running => s_running;
 
-    /// <summary>Puts a socket on the loop that has the fewest connections. Null if the kernel has no room for that.</summary>
-    internal static LoopSocket? TryAdd(Socket socket, IPEndPoint? client, bool isListener = false)
+    /// <summary>One more loop, which serves no requests and so is never busy with them. Raft's messages arrive on it.</summary>
+    internal static EpollLoop? Aside
+    {
+        get
+        {
+            lock (s_starting)
+                return s_aside ??= TryStart(static thread => thread.UnsafeStart(), isAside: true);
+        }
+    }
+
+    /// <summary>Its place in <see cref="Running"/>; -1 for <see cref="Aside"/>.</summary>
+    internal int Number { get; private init; }
+
+    /// <summary>Returns a loop of <see cref="Running"/>, or else the one that has the fewest connections.</summary>
+    internal static EpollLoop? At(int number) => number < s_running.Length ? s_running[number] : LeastUsed();
+
+    /// <summary>Returns the loop that has the fewest connections. Null if there is none, and none can start.</summary>
+    internal static EpollLoop? LeastUsed()
     {
         lock (s_starting)
         {
@@ -50,8 +65,17 @@ public sealed class EpollLoop : EventLoop
                 chosen = chosen is null || loop._connections < chosen._connections ? loop : chosen;
             if (chosen is not { _connections: 0 } && s_running.Length < Environment.ProcessorCount)
                 chosen = TryStart(static thread => thread.UnsafeStart()) ?? chosen;
-            return chosen?.Add(new LoopSocket(socket, chosen) { Client = client, IsListener = isListener });
+            return chosen;
         }
+    }
+
+    /// <summary>Hands a connection to another loop. Nothing may use or close it meanwhile.</summary>
+    internal void Move(LoopSocket socket, EpollLoop to)
+    {
+        Linux.Unwatch(_epoll, (int)socket.Socket.SafeHandle.DangerousGetHandle());
+        Remove(socket);
+        if (to.TryAdd(socket) is null)
+            socket.Abort();
     }
 
     /// <summary>Forgets a connection. The kernel has done so when the socket was closed.</summary>
@@ -65,7 +89,7 @@ public sealed class EpollLoop : EventLoop
             _slots[slot] = null;
             _freeSlots.Push(slot);
             _usedSlots--;
-            _connections -= socket.IsListener ? 0 : 1;
+            _connections -= socket.IsAccepted ? 1 : 0;
         }
     }
 
@@ -88,16 +112,18 @@ public sealed class EpollLoop : EventLoop
     protected override void Wake() => _ = Linux.AddToEvent(_wake, 1);
 
     /// <summary>Null if the process may have no further descriptor or thread. The next connection tries again.</summary>
-    internal static EpollLoop? TryStart(Action<Thread> start)
+    internal static EpollLoop? TryStart(Action<Thread> start, bool isAside = false)
     {
+        if (!IsSupported)
+            return null;
         int epoll = Linux.EpollCreate(Linux.CloseOnExec), wake = Linux.EventDescriptor(0, Linux.CloseOnExec | Linux.NonBlocking);
         try
         {
             if (Linux.TryWatch(epoll, wake, Linux.Readable | Linux.EdgeTriggered, WakeId))
             {
-                var loop = new EpollLoop(epoll, wake);
-                start(new Thread(loop.Run) { IsBackground = true, Name = "event loop" });
-                s_running = [.. s_running, loop];
+                var loop = new EpollLoop(epoll, wake) { Number = isAside ? -1 : s_running.Length };
+                start(new Thread(loop.Run) { IsBackground = true, Name = isAside ? "raft lane" : "event loop" });
+                s_running = isAside ? s_running : [.. s_running, loop];
                 return loop;
             }
         }
@@ -112,19 +138,20 @@ public sealed class EpollLoop : EventLoop
     }
 
     /// <summary>
+    /// Takes a socket. Null if the kernel has no room for that.
     /// An id is a slot and the number of the arrival. An event of a closed connection may come late, and finds another id.
     /// </summary>
-    private LoopSocket? Add(LoopSocket added)
+    internal LoopSocket? TryAdd(LoopSocket added)
     {
         lock (_gate)
         {
             int slot = _freeSlots.TryPop(out int free) ? free : _usedSlots;
             if (slot == _slots.Length)
                 _slots = [.. _slots, .. new LoopSocket?[Math.Max(16, slot)]];
-            added.Id = ((long)_arrivals++ << 32) | (uint)slot;
+            (added.Loop, added.Id) = (this, ((long)_arrivals++ << 32) | (uint)slot);
             _slots[slot] = added;
             _usedSlots++;
-            _connections += added.IsListener ? 0 : 1;
+            _connections += added.IsAccepted ? 1 : 0;
         }
 
         const uint Events = Linux.Readable | Linux.Urgent | Linux.Writable | Linux.PeerClosed | Linux.EdgeTriggered;
@@ -136,7 +163,7 @@ public sealed class EpollLoop : EventLoop
 
     private unsafe void Run()
     {
-        Current = this;
+        Current = Number < 0 ? null : this;
         int size = Linux.EventBytes;
         byte* events = stackalloc byte[TurnItems * size];
         while (true)

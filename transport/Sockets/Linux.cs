@@ -1,3 +1,4 @@
+using System.Net;
 using System.Runtime.InteropServices;
 
 namespace Praetor.Transport.Sockets;
@@ -10,7 +11,7 @@ internal static unsafe partial class Linux
     public const int DontWait = 0x40, NoSignal = 0x4000;
     public const uint Readable = 1, Urgent = 2, Writable = 4, Failed = 8, HungUp = 0x10, PeerClosed = 0x2000, EdgeTriggered = 1u << 31;
 
-    private const int Add = 1;
+    private const int Add = 1, Delete = 2, InProgress = 115;
 
     /// <summary>Size of struct epoll_event, which is packed on x86 only. Its last eight bytes are the caller's.</summary>
     public static int EventBytes => RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 12 : 16;
@@ -28,6 +29,12 @@ internal static unsafe partial class Linux
         *(long*)(wanted + EventBytes - sizeof(long)) = data;
         return EpollControl(epoll, Add, descriptor, wanted) == 0;
     }
+
+    public static void Unwatch(int epoll, int descriptor) => _ = EpollControl(epoll, Delete, descriptor, null);
+
+    /// <summary>For a socket that does not block; false if the kernel refuses at once.</summary>
+    public static bool TryBeginConnect(SafeHandle socket, SocketAddress to) =>
+        Connect(socket, to.Buffer.Span, to.Size) == 0 || Marshal.GetLastPInvokeError() == InProgress;
 
     [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
     public static partial int EpollCreate(int flags);
@@ -55,6 +62,9 @@ internal static unsafe partial class Linux
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
     private static partial int EpollControl(int epoll, int operation, int descriptor, byte* wanted);
+
+    [LibraryImport("libc", EntryPoint = "connect", SetLastError = true)]
+    private static partial int Connect(SafeHandle socket, ReadOnlySpan<byte> address, int length);
 
     /// <summary>struct msghdr. Each part is an address and a length.</summary>
     [StructLayout(LayoutKind.Sequential)]

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Praetor.Core.Ports;
 
@@ -7,7 +8,7 @@ namespace Praetor.Transport.Sockets;
 /// A connection on an <see cref="EpollLoop"/>. The loop only reports events; the system calls are made by the thread that has the request.
 /// They hold the socket's handle, so that none of them can reach a later connection with the same number.
 /// </summary>
-internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(socket)
+internal sealed class LoopSocket(Socket socket) : PlainSocket(socket)
 {
     private readonly Readiness _readable = new();
     private Readiness? _writable;
@@ -21,7 +22,10 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
     /// <summary>Its name in the events of the loop.</summary>
     public long Id { get; set; }
 
-    public bool IsListener { get; init; }
+    public EpollLoop? Loop { get; set; }
+
+    /// <summary>False for a listener and an outgoing connection. They do not count as load of their loop.</summary>
+    public bool IsAccepted { get; init; }
 
     public override ValueTask WaitAsync(bool onLoop) => _readable.WaitAsync(onLoop);
 
@@ -54,6 +58,18 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
         }
     }
 
+    /// <summary>Connects. After a connect of the runtime, each packet would also wake the runtime's own thread for sockets.</summary>
+    /// <exception cref="SocketException">It has failed.</exception>
+    public async Task ConnectAsync(IPEndPoint to, EpollLoop loop, CancellationToken cancellation)
+    {
+        (Socket.Blocking, _writable) = (false, new Readiness());
+        if (!Linux.TryBeginConnect(Socket.SafeHandle, to.Serialize()) || loop.TryAdd(this) is null)
+            throw new SocketException();
+        await _writable.WaitAsync(onLoop: false).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+        if (Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
+            throw new SocketException(error);
+    }
+
     /// <summary>Takes events from the loop.</summary>
     public void OnEvents(uint events)
     {
@@ -84,7 +100,7 @@ internal sealed class LoopSocket(Socket socket, EpollLoop loop) : PlainSocket(so
 
     protected override void OnClosed()
     {
-        loop.Remove(this);
+        Loop?.Remove(this);
         _hasEnded = true;
         _readable.Set();
         Volatile.Read(ref _writable)?.Set();

@@ -17,16 +17,20 @@ public sealed class SocketListener : IDisposable
     private readonly CancellationTokenSource _closed = new();
     private LoopSocket? _onLoop;
 
-    private SocketListener(Socket socket) => (_socket, EndPoint) = (socket, BoundSocket.PlaceOf(socket));
+    /// <summary>Takes over a socket that listens.</summary>
+    public SocketListener(Socket socket) => (_socket, EndPoint) = (socket, BoundSocket.PlaceOf(socket));
 
     /// <summary>The address, with the actual port.</summary>
     public EndPoint EndPoint { get; }
+
+    /// <summary>Awaited before each accept. Clients wait in the kernel's queue meanwhile. Optional.</summary>
+    public Func<CancellationToken, Task>? WhenRoom { get; set; }
 
     /// <summary>Binds and listens. A file in the place of a Unix socket is replaced.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> or a <see cref="UnixDomainSocketEndPoint"/>.</param>
     /// <param name="prepareFile">Sets the rights to the file of a Unix socket, before a client can connect.</param>
     /// <exception cref="IOException">The address is in use or cannot be bound.</exception>
-    public static SocketListener Open(EndPoint endPoint, Action<string> prepareFile)
+    public static SocketListener Open(EndPoint endPoint, Action<string>? prepareFile = null)
     {
         string? path = (endPoint as UnixDomainSocketEndPoint)?.ToString();
         Socket? socket = null;
@@ -36,7 +40,7 @@ public sealed class SocketListener : IDisposable
                 File.Delete(path);
             socket = BoundSocket.Open(endPoint, SocketType.Stream, path is null ? SetInheritedOptions : null);
             if (path is not null)
-                prepareFile(path);
+                prepareFile?.Invoke(path);
             socket.Listen();
             return new SocketListener(socket);
         }
@@ -83,13 +87,14 @@ public sealed class SocketListener : IDisposable
     {
         var failures = new LogPace(1);
         // On the thread pool, a new client would wait behind all the work there.
-        if (useLoops && EpollLoop.IsSupported)
-            _onLoop = EpollLoop.TryAdd(_socket, null, isListener: true);
+        if (useLoops)
+            _onLoop = EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(_socket));
         while (!_closed.IsCancellationRequested)
         {
             IDisposable? unserved = null;
             try
             {
+                await (WhenRoom?.Invoke(_closed.Token) ?? Task.CompletedTask).ConfigureAwait(false);
                 Socket socket = _onLoop is null
                     ? await _socket.AcceptAsync(CancellationToken.None).ConfigureAwait(false)
                     : await _onLoop.AcceptAsync().ConfigureAwait(false);
@@ -131,7 +136,7 @@ public sealed class SocketListener : IDisposable
         try
         {
             IPEndPoint? client = socket.AddressFamily == AddressFamily.Unix ? null : BoundSocket.PeerOf(socket);
-            if (useLoops && EpollLoop.IsSupported && EpollLoop.TryAdd(socket, client) is { } onLoop)
+            if (useLoops && EpollLoop.LeastUsed()?.TryAdd(new LoopSocket(socket) { Client = client, IsAccepted = true }) is { } onLoop)
                 return onLoop;
             // Not every platform passes it on from the listener.
             if (client is not null)

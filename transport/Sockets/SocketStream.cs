@@ -18,6 +18,8 @@ public class SocketStream(AcceptedSocket socket) : AsyncStream
     /// <summary>True if reads continue on the connection's event loop.</summary>
     internal bool ReadsOnLoop { get; set; }
 
+    private protected AcceptedSocket Connection => socket;
+
     /// <summary>With an empty buffer it only waits for bytes.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => ReceiveAsync(buffer);
 
@@ -25,7 +27,7 @@ public class SocketStream(AcceptedSocket socket) : AsyncStream
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (!await socket.SendAsync(buffer).ConfigureAwait(false))
-            throw new IOException("the client has gone");
+            throw new IOException("the other side has gone");
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Core;
@@ -12,105 +11,56 @@ namespace Praetor.Api.Dns.Sockets;
 /// </summary>
 internal sealed class TcpListenerLoop(Socket listener, IDnsAnswers answers, TimeProvider time, RequestLog log) : IAsyncDisposable
 {
-    private readonly string _address = $"{BoundSocket.PlaceOf(listener)}";
+    private readonly SocketListener _listener = new(listener);
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _slots = new(SocketPolicy.MaxConnections);
     private readonly AddressLimit _clients = new(SocketPolicy.MaxConnectionsPerClient);
     private readonly LogPace _refusals = new(1);
-    private readonly ConcurrentDictionary<Task, byte> _connections = new();
-    private Task _accepting = Task.CompletedTask;
 
     /// <summary>Number of open connections.</summary>
-    public int ConnectionCount => _connections.Count;
+    public int ConnectionCount => SocketPolicy.MaxConnections - _slots.CurrentCount;
 
     /// <summary>Starts to accept.</summary>
-    public void Start() => _accepting = AcceptAsync().Vital("DNS listener", _stopping.Token);
+    public void Start()
+    {
+        _listener.WhenRoom = async closed =>
+        {
+            await _slots.WaitAsync(closed).ConfigureAwait(false);
+            _slots.Release();
+        };
+        _listener.Start(socket => ServeAsync(socket).Detach("DNS connection"), useLoops: false, time, log.Logger);
+    }
 
     /// <summary>Closes the listener and all connections, and waits for their end.</summary>
     public async ValueTask DisposeAsync()
     {
+        _listener.Dispose();
         await _stopping.CancelAsync().ConfigureAwait(false);
-        await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        listener.Dispose();
-        await Task.WhenAll(_connections.Keys).ConfigureAwait(false);
-        _stopping.Dispose();
+        for (int i = 0; i < SocketPolicy.MaxConnections; i++)
+            await _slots.WaitAsync().ConfigureAwait(false);
+        _slots.Release(SocketPolicy.MaxConnections);
     }
 
-    private async Task AcceptAsync()
+    private async Task ServeAsync(AcceptedSocket socket)
     {
-        while (!_stopping.IsCancellationRequested)
+        using AcceptedSocket owned = socket;
+        IPAddress client = socket.Client!.Address;
+        if (!_clients.TryEnter(client))
         {
-            await _slots.WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Socket? socket = null;
-            IPAddress client;
-            try
-            {
-                socket = await listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
-                client = BoundSocket.PeerOf(socket)!.Address;
-            }
-            catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
-            {
-                // The client disconnected before it was accepted.
-                socket?.Dispose();
-                _slots.Release();
-                continue;
-            }
-#pragma warning disable CA1031 // Logged and retried: a failing socket must not end the agent.
-            catch (Exception cause)
-#pragma warning restore CA1031
-            {
-                socket?.Dispose();
-                if (_stopping.IsCancellationRequested)
-                    return;
-                DnsLog.ListenerFailed(log.Logger, _address, "tcp", cause);
-                _slots.Release();
-                await Task.Delay(SocketPolicy.RetryPause, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                continue;
-            }
-
-            if (HandleReserve.Refuses(socket, log.Logger) || !TryEnter(client))
-            {
-                socket.Dispose();
-                _slots.Release();
-                continue;
-            }
-
-            Track(ServeAsync(socket, client));
+            if (_refusals.MayWrite(0, Environment.TickCount64, out long leftOut))
+                DnsLog.ConnectionRefused(log.Logger, client, LogPace.More(leftOut));
+            return;
         }
-    }
 
-    private bool TryEnter(IPAddress client)
-    {
-        if (_clients.TryEnter(client))
-            return true;
-        if (_refusals.MayWrite(0, Environment.TickCount64, out long leftOut))
-            DnsLog.ConnectionRefused(log.Logger, client, LogPace.More(leftOut));
-        return false;
-    }
-
-    private async Task ServeAsync(Socket socket, IPAddress client)
-    {
+        await _slots.WaitAsync().ConfigureAwait(false);
         try
         {
-            await new TcpConnection(socket, answers, time, log).ServeAsync(_stopping.Token).ConfigureAwait(false);
+            await new TcpConnection(socket.Socket!, answers, time, log).ServeAsync(_stopping.Token).ConfigureAwait(false);
         }
         finally
         {
             _clients.Leave(client);
+            _slots.Release();
         }
-    }
-
-    private void Track(Task connection)
-    {
-        _connections.TryAdd(connection, 0);
-        connection.Detach("DNS connection");
-        connection.ContinueWith(
-            static (ended, state) =>
-            {
-                TcpListenerLoop loop = (TcpListenerLoop)state!;
-                loop._connections.TryRemove(ended, out _);
-                loop._slots.Release();
-            },
-            this, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Detach("DNS connection");
     }
 }

@@ -87,11 +87,11 @@ internal sealed class GossipPools
 
     /// <summary>Binds the ports. The pools send nothing before <see cref="Start"/>.</summary>
     /// <exception cref="AgentStartException">A port is in use, or a key ring is unreadable.</exception>
-    public async Task BindAsync()
+    public void Bind()
     {
-        await Lan.BindAsync(_context.Config.Addresses.SerfLan).ConfigureAwait(false);
+        Lan.Bind(_context.Config.Addresses.SerfLan);
         if (Wan is not null)
-            await Wan.BindAsync(_context.Config.Addresses.SerfWan!).ConfigureAwait(false);
+            Wan.Bind(_context.Config.Addresses.SerfWan!);
     }
 
     /// <summary>Publishes the id of this server's cluster.</summary>

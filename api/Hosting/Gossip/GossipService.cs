@@ -20,7 +20,7 @@ internal sealed class GossipService : IAsyncDisposable
     private IPackets? _detour;
     private Action? _started;
 
-    /// <summary>Creates the pool, which has no port before <see cref="BindAsync"/>, and sends nothing before <see cref="Start"/>.</summary>
+    /// <summary>Creates the pool, which has no port before <see cref="Bind"/>, and sends nothing before <see cref="Start"/>.</summary>
     public GossipService(AgentContext context, PoolKind kind, Member self, GossipMeters meters)
     {
         (AgentConfig config, TimeProvider time) = (context.Config, context.Time);
@@ -55,7 +55,7 @@ internal sealed class GossipService : IAsyncDisposable
 
     /// <summary>Loads the key ring, and binds the port.</summary>
     /// <exception cref="AgentStartException">The port is in use, or the key ring is unreadable.</exception>
-    public async Task BindAsync(IPEndPoint bind)
+    public void Bind(IPEndPoint bind)
     {
         (AgentConfig config, string pool) = (_context.Config, NameOf(Loop.Kind));
         LoadKeyRing(config, Loop.Kind, _ring, _log);
@@ -68,7 +68,7 @@ internal sealed class GossipService : IAsyncDisposable
         };
         try
         {
-            _port = await GossipPort.BindAsync(pool, bind, seal, new GossipOptions(), _context.Time, _log).ConfigureAwait(false);
+            _port = GossipPort.Bind(pool, bind, seal, new GossipOptions(), _context.Time, _log);
         }
         catch (IOException cause)
         {

@@ -50,7 +50,7 @@ internal sealed class ServerAgent : IDatacenter
     private readonly DiskTimes _disks;
     private readonly ServerDirectory _directory;
     private readonly MoveControl _move;
-    private Func<CancellationToken, Task> _bind = null!;
+    private Action _bind = null!;
     private ForwardedHttp? _own;
     private OwnAnswers? _answers;
     private Peerings? _peerings;
@@ -126,25 +126,25 @@ internal sealed class ServerAgent : IDatacenter
         pools = GossipPools.OfServer(context, server.ClusterId);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
-        agent._bind = async cancelled =>
+        agent._bind = () =>
         {
-            await port.ListenAsync(context.Config.Ports.Server, cancelled).ConfigureAwait(false);
+            port.Listen(context.Config.Ports.Server);
             // The cluster of a move is formed after its pools are.
             pools.PublishCluster(server.ClusterId);
-            await pools.BindAsync().ConfigureAwait(false);
+            pools.Bind();
             GatewayFederation.SetUp(context, server, calls, pools, callee);
             agent._peerings = ServerPeering.Start(context, server, agent._duties.Authority.Issuer, callee, grpc);
         };
         if (context.Setup.Move is { } move)
         {
             var extra = new ServerPort(context, identity, callee, certificates);
-            await ServerMove.ListenAsync(context, move, extra, cancellation).ConfigureAwait(false);
+            ServerMove.Listen(context, move, extra);
         }
 
         return agent;
     }
 
-    public Task BindAsync(CancellationToken cancellation) => _bind(cancellation);
+    public void Bind() => _bind();
 
     public void ServeCopy(RouteTable state, HttpOptions options)
     {

@@ -54,9 +54,9 @@ internal static class ServerMove
 
     /// <summary>Listens at the extra port until the finish.</summary>
     /// <exception cref="AgentStartException">The port is in use.</exception>
-    public static async Task ListenAsync(AgentContext context, MovingHost move, ServerPort port, CancellationToken cancellation)
+    public static void Listen(AgentContext context, MovingHost move, ServerPort port)
     {
-        await port.ListenAsync(context.Config.Ports.Server + ExtraPort.Offset, cancellation).ConfigureAwait(false);
+        port.Listen(context.Config.Ports.Server + ExtraPort.Offset);
         context.RunInBackground("extra port", async stopping =>
         {
             await move.Finished.WaitAsync(stopping).ConfigureAwait(false);

@@ -25,12 +25,12 @@ internal sealed class ServerPort
     }
 
     /// <exception cref="AgentStartException">The port is in use.</exception>
-    public async Task ListenAsync(int port, CancellationToken cancellation)
+    public void Listen(int port)
     {
         var endPoint = new IPEndPoint(_context.Config.Addresses.Bind, port);
         try
         {
-            await _rpc.StartAsync(endPoint, cancellation).ConfigureAwait(false);
+            _rpc.Start(endPoint);
         }
         catch (Exception cause) when (cause is IOException or SocketException)
         {

@@ -43,6 +43,9 @@ public abstract class EventLoop
     /// <summary>On a loop, lets its other connections go first. Elsewhere it does nothing.</summary>
     public static Resumption AfterOthers() => new(s_current, null);
 
+    /// <summary>Continues on this loop, after its present turn.</summary>
+    public Resumption NextTurn() => new(this, null);
+
     /// <summary>Runs work before the loop takes further events or posts. Only its own thread may call it.</summary>
     public abstract void AtEndOfTurn(Action<object?> work, object? state);
 

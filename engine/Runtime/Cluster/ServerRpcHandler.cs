@@ -70,6 +70,10 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             _requests?.Add(1);
         if (method is ServerMethod.ReadNode or ServerMethod.Dns or ServerMethod.ReadIndex or ServerMethod.ResolveToken or ServerMethod.RunQuery)
             _queries?.Add(1);
+        // These are short, or leave the loop by themselves when they are not.
+        if (EventLoop.Current is not null && method is not
+            (ServerMethod.ReadIndex or ServerMethod.Views or ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.Http))
+            await Task.Yield();
         try
         {
             return await DispatchAsync(from, method, request, cancellation).ConfigureAwait(false);
@@ -99,6 +103,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.ReadNode or ServerMethod.Write => UseCatalogAsync(new TokenCall("", method, request), cancellation),
         ServerMethod.WithToken => UseCatalogAsync(TokenCall.Decode(request), cancellation),
         ServerMethod.ResolveToken => ResolveAsync(TokenQuestion.Decode(request.Span), cancellation),
+        ServerMethod.Http when EventLoop.Current is not null => ForwardAsync(Http, request, cancellation),
         ServerMethod.Http => ForwardElsewhereAsync(Http, request, cancellation),
         ServerMethod.WanPacket or ServerMethod.WanExchange => ForwardElsewhereAsync(
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),

@@ -4,7 +4,8 @@ namespace Praetor.Runtime.Server;
 /// Combines questions to another server into calls. A question that arrives during a call joins the next one, because its answer must be
 /// newer than the question. Thread-safe.
 /// </summary>
-internal sealed class CoalescedRounds<TQuestion, TAnswer>
+/// <param name="options">For the task of each answer.</param>
+internal sealed class CoalescedRounds<TQuestion, TAnswer>(TaskCreationOptions options = TaskCreationOptions.RunContinuationsAsynchronously)
 {
     /// <summary>Limits the length of one call.</summary>
     private const int MaxQuestions = 1024;
@@ -23,7 +24,7 @@ internal sealed class CoalescedRounds<TQuestion, TAnswer>
         lock (_gate)
         {
             if (_last is null || _last.Questions.Count == MaxQuestions)
-                _rounds.Enqueue(_last = new Round());
+                _rounds.Enqueue(_last = new Round(options));
             _last.Questions.Add(question);
             place = _last.Questions.Count - 1;
             mustAsk = !_isAsking;
@@ -45,10 +46,10 @@ internal sealed class CoalescedRounds<TQuestion, TAnswer>
     }
 
     /// <summary>The questions of one call.</summary>
-    internal sealed class Round
+    internal sealed class Round(TaskCreationOptions options)
     {
         public List<TQuestion> Questions { get; } = [];
 
-        public TaskCompletionSource<TAnswer> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<TAnswer> Answer { get; } = new(options);
     }
 }

@@ -1,4 +1,5 @@
 using Praetor.Core;
+using Praetor.Core.Ports;
 
 namespace Praetor.Runtime.Server;
 
@@ -7,9 +8,10 @@ namespace Praetor.Runtime.Server;
 /// than the request (<see cref="CoalescedRounds{TQuestion, TAnswer}"/>). Thread-safe.
 /// </summary>
 /// <param name="ask">Sends all questions of a round in one call.</param>
-internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQuestion>, Task<TAnswer>> ask)
+/// <param name="loop">The event loop of all requests, which then makes the calls and passes on the answers. Optional.</param>
+internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQuestion>, Task<TAnswer>> ask, EventLoop? loop = null)
 {
-    private readonly CoalescedRounds<TQuestion, TAnswer> _rounds = new();
+    private readonly CoalescedRounds<TQuestion, TAnswer> _rounds = loop is null ? new() : new(TaskCreationOptions.None);
 
     /// <summary>Asks a question and returns the answer of its round.</summary>
     /// <param name="question">The question.</param>
@@ -25,7 +27,10 @@ internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQ
     private async Task AskWhileAnyWaitsAsync()
     {
         // Return to the first caller at once. It awaits the shared answer like all others.
-        await Task.Yield();
+        if (loop is null)
+            await Task.Yield();
+        else
+            await loop.NextTurn();
         while (_rounds.TakeNext() is { } round)
         {
             try
@@ -38,6 +43,9 @@ internal sealed class RequestCoalescer<TQuestion, TAnswer>(Func<IReadOnlyList<TQ
             {
                 round.Answer.TrySetException(cause);
             }
+
+            if (loop is not null && loop != EventLoop.Current)
+                await loop.NextTurn();
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Praetor.Core.Ports;
 using Praetor.Core.State;
@@ -17,8 +18,7 @@ internal sealed class ServerReads
     private readonly LeaderClient _leader;
     private readonly RaftLoop _raftLoop;
     private readonly ReadGate _gate;
-    private readonly RequestCoalescer<ReadConsistency, long> _askDefault;
-    private readonly RequestCoalescer<ReadConsistency, long> _askConsistent;
+    private readonly ConcurrentDictionary<object, RequestCoalescer<ReadConsistency, long>[]> _barriers = new();
     private readonly long _recoveredIndex;
     private volatile bool _hasHeardOfLeader;
 
@@ -32,9 +32,7 @@ internal sealed class ServerReads
         _consensus = consensus;
         _leader = leader;
         _raftLoop = raftLoop;
-        _askDefault = new RequestCoalescer<ReadConsistency, long>(_ => AskLeaderAsync(ReadConsistency.Default));
-        _askConsistent = new RequestCoalescer<ReadConsistency, long>(_ => AskLeaderAsync(ReadConsistency.Consistent));
-        _gate = new ReadGate(() => raftLoop.Reads.ConfirmAsync(), consistency => (consistency == ReadConsistency.Consistent ? _askConsistent : _askDefault).AskAsync(consistency, out _));
+        _gate = new ReadGate(() => raftLoop.Reads.ConfirmAsync(), JoinBarrier);
     }
 
     /// <inheritdoc cref="ServerRuntime.IsFresh"/>
@@ -95,6 +93,17 @@ internal sealed class ServerReads
         }
         while (await _leader.WaitForChangeAsync(hold, cancellation).ConfigureAwait(false));
         throw new NoLeaderException();
+    }
+
+    /// <summary>Each event loop asks for its own reads. All other threads ask together.</summary>
+    private Task<long> JoinBarrier(ReadConsistency consistency)
+    {
+        RequestCoalescer<ReadConsistency, long>[] own = _barriers.GetOrAdd(EventLoop.Current ?? (object)this, static (owner, reads) =>
+        [
+            new(_ => reads.AskLeaderAsync(ReadConsistency.Default), owner as EventLoop),
+            new(_ => reads.AskLeaderAsync(ReadConsistency.Consistent), owner as EventLoop),
+        ], this);
+        return own[consistency == ReadConsistency.Consistent ? 1 : 0].AskAsync(consistency, out _);
     }
 
     private async Task<long> AskLeaderAsync(ReadConsistency consistency)

@@ -82,7 +82,7 @@ public class LoopTests
     }
 
     [Fact]
-    public async Task A_listener_that_fails_is_logged_and_does_not_end_its_loop()
+    public async Task A_listener_that_fails_is_logged()
     {
         Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -92,8 +92,6 @@ public class LoopTests
         await using TcpListenerLoop loop = new(listener, Answers(), time, new RequestLog(log, time));
         loop.Start();
         listener.Dispose();
-        await log.UntilAsync("DNS listener failed, trying again");
-        log.Clear();
-        await log.UntilAsync("DNS listener failed, trying again", () => time.Advance(SocketPolicy.RetryPause));
+        await log.UntilAsync("failed to accept a connection");
     }
 }

@@ -21,7 +21,7 @@ public class GossipPortTests
         foreach (char key in keys)
             ring.Install([(byte)key, .. new byte[15]]);
         var seal = new PacketCipher("lan", ring) { VerifyIncoming = incoming, VerifyOutgoing = outgoing };
-        GossipPort port = await GossipPort.BindAsync("lan", new IPEndPoint(IPAddress.Loopback, 0), seal, options ?? new GossipOptions(), time ?? TimeProvider.System, NullLogger.Instance);
+        GossipPort port = GossipPort.Bind("lan", new IPEndPoint(IPAddress.Loopback, 0), seal, options ?? new GossipOptions(), time ?? TimeProvider.System, NullLogger.Instance);
         var receiver = new Receiver();
         port.Start(receiver);
         return (port, receiver);
@@ -55,7 +55,7 @@ public class GossipPortTests
     public async Task A_port_at_a_wildcard_gossips_in_both_families(string wildcard, string peer)
     {
         var place = new IPEndPoint(IPAddress.Parse(wildcard), 0);
-        await using GossipPort port = await GossipPort.BindAsync(
+        await using GossipPort port = GossipPort.Bind(
             "lan", place, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
         var receiver = new Receiver();
         port.Start(receiver);
@@ -331,8 +331,8 @@ public class GossipPortTests
         (GossipPort port, _) = await OpenAsync();
         await using (port)
         {
-            await Assert.ThrowsAnyAsync<IOException>(() =>
-                GossipPort.BindAsync("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance));
+            Assert.ThrowsAny<IOException>(() =>
+                GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance));
         }
     }
 
@@ -342,7 +342,7 @@ public class GossipPortTests
         (GossipPort port, _) = await OpenAsync();
         await port.DisposeAsync();
         Assert.True(port.Running.IsCompletedSuccessfully);
-        await using GossipPort again = await GossipPort.BindAsync("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
+        await using GossipPort again = GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
         Assert.Equal(port.EndPoint, again.EndPoint);
     }
 

@@ -211,7 +211,7 @@ public class CallTests
         IPEndPoint endPoint = pair.Server.EndPoint;
         await pair.Server.DisposeAsync();
         await using RpcServer restarted = RpcPair.NewServer(options, new ScriptedCallee());
-        await restarted.StartAsync(endPoint);
+        restarted.Start(endPoint);
 
         // The client may notice the end of the old connection only through a call.
         byte[]? answer = null;

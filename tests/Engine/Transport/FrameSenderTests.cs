@@ -1,5 +1,6 @@
 using Praetor.Transport.Framing;
 using Praetor.Transport.Rpc;
+using Praetor.Transport.Sockets;
 
 namespace Praetor.Tests.Transport;
 
@@ -38,6 +39,18 @@ public class FrameSenderTests
 
         Assert.False(sender.WhenRoomAsync(600, 1000).IsCompleted);
         Assert.True(sender.WhenRoomAsync(300, 1000).IsCompleted);
+    }
+
+    [Fact]
+    public async Task The_calls_of_one_turn_of_a_loop_leave_in_one_write()
+    {
+        Assert.SkipUnless(EpollLoop.IsSupported, "needs epoll");
+        var network = new RecordedWrites();
+        FrameSender sender = Attached(network);
+        EpollLoop.LeastUsed()!.Post(_ => Array.ForEach([0, 1, 2], underWay => Append(sender, underWay)), null);
+
+        await Wire.UntilAsync(() => network.Lengths.Length > 0);
+        Assert.Equal([3 * (FrameHeader.SizeBytes + 4)], network.Lengths);
     }
 
     private static FrameSender Attached(Stream network)

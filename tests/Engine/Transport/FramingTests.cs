@@ -58,9 +58,9 @@ public class FramingTests
 
     [Theory]
     [InlineData(4, 0)]
-    [InlineData(4, 13)]
+    [InlineData(4, 14)]
     [InlineData(4, 255)]
-    [InlineData(5, 2)]
+    [InlineData(5, 4)]
     [InlineData(5, 0x80)]
     [InlineData(7, 1)]
     public void A_header_with_an_unknown_type_flag_or_filler_is_malformed(int at, byte value)

@@ -39,7 +39,7 @@ public sealed class GatewayTransportTests : IDisposable
     public async Task Gossip_in_calls_needs_the_key_of_the_pool(byte key, int arrived)
     {
         await using RpcPair pair = await RpcPair.StartAsync();
-        await using GossipPort near = await PortAsync(key), far = await PortAsync(1);
+        await using GossipPort near = Port(key), far = Port(1);
         var pool = new Pool();
         var self = IPEndPoint.Parse("10.0.0.1:8302");
         GatewayPackets sender = new(near, self, pool, pair.Client, _ => pair.To), receiver = new(far, far.EndPoint, pool, pair.Client, static _ => null);
@@ -59,11 +59,11 @@ public sealed class GatewayTransportTests : IDisposable
         Assert.Equal(arrived == 0 ? typeof(PacketExchangeException) : null, refusal?.GetType());
     }
 
-    private static Task<GossipPort> PortAsync(byte key)
+    private static GossipPort Port(byte key)
     {
         var ring = new KeyRing();
         ring.Install([key, .. new byte[31]]);
-        return GossipPort.BindAsync("wan", new IPEndPoint(IPAddress.Loopback, 0), new PacketCipher("wan", ring), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
+        return GossipPort.Bind("wan", new IPEndPoint(IPAddress.Loopback, 0), new PacketCipher("wan", ring), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
     }
 
     private sealed class Routes(string[] gateways) : IGatewayRoutes

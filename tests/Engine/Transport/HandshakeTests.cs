@@ -63,7 +63,7 @@ public class HandshakeTests
         await raw.WriteAsync(Wire.Opening(Wire.NewHello(lane) with { IsServer = isServer, Datacenter = datacenter, WantedServerId = "id-1" }));
         (FrameHeader header, byte[] body) = (await Wire.ReadFrameAsync(raw))!.Value;
         Assert.Equal(FrameType.Welcome, header.Type);
-        Assert.Equal(new Welcome(Features.Compression | Features.Pulse, "id-1", "n1"), Welcome.Decode(body));
+        Assert.Equal(new Welcome(Features.Compression | Features.Pulse | Features.Parts, "id-1", "n1"), Welcome.Decode(body));
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public class HandshakeTests
     {
         var identity = new NodeIdentity("id-1", "n1", "dc1", IsServer: true) { ClusterId = () => ofServer };
         await using var server = new RpcServer(identity, new ScriptedCallee(), new RpcOptions(), null, TimeProvider.System, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
-        await server.StartAsync(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0));
+        server.Start(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 0));
         using var connection = new System.Net.Sockets.TcpClient();
         await connection.ConnectAsync(server.EndPoint);
 

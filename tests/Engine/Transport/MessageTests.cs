@@ -63,7 +63,9 @@ public class MessageTests
     {
         var gate = new ManualResetEventSlim();
         var callee = new ScriptedCallee { OnMessage = _ => gate.Wait() };
-        await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Client = new RpcOptions { MaxQueuedMessageBytes = 1024 * 1024, Compress = false } }, callee);
+        // All servers of this process share the loop for messages.
+        var options = new RpcOptions { MaxQueuedMessageBytes = 1024 * 1024, Compress = false, UseEventLoops = false };
+        await using RpcPair pair = await RpcPair.StartAsync(new RpcPairOptions { Client = options, Server = options }, callee);
         pair.Client.Send(pair.To, ServerMethod.Raft, [1]);
         byte[] message = new byte[64 * 1024];
         int taken = 0;
@@ -126,7 +128,7 @@ public class MessageTests
         await lost.WaitAsync();
         var callee = new ScriptedCallee();
         await using RpcServer restarted = RpcPair.NewServer(options, callee);
-        await restarted.StartAsync(endPoint);
+        restarted.Start(endPoint);
         Assert.True(pair.Client.TrySend(pair.To, ServerMethod.Raft, [2]));
         await callee.Received.WaitAsync();
         Assert.True(callee.Messages.TryDequeue(out (string From, ServerMethod Method, byte[] Message) message));

@@ -48,13 +48,14 @@ internal sealed class RpcPair : IAsyncDisposable
 
     public TlsContext? ClientTls { get; }
 
-    public static async Task<RpcPair> StartAsync(RpcPairOptions? options = null, ScriptedCallee? callee = null)
+    public static Task<RpcPair> StartAsync(RpcPairOptions? options = null, ScriptedCallee? callee = null)
     {
         options ??= new RpcPairOptions();
         callee ??= new ScriptedCallee();
         RpcServer server = NewServer(options, callee);
-        await server.StartAsync(new IPEndPoint(IPAddress.Loopback, 0));
-        return new RpcPair(server, new RpcClient(options.ClientIdentity, options.Client, options.ClientTls, options.Time, NullLogger.Instance), callee, options);
+        server.Start(new IPEndPoint(IPAddress.Loopback, 0));
+        var client = new RpcClient(options.ClientIdentity, options.Client, options.ClientTls, options.Time, NullLogger.Instance);
+        return Task.FromResult(new RpcPair(server, client, callee, options));
     }
 
     public static RpcServer NewServer(RpcPairOptions options, ScriptedCallee callee) =>

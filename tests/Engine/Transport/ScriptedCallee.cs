@@ -18,6 +18,9 @@ internal sealed class ScriptedCallee : IRpcHandler
     /// <summary>Answers a call; by default with the request.</summary>
     public Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> OnCall { get; set; } = static (request, _) => new(request);
 
+    /// <summary>Answers a call whose caller takes parts.</summary>
+    public Func<IOpenCall, CancellationToken, ValueTask<ReadOnlyMemory<byte>>>? OnOpenCall { get; set; }
+
     /// <summary>Receives a stream; by default reads all of it.</summary>
     public Func<ReadOnlyMemory<byte>, Stream, CancellationToken, Task> OnStream { get; set; } = static (_, body, cancellation) => body.CopyToAsync(Stream.Null, cancellation);
 
@@ -32,7 +35,7 @@ internal sealed class ScriptedCallee : IRpcHandler
     }
 
     public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
-        OnCall(request, cancellation);
+        from.Call is { } call ? OnOpenCall!(call, cancellation) : OnCall(request, cancellation);
 
     public Task TakeStreamAsync(Caller from, ServerMethod method, ReadOnlyMemory<byte> header, Stream body, Stream reply, CancellationToken cancellation) =>
         OnDuplex is { } duplex ? duplex(body, reply, cancellation) : OnStream(header, body, cancellation);

@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Praetor.Core.Ports;
+using Praetor.Transport.Framing;
+
+namespace Praetor.Transport.Rpc;
+
+/// <summary>The receiving side of a connection: one frame after the other. It holds no buffer while idle. Not thread-safe.</summary>
+internal sealed class FrameInput(Stream stream)
+{
+    /// <summary>Longer bodies are copied, compressed and handled on the thread pool, and never on a loop.</summary>
+    public const int MaxLoopBytes = 64 * 1024;
+
+    /// <summary>Longer error texts are truncated.</summary>
+    public const int MaxTextBytes = 16 * 1024;
+
+    /// <summary>After so many frames in a row, the other connections of a loop go first.</summary>
+    private const int TurnFrames = 128;
+
+    private static readonly StreamPipeReaderOptions s_options = new(bufferSize: 16 * 1024, leaveOpen: true, useZeroByteReads: true);
+
+    private readonly PipeReader _reader = PipeReader.Create(stream, s_options);
+    private ReadOnlySequence<byte> _rest;
+    private ReadOnlySequence<byte> _body;
+    private FrameHeader _header;
+    private bool _hasRead;
+    private int _framesInRow;
+
+    /// <summary>Header of the current frame; empty while it is incomplete.</summary>
+    public FrameHeader Header => _header;
+
+    /// <summary>Length that the current body claims to have after decompression; negative if it is malformed.</summary>
+    public int BodyBytes => IsCompressed ? CompressedBody.ClaimedBytes(_body) : _header.Length;
+
+    /// <summary>The current body as text.</summary>
+    public string Text => Encoding.UTF8.GetString(_body.Slice(0, Math.Min(_body.Length, MaxTextBytes)));
+
+    /// <summary>Called before each wait, with the bytes of the next body that have arrived. It may throw. Optional.</summary>
+    public Action<long>? OnWait { get; set; }
+
+    private bool IsCompressed => _header.Flags.HasFlag(FrameFlags.Compressed);
+
+    /// <summary>Encodes a text as a body.</summary>
+    public static byte[] BodyOf(string text)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(text);
+        return bytes.Length > MaxTextBytes ? bytes[..MaxTextBytes] : bytes;
+    }
+
+    /// <summary>Moves to the next frame. False if the connection has ended between two frames.</summary>
+    /// <exception cref="RpcDropException">The frame is malformed, too long or cut.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<bool> NextAsync(int maxBodyBytes, CancellationToken cancellation = default)
+    {
+        FrameRead found;
+        while ((found = FrameReader.TryRead(ref _rest, maxBodyBytes, out _header, out _body)) == FrameRead.Incomplete)
+        {
+            OnWait?.Invoke(_rest.Length - FrameHeader.SizeBytes);
+            if (_hasRead)
+                _reader.AdvanceTo(_rest.Start, _rest.End);
+            (_rest, _hasRead) = (default, false);
+            ReadResult read = await _reader.ReadAsync(cancellation).ConfigureAwait(false);
+            if (read.IsCompleted)
+                return read.Buffer.IsEmpty ? false : throw new RpcDropException(RpcDrop.FrameCut, "the connection ended within a frame");
+            (_rest, _hasRead, _framesInRow) = (read.Buffer, true, 0);
+        }
+
+        if (found == FrameRead.TooLong)
+            throw new RpcDropException(RpcDrop.FrameTooLong, "a frame is too long");
+        if (found == FrameRead.Malformed)
+            throw new RpcDropException(RpcDrop.MalformedFrame, "a frame is malformed");
+        if (Math.Max(BodyBytes, _header.Length) > MaxLoopBytes && !Thread.CurrentThread.IsThreadPoolThread)
+            await Task.Yield();
+        else if (++_framesInRow % TurnFrames == 0)
+            await EventLoop.AfterOthers();
+        return true;
+    }
+
+    /// <summary>Returns a copy of the current body, decompressed if necessary.</summary>
+    /// <exception cref="RpcDropException">It does not decompress within the limit.</exception>
+    public byte[] Copy(int maxBytes) => !IsCompressed ? _body.ToArray()
+        : CompressedBody.TryDecompress(_body, maxBytes) ?? throw new RpcDropException(RpcDrop.MalformedBody, "a body does not decompress");
+
+    /// <summary>As <see cref="Copy"/>, but valid only until the next frame, and mostly without a copy.</summary>
+    public ReadOnlySpan<byte> Borrow(int maxBytes) => !IsCompressed && _body.IsSingleSegment ? _body.FirstSpan : Copy(maxBytes);
+
+    /// <summary>Returns the exception for a current frame that has no place here.</summary>
+    public RpcDropException Unexpected() => new(RpcDrop.UnexpectedFrame, $"a frame has no place here ({_header.Type})");
+}
