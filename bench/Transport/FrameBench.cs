@@ -37,7 +37,7 @@ public class FrameBench
     [Benchmark(OperationsPerInvoke = Frames)]
     public int Encode()
     {
-        _buffer.Clear();
+        _buffer.Release();
         for (uint i = 1; i <= Frames; i++)
             _buffer.Append(FrameType.Call, FrameFlags.None, 1, i, _body);
         return _buffer.Length;

@@ -38,12 +38,9 @@ public static class CompressedBody
 
     /// <summary>
     /// Compresses into <paramref name="output"/>, which holds at least <see cref="MaxCompressedBytes"/>. Returns 0 if this saves less than
-    /// an eighth; send the body as it is then.
+    /// an eighth; send the body as it is then. The first block leaves room for a head (<see cref="InsertHead"/>).
     /// </summary>
-    public static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output) => TryCompress(body, output, headBytes: 0);
-
-    /// <summary>The same with a first block that leaves room for <see cref="InsertHead"/>.</summary>
-    internal static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output, int headBytes)
+    public static int TryCompress(ReadOnlySpan<byte> body, Span<byte> output, int headBytes = 0)
     {
         int goal = body.Length - (body.Length / 8);
         BinaryPrimitives.WriteInt32LittleEndian(output, headBytes + body.Length);
@@ -92,11 +89,8 @@ public static class CompressedBody
     /// <summary>Decompressed length according to the body itself; -1 if the body is too short to contain one.</summary>
     public static int ClaimedBytes(in ReadOnlySequence<byte> compressed)
     {
-        if (compressed.Length < LengthBytes)
-            return -1;
-        Span<byte> length = stackalloc byte[LengthBytes];
-        compressed.Slice(0, LengthBytes).CopyTo(length);
-        return ClaimedBytes(length);
+        var reader = new SequenceReader<byte>(compressed);
+        return reader.TryReadLittleEndian(out int length) ? length : -1;
     }
 
     /// <summary>Decompressed length according to the body itself; -1 if the body is too short to contain one.</summary>
@@ -117,9 +111,7 @@ public static class CompressedBody
     /// <summary>Decompresses into a new array. Returns null if the body is malformed or longer than allowed.</summary>
     public static byte[]? TryDecompress(ReadOnlySpan<byte> compressed, int maxBodyBytes)
     {
-        if (compressed.Length < LengthBytes)
-            return null;
-        int bodyBytes = BinaryPrimitives.ReadInt32LittleEndian(compressed);
+        int bodyBytes = ClaimedBytes(compressed);
         // Reject a length that the format cannot reach from this input before allocating memory for it.
         if (bodyBytes < 0 || bodyBytes > maxBodyBytes || bodyBytes > (long)compressed.Length * MaxRatio)
             return null;

@@ -3,26 +3,15 @@ using System.Buffers;
 namespace Praetor.Transport.Framing;
 
 /// <summary>Outgoing frames, one after the other in pooled memory. Bodies are copied. Not thread-safe.</summary>
-public sealed class FrameBuffer
+/// <param name="budget">Long frames count against it until the buffer is released. Optional.</param>
+internal sealed class FrameBuffer(ByteBudget? budget = null)
 {
     private const int FirstSizeBytes = 4 * 1024;
 
-    // A buffer that grew beyond this in a burst is given back afterwards.
-    private const int KeptBytes = 256 * 1024;
-
     private const int ShortFrameBytes = 64 * 1024;
 
-    private readonly ByteBudget? _budget;
     private long _takenBytes;
     private byte[] _bytes = [];
-
-    /// <summary>A buffer without a limit.</summary>
-    public FrameBuffer()
-    {
-    }
-
-    /// <summary>A buffer whose long frames count against a budget until it is cleared or released.</summary>
-    internal FrameBuffer(ByteBudget? budget) => _budget = budget;
 
     /// <summary>Number of bytes in the buffer.</summary>
     public int Length { get; private set; }
@@ -33,23 +22,20 @@ public sealed class FrameBuffer
     /// <summary>Reserves budget for a frame before it is appended; false if too little is left.</summary>
     internal bool TryReserve(int sizeBytes)
     {
-        if (_budget is null || sizeBytes <= ShortFrameBytes)
+        if (budget is null || sizeBytes <= ShortFrameBytes)
             return true;
-        if (!_budget.TryTake(sizeBytes))
+        if (!budget.TryTake(sizeBytes))
             return false;
         _takenBytes += sizeBytes;
         return true;
     }
 
-    /// <summary>Appends a frame with this body.</summary>
-    public void Append(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> body) =>
-        Append(type, flags, method, streamId, default, body);
-
-    /// <summary>Appends a frame whose body has two parts.</summary>
-    internal void Append(FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
+    /// <summary>Appends a frame, whose body may have two parts.</summary>
+    public void Append(
+        FrameType type, FrameFlags flags, byte method, uint streamId, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body = default)
     {
         int size = FrameHeader.SizeBytes + head.Length + body.Length;
-        EnsureFree(size);
+        _bytes = Grown(_bytes, Length, checked(Length + size));
         Span<byte> frame = _bytes.AsSpan(Length, size);
         new FrameHeader(head.Length + body.Length, type, flags, method, streamId).Write(frame);
         head.CopyTo(frame[FrameHeader.SizeBytes..]);
@@ -57,41 +43,26 @@ public sealed class FrameBuffer
         Length += size;
     }
 
-    /// <summary>Removes all content.</summary>
-    public void Clear()
-    {
-        Forget();
-        if (_bytes.Length > KeptBytes)
-            Release();
-    }
-
     /// <summary>Returns the memory to the pool. The buffer is empty and can be used again.</summary>
     public void Release()
     {
-        byte[] bytes = _bytes;
-        _bytes = [];
-        Forget();
-        if (bytes.Length > 0)
-            ArrayPool<byte>.Shared.Return(bytes);
-    }
-
-    private void Forget()
-    {
-        Length = 0;
-        if (_takenBytes == 0)
-            return;
-        _budget!.Return(_takenBytes);
-        _takenBytes = 0;
-    }
-
-    private void EnsureFree(int sizeBytes)
-    {
-        if (_bytes.Length - Length >= sizeBytes)
-            return;
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(FirstSizeBytes, Math.Max(checked(_bytes.Length * 2), Length + sizeBytes)));
-        _bytes.AsSpan(0, Length).CopyTo(larger);
         if (_bytes.Length > 0)
             ArrayPool<byte>.Shared.Return(_bytes);
-        _bytes = larger;
+        if (_takenBytes > 0)
+            budget!.Return(_takenBytes);
+        (_bytes, _takenBytes, Length) = ([], 0, 0);
+    }
+
+    /// <summary>Returns a pooled array of the needed length that begins with the used bytes of another, which it replaces.</summary>
+    public static byte[] Grown(byte[] bytes, int used, int needed)
+    {
+        if (bytes.Length >= needed)
+            return bytes;
+        // The pool's lengths are powers of two.
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(FirstSizeBytes, needed));
+        bytes.AsSpan(0, used).CopyTo(larger);
+        if (bytes.Length > 0)
+            ArrayPool<byte>.Shared.Return(bytes);
+        return larger;
     }
 }

@@ -29,9 +29,10 @@ public static class FrameReader
     {
         body = default;
         header = default;
-        if (buffer.Length < FrameHeader.SizeBytes)
+        Span<byte> head = stackalloc byte[FrameHeader.SizeBytes];
+        if (!new SequenceReader<byte>(buffer).TryCopyTo(head))
             return FrameRead.Incomplete;
-        if (!TryReadHeader(buffer, out header))
+        if (!FrameHeader.TryRead(head, out header))
             return FrameRead.Malformed;
         if (header.Length < 0 || header.Length > maxBodyBytes)
             return FrameRead.TooLong;
@@ -40,14 +41,5 @@ public static class FrameReader
         body = buffer.Slice(FrameHeader.SizeBytes, header.Length);
         buffer = buffer.Slice(body.End);
         return FrameRead.Frame;
-    }
-
-    private static bool TryReadHeader(in ReadOnlySequence<byte> buffer, out FrameHeader header)
-    {
-        if (buffer.FirstSpan.Length >= FrameHeader.SizeBytes)
-            return FrameHeader.TryRead(buffer.FirstSpan, out header);
-        Span<byte> gathered = stackalloc byte[FrameHeader.SizeBytes];
-        buffer.Slice(0, FrameHeader.SizeBytes).CopyTo(gathered);
-        return FrameHeader.TryRead(gathered, out header);
     }
 }

@@ -25,7 +25,7 @@ public sealed class SharedBytes : MemoryManager<byte>
     public static ReadOnlyMemory<byte> Join(ReadOnlySpan<byte> head, ReadOnlyMemory<byte> body) =>
         head.Length <= CompressedBody.MaxHeadBytes && Behind<SharedBytes>(body) is { } shared
             ? new PrefixedBytes(head.ToArray(), shared).Memory
-            : Concat(head, body.Span);
+            : (byte[])[.. head, .. body.Span];
 
     /// <inheritdoc/>
     public override Span<byte> GetSpan() => _bytes;
@@ -44,14 +44,6 @@ public sealed class SharedBytes : MemoryManager<byte>
         System.Runtime.InteropServices.MemoryMarshal.TryGetMemoryManager(memory, out T? owner) && owner.Memory.Length == memory.Length
             ? owner
             : null;
-
-    internal static byte[] Concat(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
-    {
-        byte[] whole = GC.AllocateUninitializedArray<byte>(head.Length + body.Length);
-        head.CopyTo(whole);
-        body.CopyTo(whole.AsSpan(head.Length));
-        return whole;
-    }
 
     /// <summary>Returns the input of <see cref="CompressedBody.InsertHead"/>; empty if compression does not pay.</summary>
     internal byte[] CompressedBehind(int headBytes)
@@ -101,7 +93,7 @@ internal sealed class PrefixedBytes(byte[] head, SharedBytes rest) : MemoryManag
 
     public override Memory<byte> Memory => CreateMemory(head.Length + rest.GetSpan().Length);
 
-    private byte[] Whole => _whole ??= SharedBytes.Concat(head, rest.GetSpan());
+    private byte[] Whole => _whole ??= [.. head, .. rest.GetSpan()];
 
     public override Span<byte> GetSpan() => Whole;
 

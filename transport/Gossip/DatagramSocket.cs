@@ -3,11 +3,12 @@ using System.Net.Sockets;
 using System.Numerics;
 using Microsoft.Extensions.Logging;
 using Praetor.Core.Ports;
+using Praetor.Transport.Framing;
 
 namespace Praetor.Transport.Gossip;
 
 /// <summary>The datagram half of the gossip port. Allocates nothing per datagram. Sending is thread-safe; one loop receives.</summary>
-internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher seal, GossipOptions options, PacketDrops drops, ILogger log) : IDisposable
+internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher seal, GossipOptions options, Drops<PacketDrop> drops, ILogger log) : IDisposable
 {
     private const int MaxDatagramBytes = 64 * 1024;
 

@@ -65,7 +65,7 @@ internal static class ExchangeCodec
                 int next = Math.Min(length, Math.Max(FirstReadBytes, have * 2));
                 if (!held.TryTake(next - have))
                     throw new ExchangeRefusedException(PacketDrop.ExchangeTooLong);
-                form = Grown(form, have, next);
+                form = FrameBuffer.Grown(form, have, next);
                 await from.ReadExactlyAsync(form.AsMemory(have, next - have), cancellation).ConfigureAwait(false);
                 have = next;
             }
@@ -89,16 +89,6 @@ internal static class ExchangeCodec
         message[0] = (byte)content;
         bytes.CopyTo(message[ContentBytes..]);
         return ContentBytes + bytes.Length;
-    }
-
-    private static byte[] Grown(byte[] form, int have, int need)
-    {
-        if (form.Length >= need)
-            return form;
-        byte[] larger = ArrayPool<byte>.Shared.Rent(need);
-        form.AsSpan(0, have).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(form);
-        return larger;
     }
 
     private static (ExchangeContent Content, byte[] Bytes, bool IsSealed) Open(PacketCipher seal, SealKind kind, ReadOnlySpan<byte> form, BudgetShare held)

@@ -31,8 +31,6 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly ByteBudget _budget;
     private readonly AddressLimit _sources;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly LogPace _refusals = new(Enum.GetValues<PacketDrop>().Length);
-    private int _inbound;
 
     private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log, SocketListener listener, Socket datagrams)
     {
@@ -43,7 +41,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         _log = log;
         _listener = listener;
         _budget = new ByteBudget(options.MaxInboundBytes);
-        _sources = new AddressLimit(options.MaxInboundExchangesPerAddress);
+        _sources = new AddressLimit(options.MaxInboundExchangesPerAddress, options.MaxInboundExchanges);
+        Drops = new(time);
         _datagrams = new DatagramSocket(datagrams, pool, seal, options, Drops, log);
         EndPoint = (IPEndPoint)BoundSocket.PlaceOf(datagrams);
     }
@@ -52,7 +51,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     public IPEndPoint EndPoint { get; }
 
     /// <summary>Counters of dropped datagrams and exchanges.</summary>
-    public PacketDrops Drops { get; } = new();
+    public Drops<PacketDrop> Drops { get; }
 
     /// <summary>Completes when the port is disposed; never faults.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
@@ -140,11 +139,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
 
     private async Task<ReadOnlyMemory<byte>> AskAsync(IPEndPoint to, ReadOnlyMemory<byte> request, bool isSecret, CancellationToken cancellation)
     {
-        using var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        if (!BoundSocket.IsWildcard(EndPoint.Address) && EndPoint.AddressFamily == to.AddressFamily)
-            BoundSocket.SetSource(socket, EndPoint.Address);
-        await socket.ConnectAsync(to, cancellation).ConfigureAwait(false);
-        using var stream = new NetworkStream(socket);
+        IPAddress? source = BoundSocket.IsWildcard(EndPoint.Address) ? null : EndPoint.Address;
+        using Stream stream = await Dialer.ConnectAsync(to, source, cancellation).ConfigureAwait(false);
         await ExchangeCodec.WriteAsync(stream, _seal, SealKind.Request, ExchangeContent.Bytes, request, isSecret, cancellation).ConfigureAwait(false);
         return await ReadAnswerAsync(stream, cancellation).ConfigureAwait(false);
     }
@@ -157,7 +153,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         return content != ExchangeContent.Error ? answer : throw new PacketExchangeException(GoQuote.Printable(System.Text.Encoding.UTF8.GetString(answer.AsSpan(0, Math.Min(answer.Length, MaxErrorBytes)))));
     }
 
-    /// <summary>If the socket fails for lack of buffers, pauses and tries again: a node that stops receiving is lost to its cluster.</summary>
+    /// <summary>If the socket fails, pauses and tries again: a node that stops receiving is lost to its cluster.</summary>
     private async Task KeepReceivingAsync(IPacketReceiver receiver, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
@@ -177,8 +173,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, stopping);
         using CancellationTokenRegistration abort = either.Token.Register(socket.Abort);
         IPAddress source = socket.Client?.Address ?? IPAddress.None;
-        bool isCounted = _sources.TryEnter(source);
-        bool mayEnter = Interlocked.Increment(ref _inbound) <= _options.MaxInboundExchanges && isCounted;
+        bool mayEnter = _sources.TryEnter(source);
         try
         {
             // A refused caller gets its answer at once. The others leave the thread that accepts.
@@ -195,8 +190,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         }
         finally
         {
-            Interlocked.Decrement(ref _inbound);
-            if (isCounted)
+            if (mayEnter)
                 _sources.Leave(source);
         }
 
@@ -219,9 +213,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         }
         catch (ExchangeRefusedException refused)
         {
-            Drops.Count(refused.Drop);
-            if (_refusals.MayWrite((int)refused.Drop, (long)_time.GetElapsedTime(0).TotalMilliseconds, out long leftOut))
-                GossipLog.ExchangeRefused(_log, _pool, from, refused.Message + LogPace.More(leftOut));
+            if (Drops.CountToTell(refused.Drop, out string more))
+                GossipLog.ExchangeRefused(_log, _pool, from, refused.Message + more);
             return (ExchangeContent.Error, FrameInput.BodyOf(refused.Message), isSealed);
         }
         catch (PacketExchangeException refusal)

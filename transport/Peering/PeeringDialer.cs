@@ -24,7 +24,8 @@ public sealed class PeeringDialer(TimeProvider time)
             options.TargetHost = serverName;
             options.ApplicationProtocols = [PeeringConnection.Protocol];
             (options.AllowRenegotiation, options.AllowTlsResume) = (false, false);
-            stream = new SslStream(await Dialer.ConnectAsync(address, source: null, cancellation).ConfigureAwait(false));
+            var endPoint = await Dialer.ResolveAsync(address, cancellation).ConfigureAwait(false);
+            stream = new SslStream(await Dialer.ConnectAsync(endPoint, source: null, cancellation).ConfigureAwait(false));
             await stream.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             // Every service of the peer has a certificate of the same root. Only servers get this exact name.
             if (stream.RemoteCertificate is not X509Certificate2 shown || !shown.MatchesHostname(serverName, allowWildcards: false, allowCommonName: false))

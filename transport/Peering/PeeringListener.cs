@@ -24,9 +24,8 @@ public sealed class PeeringListener(
 
     private static readonly TimeSpan s_handshakeTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly AddressLimit _limit = new(MaxPerAddress);
+    private readonly AddressLimit _limit = new(MaxPerAddress, MaxConnections);
     private readonly LogPace _pace = new(KindsOfRefusals, pauseMs: 60_000);
-    private int _open;
 
     /// <summary>The protocol that peers name in their TLS handshake.</summary>
     public static ReadOnlySpan<byte> Protocol => PeeringConnection.Protocol.Protocol.Span;
@@ -35,7 +34,7 @@ public sealed class PeeringListener(
     public async Task ServeAsync(Stream connection, IPEndPoint? client, CancellationToken stopping)
     {
         IPAddress source = client?.Address ?? IPAddress.None;
-        bool isAdmitted = Interlocked.Increment(ref _open) <= MaxConnections && _limit.TryEnter(source);
+        bool isAdmitted = _limit.TryEnter(source);
         string? refusal = isAdmitted ? await SecureAsync(connection, stopping).ConfigureAwait(false) : "too many connections";
         // A refused dialer returns every few seconds without end. Reasons are paced by their length, so that one seldom hides another.
         long nowMs = (long)time.GetElapsedTime(0).TotalMilliseconds;
@@ -44,7 +43,6 @@ public sealed class PeeringListener(
             RpcLog.Refused(log, client, refusal + LogPace.More(leftOut));
         if (isAdmitted)
             _limit.Leave(source);
-        Interlocked.Decrement(ref _open);
     }
 
     /// <summary>Returns the reason of a refusal, or null.</summary>

@@ -14,48 +14,38 @@ internal sealed class ArrivingFrame(ByteBudget budget)
     /// <summary>A frame may take this many periods of the server's sweep. Each period must bring its share of the frame.</summary>
     private const int MaxPeriods = 16;
 
-    private Part? _part;
+    private readonly Lock _gate = new();
+    private (int FrameBytes, long BytesHere, long? BytesSeen) _part;
 
     /// <summary>Counts the bytes of an incomplete frame that have arrived; false if the budget is exhausted.</summary>
     public bool TryGrow(int frameBytes, long bytesHere)
     {
         if (frameBytes <= ShortFrameBytes)
             return true;
-        _part ??= new Part(frameBytes);
         if (!budget.TryTake(bytesHere - _part.BytesHere))
             return false;
-        _part.BytesHere = bytesHere;
+        lock (_gate)
+            _part = (frameBytes, bytesHere, _part.BytesSeen);
         return true;
     }
 
     /// <summary>Returns the budget: the frame is complete, or the connection has ended.</summary>
     public void End()
     {
-        if (_part is null)
+        if (_part.FrameBytes == 0)
             return;
         budget.Return(_part.BytesHere);
-        _part = null;
+        lock (_gate)
+            _part = default;
     }
 
     /// <summary>True if too few bytes have arrived since the previous call. Called by the server's sweep.</summary>
-    public bool IsStalled() => _part is { } part && part.IsStalled();
-
-    private sealed class Part(int frameBytes)
+    public bool IsStalled()
     {
-        private long _bytesHere;
-        private long? _bytesSeen;
-
-        public long BytesHere
+        lock (_gate)
         {
-            get => Volatile.Read(ref _bytesHere);
-            set => Volatile.Write(ref _bytesHere, value);
-        }
-
-        public bool IsStalled()
-        {
-            long here = BytesHere;
-            bool isStalled = here - _bytesSeen < frameBytes / MaxPeriods;
-            _bytesSeen = here;
+            bool isStalled = _part.BytesHere - _part.BytesSeen < _part.FrameBytes / MaxPeriods;
+            _part.BytesSeen = _part.FrameBytes > 0 ? _part.BytesHere : null;
             return isStalled;
         }
     }

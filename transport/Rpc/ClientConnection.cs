@@ -10,43 +10,24 @@ namespace Praetor.Transport.Rpc;
 /// ends, each pending call fails and reports whether it may have run. Thread-safe.
 /// </summary>
 #pragma warning disable CA1001 // The token source has no timer and no wait handle. Closing may cancel it after everything else has ended.
-internal sealed class ClientConnection
+internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
 #pragma warning restore CA1001
 {
-    private readonly ServerAddress _to;
-    private readonly Lane _lane;
-    private readonly RpcOptions _options;
-    private readonly TimeProvider _time;
-    private readonly ILogger _log;
-    private readonly FrameSender _sender;
+    private readonly FrameSender _sender = new();
     private readonly CancellationTokenSource _closing = new();
     private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, PendingCall> _calls = [];
-    private readonly ITimer _deadline;
+    private ITimer? _deadline;
 
     /// <summary>Only between datacenters. Within one, gossip finds a frozen server as quickly.</summary>
-    private readonly SilenceWatch? _silence;
+    private readonly SilenceWatch? _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
     private ServerCallException? _closed;
     private EventLoop? _loop;
     private bool _hasParts;
     private long _armedFor = long.MaxValue;
-    private long _lastUseAt;
+    private long _lastUseAt = time.GetTimestamp();
     private uint _lastStreamId;
-
-    /// <summary>Creates a connection without starting it.</summary>
-    public ClientConnection(ServerAddress to, Lane lane, RpcOptions options, TimeProvider time, ILogger log)
-    {
-        _to = to;
-        _lane = lane;
-        _options = options;
-        _time = time;
-        _log = log;
-        _silence = to.Datacenter.Length > 0 ? new SilenceWatch() : null;
-        _sender = new FrameSender(broken => Close(broken.Message, broken));
-        _deadline = time.CreateTimer(static connection => ((ClientConnection)connection!).ExpireCalls(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _lastUseAt = time.GetTimestamp();
-    }
 
     /// <summary>True after the server has accepted the connection, also when it has ended since.</summary>
     public bool WasOpened { get; private set; }
@@ -60,27 +41,30 @@ internal sealed class ClientConnection
     /// <summary>Establishes the connection and serves it until it ends. Never throws.</summary>
     public async Task RunAsync(Dialer dialer, EpollLoop? loop)
     {
+        using ITimer deadline = _deadline = time.CreateTimer(_ => ExpireCalls(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         try
         {
-            TimeSpan timeout = _lane == Lane.Messages ? _options.MessageDialTimeout : _options.DialTimeout;
-            using DialedConnection dialed = await dialer.DialAsync(_to, _lane, timeout, _closing.Token, loop).ConfigureAwait(false);
+            TimeSpan timeout = lane == Lane.Messages ? options.MessageDialTimeout : options.DialTimeout;
+            using DialedConnection dialed = await dialer.DialAsync(to, lane, timeout, _closing.Token, loop).ConfigureAwait(false);
             // The wait on a loop takes no token.
             using CancellationTokenRegistration closing = dialed.Plain is NodeStream own ? _closing.Token.Register(own.Dispose) : default;
             (_loop, _hasParts) = (loop, dialed.Welcome.Features.HasFlag(Features.Parts));
-            RpcLog.Connected(_log, _to.Address, _lane);
+            RpcLog.Connected(log, to.Address, lane);
             WasOpened = true;
-            _sender.Attach(dialed.Output, _options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression));
-            using ITimer? watch = _silence is null ? null : _time.CreateTimer(_ => Watch(_silence), null, SilenceWatch.Period, SilenceWatch.Period);
+            _sender.Attach(dialed.Output, options.Compress && dialed.Welcome.Features.HasFlag(Features.Compression),
+                broken => Close(broken.Message, broken));
+            using ITimer? watch = _silence is null ? null
+                : time.CreateTimer(_ => Watch(_silence), null, SilenceWatch.Period, SilenceWatch.Period);
             _opened.TrySetResult();
             dialed.Input.OnWait = _silence is null ? null : NoteHeard;
             CancellationToken ended = dialed.Plain is NodeStream ? default : _closing.Token;
-            while (await dialed.Input.NextAsync(_options.MaxFrameBytes, ended).ConfigureAwait(false))
+            while (await dialed.Input.NextAsync(options.MaxFrameBytes, ended).ConfigureAwait(false))
                 Take(dialed.Input);
             Close("the server closed it, or cannot be reached", null);
         }
         catch (ServerCallException failure)
         {
-            RpcLog.NotConnected(_log, _to.Address, _lane, failure.Message);
+            RpcLog.NotConnected(log, to.Address, lane, failure.Message);
             Close(failure);
         }
 #pragma warning disable CA1031 // Every pending call fails with this error.
@@ -89,16 +73,14 @@ internal sealed class ClientConnection
         {
             Close(fault.Message, fault);
         }
-
-        await _deadline.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Sends a message; false if it was dropped.</summary>
     public bool TrySend(byte method, ReadOnlySpan<byte> message)
     {
-        Volatile.Write(ref _lastUseAt, _time.GetTimestamp());
+        Volatile.Write(ref _lastUseAt, time.GetTimestamp());
         bool isOpen = WasOpened;
-        int room = isOpen ? _options.MaxQueuedMessageBytes : _options.MaxQueuedWhileConnectingBytes;
+        int room = isOpen ? options.MaxQueuedMessageBytes : options.MaxQueuedWhileConnectingBytes;
         // An open connection takes a message of any length if no other waits: a log entry that never leaves would hold up all behind it.
         return (isOpen || message.Length <= room) && _sender.TryAppend(FrameType.Message, method, 0, message, room) != FrameSender.NotAppended;
     }
@@ -109,27 +91,27 @@ internal sealed class ClientConnection
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
         byte method, ReadOnlyMemory<byte> request, PartReceiver? receiver, long dueAt, CancellationToken cancellation)
     {
-        long timeout = receiver is null ? 0 : dueAt - _time.GetTimestamp();
+        long timeout = receiver is null ? 0 : dueAt - time.GetTimestamp();
         if (request.Length > FrameInput.MaxLoopBytes && EventLoop.Current is not null)
             await Task.Yield();
         if (!_opened.Task.IsCompletedSuccessfully)
             await WaitAsync(_opened.Task, dueAt, cancellation).ConfigureAwait(false);
         PendingCall call;
         while ((call = Start(method, request.Span, dueAt, receiver, timeout)) is { SentAt: FrameSender.NotAppended })
-            await WaitAsync(_sender.WhenRoomAsync(request.Length, _options.MaxQueuedCallBytes), dueAt, cancellation).ConfigureAwait(false);
+            await WaitAsync(_sender.WhenRoomAsync(request.Length, options.MaxQueuedCallBytes), dueAt, cancellation).ConfigureAwait(false);
         using (cancellation.UnsafeRegister(Cancel, call))
             return await new ValueTask<ReadOnlyMemory<byte>>(call, 0).ConfigureAwait(false);
     }
 
     /// <summary>Ends the connection.</summary>
-    public void Close(string reason, Exception? cause) => Close(new ServerCallException($"connection to server {_to.Id} at {_to.Address} was lost: {reason}", mayHaveRun: false, cause));
+    public void Close(string reason, Exception? cause) => Close(new ServerCallException($"connection to server {to.Id} at {to.Address} was lost: {reason}", mayHaveRun: false, cause));
 
     /// <summary>Ends the connection if it has been idle for long.</summary>
     public void CloseIfIdle()
     {
         lock (_gate)
         {
-            if (_calls.Count > 0 || _time.GetElapsedTime(Volatile.Read(ref _lastUseAt)) < _options.ClientIdleTimeout)
+            if (_calls.Count > 0 || time.GetElapsedTime(Volatile.Read(ref _lastUseAt)) < options.ClientIdleTimeout)
                 return;
         }
 
@@ -151,7 +133,7 @@ internal sealed class ClientConnection
 
         _sender.Close();
         if (WasOpened)
-            RpcLog.Lost(_log, _to.Address, _lane, reason.Message);
+            RpcLog.Lost(log, to.Address, lane, reason.Message);
         // The counter no longer grows after the sender is closed. Bytes beyond it never left this node.
         long handedOver = _sender.HandedOverBytes;
         foreach (PendingCall call in calls)
@@ -175,17 +157,17 @@ internal sealed class ClientConnection
             while (_calls.ContainsKey(_lastStreamId));
             call = new PendingCall(_lastStreamId, request.Length, dueAt);
             if (receiver is not null && _hasParts)
-                call.Parts = (new OpenCall(_sender, call.StreamId, _loop, _options, null) { Receiver = receiver }, timeout);
+                call.Parts = (new OpenCall(_sender, call.StreamId, _loop, options, null) { Receiver = receiver }, timeout);
             _silence?.Called();
             underWay = _calls.Count;
             _calls.Add(call.StreamId, call);
-            Volatile.Write(ref _lastUseAt, _time.GetTimestamp());
+            Volatile.Write(ref _lastUseAt, time.GetTimestamp());
             if (dueAt < _armedFor)
                 Arm(dueAt);
         }
 
         FrameFlags flags = call.Parts is null ? FrameFlags.None : FrameFlags.Parts;
-        call.SentAt = _sender.TryAppend(FrameType.Call, method, call.StreamId, request, _options.MaxQueuedCallBytes, underWay, flags);
+        call.SentAt = _sender.TryAppend(FrameType.Call, method, call.StreamId, request, options.MaxQueuedCallBytes, underWay, flags);
         if (call.SentAt == FrameSender.NotAppended)
             Remove(call.StreamId);
         return call;
@@ -205,7 +187,7 @@ internal sealed class ClientConnection
         {
             case FrameType.Answer:
                 // If this throws, the call is still in the table, and fails with the connection.
-                byte[] answer = input.Copy(_options.MaxFrameBytes);
+                byte[] answer = input.Copy(options.MaxFrameBytes);
                 Remove(id)?.Answer(answer);
                 break;
             case FrameType.Error:
@@ -216,7 +198,7 @@ internal sealed class ClientConnection
                 break;
             case FrameType.Part:
                 OpenCall? open = Prolong(id);
-                open?.Receiver?.Invoke(input.Borrow(_options.MaxFrameBytes), open);
+                open?.Receiver?.Invoke(input.Borrow(options.MaxFrameBytes), open);
                 break;
             default:
                 throw input.Unexpected();
@@ -229,7 +211,7 @@ internal sealed class ClientConnection
         {
             if (!_calls.TryGetValue(streamId, out PendingCall? call) || call.Parts is not { } parts)
                 return null;
-            call.DueAt = _time.GetTimestamp() + parts.Timeout;
+            call.DueAt = time.GetTimestamp() + parts.Timeout;
             return parts.Call;
         }
     }
@@ -240,24 +222,26 @@ internal sealed class ClientConnection
             return _calls.Remove(streamId, out PendingCall? call) ? call : null;
     }
 
-    private void Cancel(object? cancelled, CancellationToken token)
+    private void Cancel(object? call, CancellationToken token) => GiveUp((PendingCall)call!, new TaskCanceledException(null, null, token));
+
+    private void GiveUp(PendingCall call, Exception reason)
     {
-        if (Remove(((PendingCall)cancelled!).StreamId) is not { } call)
+        if (Remove(call.StreamId) is null)
             return;
         _sender.TryAppend(FrameType.Cancel, 0, call.StreamId, default, int.MaxValue);
-        call.Fail(new TaskCanceledException(null, null, token));
+        call.Fail(reason);
     }
 
     private async ValueTask WaitAsync(Task task, long dueAt, CancellationToken cancellation)
     {
         try
         {
-            TimeSpan left = _time.GetElapsedTime(_time.GetTimestamp(), dueAt);
-            await task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, cancellation).ConfigureAwait(false);
+            TimeSpan left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
+            await task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            throw new ServerCallException($"server {_to.Id} at {_to.Address} could not be asked in time", mayHaveRun: false);
+            throw new ServerCallException($"server {to.Id} at {to.Address} could not be asked in time", mayHaveRun: false);
         }
     }
 
@@ -278,41 +262,26 @@ internal sealed class ClientConnection
 
     private void ExpireCalls()
     {
-        List<PendingCall> expired = [];
+        PendingCall[] expired;
         lock (_gate)
         {
-            long now = _time.GetTimestamp();
-            long next = long.MaxValue;
-            foreach (PendingCall call in _calls.Values)
-            {
-                if (call.DueAt <= now)
-                    expired.Add(call);
-                else
-                    next = Math.Min(next, call.DueAt);
-            }
-
-            foreach (PendingCall call in expired)
-                _calls.Remove(call.StreamId);
+            long now = time.GetTimestamp();
+            expired = [.. _calls.Values.Where(call => call.DueAt <= now)];
             _armedFor = long.MaxValue;
-            if (next != long.MaxValue)
-                Arm(next);
+            foreach (PendingCall call in _calls.Values.Where(call => call.DueAt > now && call.DueAt < _armedFor))
+                Arm(call.DueAt);
         }
 
         foreach (PendingCall call in expired)
-        {
-            _sender.TryAppend(FrameType.Cancel, 0, call.StreamId, default, int.MaxValue);
-            call.Fail(new ServerCallException($"server {_to.Id} at {_to.Address} did not answer in time", mayHaveRun: true));
-        }
+            GiveUp(call, new ServerCallException($"server {to.Id} at {to.Address} did not answer in time", mayHaveRun: true));
     }
 
     /// <summary>Sets the timer, which all calls share, to the earliest deadline.</summary>
     private void Arm(long dueAt)
     {
-        if (_closed is not null)
-            return;
         _armedFor = dueAt;
-        TimeSpan left = _time.GetElapsedTime(_time.GetTimestamp(), dueAt);
+        TimeSpan left = time.GetElapsedTime(time.GetTimestamp(), dueAt);
         // Timers count whole milliseconds. Fire a little late rather than too early.
-        _deadline.Change(left > TimeSpan.Zero ? left + TimeSpan.FromMilliseconds(1) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        _deadline!.Change(left > TimeSpan.Zero ? left + TimeSpan.FromMilliseconds(1) : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 }

@@ -30,9 +30,6 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     /// <summary>Leads to the servers of other datacenters. Null: they are dialed directly.</summary>
     public IGatewayRoutes? Gateways { get; set; }
 
-    /// <summary>True if connections use TLS.</summary>
-    public bool UsesTls => tls is { Settings.IsOutgoing: true };
-
     /// <summary>Connects within <paramref name="timeout"/>. A direct connection is read on <paramref name="loop"/>, if given.</summary>
     /// <exception cref="ServerCallException">The server cannot be reached; nothing has run.</exception>
     public Task<DialedConnection> DialAsync(
@@ -51,7 +48,8 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
         {
             // A mesh gateway of another datacenter has no route back to the address that this server has in its LAN.
             IPAddress? source = serverName is null ? options.SourceAddress : null;
-            Stream plain = await ConnectAsync(to.Address, source, either.Token, options.UnacknowledgedTimeoutOf(lane), loop)
+            IPEndPoint endPoint = await ResolveAsync(to.Address, either.Token).ConfigureAwait(false);
+            Stream plain = await ConnectAsync(endPoint, source, either.Token, options.UnacknowledgedTimeoutOf(lane), loop)
                 .ConfigureAwait(false);
             using (either.Token.Register(plain.Dispose))
                 return await GreetAsync(plain, to, serverName, lane, either.Token).ConfigureAwait(false);
@@ -71,11 +69,10 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     public static ServerCallException Failed(ServerAddress to, string reason, Exception? cause) =>
         new($"failed to connect to server {to.Id}{(to.Id.Length > 0 ? " " : "")}at {to.Address}: {reason}", mayHaveRun: false, cause);
 
-    /// <summary>Opens a TCP connection to host:port, from a source address if one is given.</summary>
+    /// <summary>Opens a TCP connection, from a source address if one is given.</summary>
     public static async Task<Stream> ConnectAsync(
-        string address, IPAddress? source, CancellationToken cancellation, TimeSpan unacknowledged = default, EpollLoop? loop = null)
+        IPEndPoint endPoint, IPAddress? source, CancellationToken cancellation, TimeSpan unacknowledged = default, EpollLoop? loop = null)
     {
-        IPEndPoint endPoint = await ResolveAsync(address, cancellation).ConfigureAwait(false);
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         LoopSocket? onLoop = loop is null ? null : new LoopSocket(socket);
         try
@@ -99,7 +96,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
     private async Task<DialedConnection> DialThroughGatewayAsync(
         IGatewayRoutes routes, ServerAddress to, Lane lane, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (!UsesTls)
+        if (tls is not { Settings.IsOutgoing: true })
             throw Failed(to, "cannot dial via a mesh gateway when outgoing TLS is disabled", null);
         IReadOnlyList<GatewayRoute> ways = routes.To(to);
         // A silent gateway must leave time for the next one.
@@ -125,7 +122,7 @@ internal sealed class Dialer(NodeIdentity identity, RpcOptions options, TlsConte
             "Remote DC has no server currently reachable: no mesh gateway is known that leads there", mayHaveRun: false);
     }
 
-    private static async ValueTask<IPEndPoint> ResolveAsync(string address, CancellationToken cancellation)
+    public static async ValueTask<IPEndPoint> ResolveAsync(string address, CancellationToken cancellation)
     {
         if (GoAddress.TryParseEndPoint(address, out IPEndPoint? endPoint))
             return endPoint;

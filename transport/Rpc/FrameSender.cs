@@ -9,9 +9,8 @@ namespace Praetor.Transport.Rpc;
 /// The sending side of a connection. All threads append frames to one buffer. While that buffer is written to the network, new frames fill
 /// a second one and leave together. The calls and answers of an event loop leave at the end of its turn. Thread-safe.
 /// </summary>
-/// <param name="onBroken">Called once if writing fails.</param>
 /// <param name="unsent">Budget for long frames that the network has not accepted yet. Optional.</param>
-internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent = null) : IThreadPoolWorkItem
+internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkItem
 {
     // Writing a few bytes is cheaper than waking a thread. Writing many would delay the thread that appends them.
     private const int InlineBytes = 32 * 1024;
@@ -23,6 +22,7 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
     private readonly Lock _gate = new();
     private FrameBuffer _pending = new(unsent);
     private Stream? _output;
+    private Action<Exception>? _onBroken;
     private bool _compress;
     private FrameBuffer _writing = new(unsent);
     private TaskCompletionSource? _room;
@@ -34,9 +34,6 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
     /// <summary>Returned in place of a frame's position if the frame was not appended.</summary>
     public const long NotAppended = -1;
 
-    /// <summary>True to hold no buffer while nothing is sent: a server has thousands of connections that once had a long answer.</summary>
-    public bool ReleasesWhenIdle { get; init; }
-
     /// <summary>
     /// Number of appended bytes that the network has received. A frame that begins at or beyond this position has certainly not left.
     /// </summary>
@@ -45,12 +42,14 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
     /// <summary>Starts to write frames to <paramref name="output"/>, beginning with the queued ones. Call it at most once.</summary>
     /// <param name="output">The stream. The writing loop uses it alone and does not close it.</param>
     /// <param name="compress">True to compress large bodies.</param>
-    public void Attach(Stream output, bool compress)
+    /// <param name="onBroken">Called once if writing fails.</param>
+    public void Attach(Stream output, bool compress, Action<Exception> onBroken)
     {
         lock (_gate)
         {
             _compress = compress;
             _output = output;
+            _onBroken = onBroken;
             if (_isClosed || _pending.Length == 0)
                 return;
             _isRunning = true;
@@ -71,12 +70,8 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
         if (!_compress || body.Length < CompressedBody.MinBodyBytes)
             return TryAppend(type, flags, method, streamId, default, body, maxQueuedBytes, callsUnderWay);
         // Compression costs time. Do not compress a frame that finds no room now and comes again later.
-        lock (_gate)
-        {
-            if (!HasRoom(body.Length, maxQueuedBytes))
-                return NotAppended;
-        }
-
+        if (!WhenRoomAsync(body.Length, maxQueuedBytes).IsCompleted)
+            return NotAppended;
         byte[] compressed = ArrayPool<byte>.Shared.Rent(CompressedBody.MaxCompressedBytes(body.Length));
         int size = CompressedBody.TryCompress(body, compressed);
         flags |= size > 0 ? FrameFlags.Compressed : FrameFlags.None;
@@ -121,8 +116,6 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
             _room?.TrySetResult();
             // The writing loop may still use the other buffer and returns it itself.
             _pending.Release();
-            if (!_isRunning)
-                _writing.Release();
         }
     }
 
@@ -178,7 +171,7 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
         catch (Exception broken)
 #pragma warning restore CA1031
         {
-            onBroken(broken);
+            _onBroken!(broken);
             Close();
             _writing.Release();
         }
@@ -188,16 +181,11 @@ internal sealed class FrameSender(Action<Exception> onBroken, ByteBudget? unsent
     {
         lock (_gate)
         {
-            _writing.Clear();
+            // An idle connection holds no buffer: a server has thousands that once had a long answer.
+            _writing.Release();
             if (_isClosed || _pending.Length == 0)
             {
                 _isRunning = false;
-                if (_isClosed || ReleasesWhenIdle)
-                {
-                    _writing.Release();
-                    _pending.Release();
-                }
-
                 return null;
             }
 

@@ -10,36 +10,25 @@ namespace Praetor.Transport.Rpc;
 /// </summary>
 internal sealed class HeldBytes(RpcOptions options)
 {
-    private readonly RoleRoom _ofClients = new(options);
-    private readonly RoleRoom _ofServers = new(options);
+    private readonly HeldShare[] _ofClients = Shares(options);
+    private readonly HeldShare[] _ofServers = Shares(options);
 
     // Newcomers have proven nothing, and their requests and answers are short.
-    private readonly RoleRoom _ofNewcomers = new(options with { MaxHeldBytes = 8 << 20, MaxHeldBytesPerAddress = 1 << 20, MaxUnsentBytes = 8 << 20, MaxUnsentBytesPerAddress = 1 << 20 });
+    private readonly HeldShare[] _ofNewcomers = Shares(options with { MaxHeldBytes = 8 << 20, MaxHeldBytesPerAddress = 1 << 20, MaxUnsentBytes = 8 << 20, MaxUnsentBytesPerAddress = 1 << 20 });
 
     /// <summary>The share of a source address.</summary>
-    public HeldShare Of(CallerRole role, IPAddress address) => (role == CallerRole.Server ? _ofServers : role == CallerRole.Newcomer ? _ofNewcomers : _ofClients).Of(address);
+    public HeldShare Of(CallerRole role, IPAddress address) =>
+        (role == CallerRole.Server ? _ofServers : role == CallerRole.Newcomer ? _ofNewcomers : _ofClients)[address.GetHashCode() & 0xff];
 
-    private sealed class RoleRoom
+    // Addresses with the same hash share one entry, which is rare. A table by address would need cleaning, and would forget what an
+    // address holds when its connections end.
+    private static HeldShare[] Shares(RpcOptions options)
     {
-        // Addresses with the same hash share one entry, which is rare. A table by address would need cleaning, and would forget what an
-        // address holds when its connections end.
-        private readonly HeldShare[] _shares = new HeldShare[256];
-
-        public RoleRoom(RpcOptions options)
-        {
-            var requests = new ByteBudget(options.MaxHeldBytes);
-            var arriving = new ByteBudget(options.MaxHeldBytes);
-            var answers = new ByteBudget(options.MaxUnsentBytes);
-            for (int i = 0; i < _shares.Length; i++)
-            {
-                _shares[i] = new HeldShare(
-                    new ByteBudget(options.MaxHeldBytesPerAddress, requests),
-                    new ByteBudget(options.MaxHeldBytesPerAddress, arriving),
-                    new ByteBudget(options.MaxUnsentBytesPerAddress, answers));
-            }
-        }
-
-        public HeldShare Of(IPAddress address) => _shares[(uint)address.GetHashCode() % _shares.Length];
+        var all = new HeldShare(new(options.MaxHeldBytes), new(options.MaxHeldBytes), new(options.MaxUnsentBytes));
+        return [.. Enumerable.Range(0, 256).Select(_ => new HeldShare(
+            new ByteBudget(options.MaxHeldBytesPerAddress, all.Requests),
+            new ByteBudget(options.MaxHeldBytesPerAddress, all.Arriving),
+            new ByteBudget(options.MaxUnsentBytesPerAddress, all.Answers)))];
     }
 }
 

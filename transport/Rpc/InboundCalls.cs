@@ -6,7 +6,7 @@ using Praetor.Transport.Framing;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>The running calls of one accepted connection. Thread-safe.</summary>
-internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held, RpcOptions options, RpcDrops drops, ILogger log)
+internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held, RpcOptions options, Drops<RpcDrop> drops, ILogger log)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, RunningCall> _running = [];
@@ -40,7 +40,8 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         {
             drops.Count(isFull ? RpcDrop.TooManyCalls : RpcDrop.TooManyBytes);
             sender.TryAppend(FrameType.Rejected, 0, header.StreamId,
-                isFull ? "too many calls run on this connection"u8 : "the server holds as many bytes of requests as it may"u8, int.MaxValue);
+                isFull ? "too many calls run on this connection"u8 : "the server holds as many bytes of requests as it may"u8,
+                int.MaxValue);
             return;
         }
 
@@ -73,7 +74,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
     }
 
     /// <summary>Cancels a call, whose handler learns it on the thread pool. The call may have ended already.</summary>
-    public void Cancel(uint streamId) => Take(streamId, out _)?.CancelAsync().Detach("end of an RPC call");
+    public void Cancel(uint streamId) => Take(streamId)?.CancelAsync().Detach("end of an RPC call");
 
     /// <summary>Cancels all calls, after the last frame of the connection.</summary>
     public void CancelAll()
@@ -91,13 +92,12 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         _hasLoggedRefusal = true;
     }
 
-    private RunningCall? Take(uint streamId, out int left)
+    private RunningCall? Take(uint streamId)
     {
         lock (_gate)
         {
             _running.Remove(streamId, out RunningCall? call);
             call?.Parts?.End();
-            left = _running.Count;
             return call;
         }
     }
@@ -121,8 +121,7 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            held.Return(request.Length);
-            return;
+            answer = default;
         }
         catch (InvalidDataException malformed)
         {
@@ -140,11 +139,11 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
         // Return the budget only now, not when the caller cancels: the handler may use the request until it ends.
         held.Return(request.Length);
         // A call that is no longer in the table was cancelled and gets no answer.
-        if (Take(streamId, out int left) is null
-            || sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, left) != FrameSender.NotAppended)
+        if (Take(streamId) is null
+            || sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, Count) != FrameSender.NotAppended)
             return;
         // The queue is full, or the connection is closed. Short frames always fit into the queue.
-        if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue, left) != FrameSender.NotAppended)
+        if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue, Count) != FrameSender.NotAppended)
             drops.Count(RpcDrop.TooManyBytes);
     }
 

@@ -29,7 +29,7 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         catch (Exception broken) when (broken is SocketException or IOException)
         {
             // If an answer arrived, it explains more than the broken connection.
-            if (answer.IsCompleted)
+            if (answer is { IsCompleted: true } and not { Exception.InnerException: SocketException or IOException })
                 await answer.ConfigureAwait(false);
             throw Lost(broken.Message, broken);
         }
@@ -52,16 +52,12 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
             await WriteAsync(frames, cancellation).ConfigureAwait(false);
             while (await ReadPieceAsync(body, piece, answer, cancellation).ConfigureAwait(false) is int read)
             {
-                if (read == 0)
-                {
-                    frames.Append(FrameType.StreamEnd, FrameFlags.None, 0, 0, default);
-                    await WriteAsync(frames, cancellation).ConfigureAwait(false);
-                    return;
-                }
-
-                int size = _compress ? CompressedBody.TryCompress(piece.AsSpan(0, read), compressed) : 0;
-                frames.Append(FrameType.StreamData, size > 0 ? FrameFlags.Compressed : FrameFlags.None, 0, 0, size > 0 ? compressed.AsSpan(0, size) : piece.AsSpan(0, read));
+                int size = _compress && read > 0 ? CompressedBody.TryCompress(piece.AsSpan(0, read), compressed) : 0;
+                frames.Append(read > 0 ? FrameType.StreamData : FrameType.StreamEnd, size > 0 ? FrameFlags.Compressed : FrameFlags.None,
+                    0, 0, size > 0 ? compressed.AsSpan(0, size) : piece.AsSpan(0, read));
                 await WriteAsync(frames, cancellation).ConfigureAwait(false);
+                if (read == 0)
+                    return;
             }
         }
         finally
@@ -91,7 +87,7 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         try
         {
             await connection.Output.WriteAsync(frames.Memory, either.Token).ConfigureAwait(false);
-            frames.Clear();
+            frames.Release();
         }
         catch (OperationCanceledException) when (stall.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
@@ -126,10 +122,6 @@ internal sealed class OutboundStream(DialedConnection connection, ServerAddress 
         catch (OperationCanceledException) when (silent.IsCancellationRequested)
         {
             throw Lost("the server is silent", null);
-        }
-        catch (Exception broken) when (broken is SocketException or IOException)
-        {
-            throw Lost(broken.Message, broken);
         }
     }
 

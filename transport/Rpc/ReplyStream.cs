@@ -26,11 +26,12 @@ internal sealed class ReplyStream(Stream output, RpcOptions options, Action abor
     /// Sends empty frames until the answer is complete. An answer may pause for a long time; these frames show that the connection still
     /// works.
     /// </summary>
-    public async Task PulseAsync(TimeProvider time, CancellationToken complete, CancellationToken gone)
+    public async Task PulseAsync(Task answered, TimeProvider time, CancellationToken gone)
     {
         using var next = new PeriodicTimer(options.PulseInterval, time);
-        while (await next.WaitForNextTickAsync(complete).ConfigureAwait(false))
-            await SendPieceAsync(default, gone).ConfigureAwait(false);
+        while (await Task.WhenAny(answered, next.WaitForNextTickAsync(CancellationToken.None).AsTask()).ConfigureAwait(false) != answered)
+            await SendPieceAsync(default, gone).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await answered.ConfigureAwait(false);
     }
 
     private async ValueTask SendPieceAsync(ReadOnlyMemory<byte> piece, CancellationToken cancellation)

@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Praetor.Core;
 using Praetor.Core.Ports;
+using Praetor.Transport.Framing;
 using Praetor.Transport.Sockets;
 using Praetor.Transport.Tls;
 
@@ -30,7 +31,7 @@ public sealed class RpcServer(
     public AddressLimit Limit { get; } = new(options.MaxConnectionsPerClient);
 
     /// <summary>Counters of refused and dropped items.</summary>
-    public RpcDrops Drops { get; } = new();
+    public Drops<RpcDrop> Drops { get; } = new(time);
 
     /// <summary>Called for each accepted connection. Optional. Set it before the start.</summary>
     public Action? OnAccepted { get; init; }

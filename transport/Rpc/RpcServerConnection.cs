@@ -15,7 +15,7 @@ namespace Praetor.Transport.Rpc;
 /// </summary>
 internal sealed class RpcServerConnection(
     AcceptedSocket socket, NodeIdentity identity, IRpcHandler callee, RpcOptions options, TlsContext? tls, HeldBytes held,
-    TimeProvider time, RpcDrops drops, ILogger log)
+    TimeProvider time, Drops<RpcDrop> drops, ILogger log)
 {
     private readonly Lock _gate = new();
     private InboundCalls? _calls;
@@ -127,8 +127,8 @@ internal sealed class RpcServerConnection(
     {
         HeldShare share = held.Of(accepted.Role, socket.Client?.Address ?? IPAddress.None);
         void OnBroken(Exception cause) => Close(_isUnread ? RpcDrop.NotRead : null, "the caller does not read its answers");
-        var sender = new FrameSender(OnBroken, share.Answers) { ReleasesWhenIdle = true };
-        sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression));
+        var sender = new FrameSender(share.Answers);
+        sender.Attach(accepted.Output, options.Compress && accepted.Hello.Features.HasFlag(Features.Compression), OnBroken);
         _arriving = new ArrivingFrame(share.Arriving);
         _calls = new InboundCalls(accepted, callee, sender, share.Requests, options, drops, log);
         FrameInput input = accepted.Input;
@@ -191,7 +191,8 @@ internal sealed class RpcServerConnection(
 
     private async Task ServeStreamAsync(AcceptedConnection accepted)
     {
-        _stream = new InboundStream(accepted.Input, options, onFrame: () => Volatile.Write(ref _lastFrameAt, time.GetTimestamp()));
+        using var stream = new InboundStream(accepted.Input, options, onFrame: () => Volatile.Write(ref _lastFrameAt, time.GetTimestamp()));
+        _stream = stream;
         socket.OnHalfClosed = static closed => closed.Interrupt();
         (byte method, byte[] header) = await _stream.OpenAsync().ConfigureAwait(false);
         CancellationToken gone = socket.Gone;
@@ -207,7 +208,7 @@ internal sealed class RpcServerConnection(
             var reply = new ReplyStream(accepted.Output, options, socket.Abort);
             Task taken = callee.TakeStreamAsync(accepted.Hello.Caller, (ServerMethod)method, header, _stream, reply, gone);
             bool isHeard = accepted.Hello.Lane == Lane.AgentStream && accepted.Hello.Features.HasFlag(Features.Pulse);
-            await (isHeard ? PulseUntilAsync(taken, reply, gone) : taken).ConfigureAwait(false);
+            await (isHeard ? reply.PulseAsync(taken, time, gone) : taken).ConfigureAwait(false);
         }
         catch (ServerErrorException refusal)
         {
@@ -223,20 +224,5 @@ internal sealed class RpcServerConnection(
         using ITimer limit = socket.AbortAfter(options.StreamStallTimeout, time);
         await accepted.Output.WriteAsync(answer, gone).ConfigureAwait(false);
         await _stream.CopyToAsync(Stream.Null, CancellationToken.None).ConfigureAwait(false);
-    }
-
-    private async Task PulseUntilAsync(Task taken, ReplyStream reply, CancellationToken gone)
-    {
-        using var complete = new CancellationTokenSource();
-        Task pulse = reply.PulseAsync(time, complete.Token, gone);
-        try
-        {
-            await taken.ConfigureAwait(false);
-        }
-        finally
-        {
-            await complete.CancelAsync().ConfigureAwait(false);
-            await pulse.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 }

@@ -60,8 +60,7 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
 
         var input = new FrameInput(Output!);
         Hello hello = await ReadHelloAsync(input).ConfigureAwait(false);
-        (RpcDrop drop, string reason) = Judge(hello, out string? notServer);
-        return reason.Length == 0 ? new AcceptedConnection(hello, notServer, input, Output!) : throw new RpcDropException(drop, reason);
+        return new AcceptedConnection(hello, Judge(hello), input, Output!);
     }
 
     public void Dispose()
@@ -113,23 +112,24 @@ internal sealed class ServerHandshake(NodeStream plain, NodeIdentity identity, T
         }
     }
 
-    /// <summary>
-    /// Checks a hello. An empty reason accepts the caller. <paramref name="notServer"/> is that of <see cref="AcceptedConnection"/>.
-    /// </summary>
-    private (RpcDrop Drop, string Reason) Judge(Hello hello, out string? notServer)
+    /// <summary>Throws if a hello is refused. Returns <see cref="AcceptedConnection.NotServer"/>.</summary>
+    private string? Judge(Hello hello)
     {
-        (RpcDrop whyNotServer, notServer) = JudgeRole(hello);
+        (RpcDrop whyNotServer, string? notServer) = JudgeRole(hello);
+        (string id, string wanted) = (Quoted(identity.NodeId), Quoted(hello.WantedServerId));
         if (hello.IsNewcomer)
-            return (default, "");
+            return notServer;
         if (_proven == CallerRole.Newcomer)
-            return (RpcDrop.TlsFailed, "the caller has no certificate");
+            throw new RpcDropException(RpcDrop.TlsFailed, "the caller has no certificate");
         if (hello.WantedDatacenter != identity.Datacenter)
-            return (RpcDrop.WrongDatacenter, $"wrong datacenter: this server is in {Quoted(identity.Datacenter)}, the caller wants {Quoted(hello.WantedDatacenter)}");
+            throw new RpcDropException(RpcDrop.WrongDatacenter,
+                $"wrong datacenter: this server is in {Quoted(identity.Datacenter)}, the caller wants {Quoted(hello.WantedDatacenter)}");
         if (hello.WantedServerId.Length > 0 && hello.WantedServerId != identity.NodeId)
-            return (RpcDrop.WrongServer, $"wrong server: this is {Quoted(identity.NodeId)}, the caller wants {Quoted(hello.WantedServerId)}");
+            throw new RpcDropException(RpcDrop.WrongServer, $"wrong server: this is {id}, the caller wants {wanted}");
         if (hello.NodeId == identity.NodeId)
-            return (RpcDrop.SameId, $"the caller has the node id of this server, {Quoted(identity.NodeId)} ({Quoted(identity.NodeName)})");
-        return notServer is not null && hello.Lane is Lane.Messages or Lane.Stream ? (whyNotServer, notServer) : (default, "");
+            throw new RpcDropException(RpcDrop.SameId, $"the caller has the node id of this server, {id} ({Quoted(identity.NodeName)})");
+        return notServer is null || hello.Lane is Lane.Calls or Lane.AgentStream ? notServer
+            : throw new RpcDropException(whyNotServer, notServer);
     }
 
     /// <summary>

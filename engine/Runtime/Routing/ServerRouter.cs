@@ -40,6 +40,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly ChangeSignal _changed = new();
     private volatile string? _usedId;
     private string? _proposedId;
+    private (IReadOnlyList<DatacenterServer>? Known, DatacenterServer? First) _settled;
     private int _writes;
     private long _balancedAt;
     private string _clusterId = "";
@@ -321,6 +322,10 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// </summary>
     private DatacenterServer? Choose(IReadOnlyList<DatacenterServer> known)
     {
+        // Every call asks, and mostly nothing has changed.
+        if (ReferenceEquals(known, _settled.Known) && _order[0] == _settled.First?.Id
+            && time.GetElapsedTime(_balancedAt) < s_rebalancePeriod)
+            return _settled.First;
         bool isShuffled = Arrange(known);
         KeepToOneCluster(known);
         DatacenterServer? best = null;
@@ -332,6 +337,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
                 break;
         }
 
+        _settled = best is { Status: MemberStatus.Alive } && best.Id == _usedId ? (known, best) : default;
         if (best?.Id == _usedId)
             return best;
         if (isShuffled && IsWatched && _usedId is { } usedId && FindUsable(known, usedId) is { Status: MemberStatus.Alive } used)

@@ -33,7 +33,7 @@ public class FrameSenderTests
     [Fact]
     public void A_frame_waits_until_the_queue_has_room_for_all_of_it()
     {
-        var sender = new FrameSender(static broken => Assert.Fail(broken.Message));
+        var sender = new FrameSender();
         Assert.NotEqual(FrameSender.NotAppended, sender.TryAppend(FrameType.Call, 1, 1, new byte[600], 1000));
         Assert.Equal(FrameSender.NotAppended, sender.TryAppend(FrameType.Call, 1, 2, new byte[600], 1000));
 
@@ -55,8 +55,8 @@ public class FrameSenderTests
 
     private static FrameSender Attached(Stream network)
     {
-        var sender = new FrameSender(static broken => Assert.Fail(broken.Message));
-        sender.Attach(network, compress: false);
+        var sender = new FrameSender();
+        sender.Attach(network, compress: false, static broken => Assert.Fail(broken.Message));
         return sender;
     }
 

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using Praetor.Core;
-
 namespace Praetor.Transport.Rpc;
 
 /// <summary>Reason why a server refused or closed a connection, or dropped data.</summary>
@@ -86,28 +83,4 @@ internal sealed class RpcDropException(RpcDrop drop, string? reason = null) : IO
 
     /// <summary>The text of a refusal, if it differs from that for the log.</summary>
     public string? ForCaller { get; init; }
-}
-
-/// <summary>Counts refused and dropped items by reason. Thread-safe.</summary>
-public sealed class RpcDrops
-{
-    private readonly long[] _counts = new long[Enum.GetValues<RpcDrop>().Length];
-    private readonly LogPace _pace = new(Enum.GetValues<RpcDrop>().Length);
-
-    /// <summary>Number of drops since the start.</summary>
-    public long this[RpcDrop reason] => Volatile.Read(ref _counts[(int)reason]);
-
-    /// <summary>
-    /// Counts one more drop. True if it should be logged now; <paramref name="more"/> then ends the log line. Not every drop is logged,
-    /// because any host can cause thousands a second.
-    /// </summary>
-    internal bool CountToTell(RpcDrop reason, out string more)
-    {
-        Count(reason);
-        bool mayTell = _pace.MayWrite((int)reason, (long)Stopwatch.GetElapsedTime(0).TotalMilliseconds, out long leftOut);
-        more = LogPace.More(leftOut);
-        return mayTell;
-    }
-
-    internal void Count(RpcDrop reason) => Interlocked.Increment(ref _counts[(int)reason]);
 }

@@ -39,15 +39,3 @@ public enum PacketDrop
     /// <summary>An exchange took too long, or its connection broke.</summary>
     ExchangeBroken,
 }
-
-/// <summary>Counts dropped packets by reason. Thread-safe.</summary>
-public sealed class PacketDrops
-{
-    private readonly long[] _counts = new long[(int)PacketDrop.ExchangeBroken + 1];
-
-    /// <summary>Number of drops since the start.</summary>
-    public long this[PacketDrop reason] => Volatile.Read(ref _counts[(int)reason]);
-
-    /// <summary>Counts one more drop and returns the new total.</summary>
-    internal long Count(PacketDrop reason) => Interlocked.Increment(ref _counts[(int)reason]);
-}
