@@ -21,7 +21,7 @@ public class DroppedTaskTests
         "AgentProxies._draining", "Expectation._answer", "FeatureLevelDuty._raising", "FedProxy._following", "GossipPort.Running",
         "HeldLock.<Lost>k__BackingField", "HistoryDuty._setting", "Http1Body._filling", "Http1Call._sending", "Http1Output._interim",
         "KeyCache._fetching", "KeyStream._receiving", "LockSession._renewing", "MemoryGuard._collection", "OsServiceProbe._asking",
-        "PeeringCertificate._current", "RpcServer._accepting", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
+        "PeeringCertificate._current", "InboundStream._next", "Slot.Reading", "SocketHandover._next", "StateCallers._compiling",
         "Sampler.Settled", "UdpLoop._begun", "Upload._copying",
         "ConsulChild._exit", "InertAgent._comparing", "SwitchRun._action",
     ];
