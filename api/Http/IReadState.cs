@@ -23,6 +23,9 @@ internal interface IReadState
     /// <summary>Limits the rendered answers that the state keeps. Optional.</summary>
     RenderedBudget? Rendered { get; }
 
+    /// <summary>What the readers of a view keep from one state for the next; null on a server.</summary>
+    DerivedAnswers? Carried => null;
+
     /// <summary>Returns a state that satisfies the consistency.</summary>
     ValueTask<StateRoot> ReadAsync(ReadConsistency consistency, CancellationToken cancellation);
 

@@ -109,6 +109,16 @@ internal sealed class InstancesQuery(string service, InstanceForm form, Instance
         return ReadOutcome.Found;
     }
 
+    public override ReadOutcome RenderShared(StateRoot root, ApiRequest request)
+    {
+        if (request.State is not { Carried: { } carried, Rendered: { } budget } || request.IsPretty
+            || ViewOf(root).Instances is not { Length: >= RenderedInstances.MinCount } instances)
+            return base.RenderShared(root, request);
+        carried.Keep(WithChecks ? "health" : "catalog", new RenderedInstances(form))
+            .Write(request.BeginJson(), instances, selection.Keeps, budget);
+        return ReadOutcome.Found;
+    }
+
     private long IndexOf(ServiceView view) => WithChecks ? view.Index : view.IndexWithoutChecks;
 
     private MeshView InMesh(StateRoot root) => root.ComputedMesh is { } computed ? computed.Found

@@ -51,6 +51,9 @@ public abstract class BlockingQuery : WatchableQuery
     /// <summary>Writes the body; called at most once per root. The body is discarded unless the result is <see cref="ReadOutcome.Found"/>.</summary>
     public abstract ReadOutcome Render(StateRoot root, GoJsonWriter json);
 
+    /// <summary>The same for an answer that is <see cref="Shared"/>. It may reuse parts of an earlier one.</summary>
+    public virtual ReadOutcome RenderShared(StateRoot root, ApiRequest request) => Render(root, request.BeginJson());
+
     /// <summary>Refuses callers who may not make this read at all, whatever its rows are. Optional.</summary>
     public Action<ApiRequest>? Guard { get; init; }
 

@@ -124,7 +124,7 @@ internal sealed class RenderedAnswer
             _isCostly = true;
             using FilterPace.Work paced = request.Services.Budgets.FilterPace.Measure(request);
             FilterTime.Begin();
-            Outcome = query.Render(root, request.BeginJson());
+            Outcome = query.RenderShared(root, request);
             _isCostly = false;
             Body = SharedBytes.Of(request.TakeJson(Outcome).ToArray());
             request.ReleaseBuffers();

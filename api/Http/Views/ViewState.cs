@@ -29,6 +29,8 @@ internal sealed class ViewState(ViewFollower views, View view, TimeProvider time
 
     public RenderedBudget? Rendered { get; init; }
 
+    public DerivedAnswers Carried => view.Carried;
+
     /// <summary>The rights of the token.</summary>
     public ViewRights Rights => _content.Rights;
 

@@ -189,6 +189,29 @@ internal sealed partial class CatalogBatch
         _checksChanged = true;
     }
 
+    /// <summary>Undoes the restore of a node, service or check. What depends on it stays.</summary>
+    public void Forget(object record)
+    {
+        switch (record)
+        {
+            case NodeRecord node:
+                _nodes.Remove(CatalogKey.Of(node.Name));
+                _nodesByAddress.Remove(CatalogKey.Of(node.Address, node.Name));
+                _nodesById.Remove(CatalogKey.Of(node.Id));
+                _nodesChanged = true;
+                break;
+            case ServiceRecord service:
+                _services.Remove(CatalogKey.Of(service.Node, service.Id));
+                LeaveGroups(index: 0, service, replacement: null);
+                _servicesChanged = true;
+                break;
+            default:
+                DropCheck((CheckRecord)record);
+                _checksChanged = true;
+                break;
+        }
+    }
+
     /// <summary>Restores the table indexes from a snapshot.</summary>
     public void RestoreIndexes(CatalogIndexes indexes)
     {

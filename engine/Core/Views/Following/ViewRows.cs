@@ -16,6 +16,9 @@ internal sealed class ViewRows
 
     private const int EmptyBytes = 2048;
 
+    /// <summary>A view that nobody reads forgets its earlier state after so many changed rows.</summary>
+    private const int MaxUpdatedRows = 64;
+
     private static readonly ImmutableSortedDictionary<string, Row> s_noRows =
         ImmutableSortedDictionary.Create<string, Row>(StringComparer.Ordinal);
 
@@ -23,7 +26,8 @@ internal sealed class ViewRows
     private readonly TopicKind? _kind;
     private readonly string _name;
     private readonly ImmutableSortedDictionary<string, Row> _rows;
-    private StateRoot? _built;
+    private volatile StateRoot? _built;
+    private volatile Earlier? _earlier;
     private volatile Tuple<TableIndexes, StateRoot>? _last;
 
     private ViewRows(TopicKind? kind, string name, ViewHead head, ImmutableSortedDictionary<string, Row> rows, long bytes) =>
@@ -72,11 +76,15 @@ internal sealed class ViewRows
             changedKeys?.Add(key);
         }
 
+        Earlier? earlier = _built is not null ? new Earlier(this, []) : _earlier;
+        bool isUpdate = _kind is ServiceTopic && replaced.Length == 0 && (long)count + earlier?.Keys.Length <= MaxUpdatedRows;
+        HashSet<string>? updated = isUpdate ? [.. earlier!.Keys] : null;
         while (count-- > 0)
         {
             string key = reader.Text();
             ReadOnlySpan<byte> value = reader.Bytes();
             changedKeys?.Add(key);
+            updated?.Add(key);
             bytes -= rows.GetValueOrDefault(key)?.Bytes ?? 0;
             if (value.IsEmpty)
                 rows.Remove(key);
@@ -84,7 +92,8 @@ internal sealed class ViewRows
                 bytes += (rows[key] = Decode(key, value)).Bytes;
         }
 
-        return new ViewRows(_kind, _name, head, rows.ToImmutable(), bytes);
+        earlier = updated is null ? null : earlier! with { Keys = [.. updated] };
+        return new ViewRows(_kind, _name, head, rows.ToImmutable(), bytes) { _earlier = earlier };
     }
 
     /// <summary>Returns the state for queries. It stays the same object while it can, for what was derived from it.</summary>
@@ -94,7 +103,8 @@ internal sealed class ViewRows
             return last.Item2;
         lock (_gate)
         {
-            _built ??= _kind!.Build(_name, Head, Values()) with { LacksHiddenRows = Head.HasHidden };
+            _built ??= (Update() ?? _kind!.Build(_name, Head, Values())) with { LacksHiddenRows = Head.HasHidden };
+            _earlier = null;
             StateRoot root = _kind!.WithTables(_built, Head, tables);
             _last = Tuple.Create(tables, root);
             return root;
@@ -108,6 +118,19 @@ internal sealed class ViewRows
             yield return KeyValuePair.Create(key, row.Value);
     }
 
+    private StateRoot? Update() => _earlier is var (before, keys)
+        ? ServiceTopic.Update(before._built!, Head, before.ValuesOf(keys), ValuesOf(keys))
+        : null;
+
+    private IEnumerable<KeyValuePair<string, object>> ValuesOf(string[] keys)
+    {
+        foreach (string key in keys)
+        {
+            if (Find(key) is { } row)
+                yield return KeyValuePair.Create(key, row);
+        }
+    }
+
     private Row Decode(string key, ReadOnlySpan<byte> value)
     {
         var reader = new FieldReader(value);
@@ -115,6 +138,9 @@ internal sealed class ViewRows
         object row = _kind is null ? value.ToArray() : _kind.Read(key, ref reader);
         return new Row(row, keyHash, Digest.HashOf(keyHash, value), RowBytes + (2 * (key.Length + value.Length)));
     }
+
+    /// <summary>The last version whose state was built, and the keys of the rows that differ from it.</summary>
+    private sealed record Earlier(ViewRows Rows, string[] Keys);
 
     private sealed record Row(object Value, ulong KeyHash, ulong Hash, int Bytes);
 }

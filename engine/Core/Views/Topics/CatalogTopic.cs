@@ -77,10 +77,10 @@ internal abstract class CatalogTopic : TableTopic
     protected static IEnumerable<CheckRecord> ChecksOf(CatalogTables catalog, ServiceRecord service) =>
         catalog.ChecksOfInstance(service.Node, "").Concat(service.Id.Length > 0 ? catalog.ChecksOfInstance(service.Node, service.Id) : []);
 
-    /// <summary>Returns an open batch with these rows.</summary>
-    protected static CatalogBatch BatchOf(IEnumerable<KeyValuePair<string, object>> rows)
+    /// <summary>Returns an open batch with these rows: the given one, or a new one.</summary>
+    protected static CatalogBatch BatchOf(IEnumerable<KeyValuePair<string, object>> rows, CatalogBatch? batch = null)
     {
-        var batch = new CatalogBatch(CatalogTables.Empty, new ChangeSet());
+        batch ??= new CatalogBatch(CatalogTables.Empty, new ChangeSet());
         foreach ((_, object row) in rows)
         {
             if (row is NodeRecord node)

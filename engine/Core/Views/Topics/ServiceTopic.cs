@@ -61,14 +61,28 @@ internal sealed class ServiceTopic : CatalogTopic
         }
     }
 
-    public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows)
+    public override StateRoot Build(string name, ViewHead head, IEnumerable<KeyValuePair<string, object>> rows) =>
+        RootOf(BatchOf(rows), head);
+
+    /// <summary>Makes the result of <see cref="Build"/> from an earlier one and the rows that differ. Null if it cannot.</summary>
+    public static StateRoot? Update(
+        StateRoot built, ViewHead head, IEnumerable<KeyValuePair<string, object>> removed, IEnumerable<KeyValuePair<string, object>> added)
     {
-        CatalogBatch batch = BatchOf(rows);
-        if (head.Index > 0)
-            batch.RestoreGroup(head.Name, head.Index, head.IndexWithoutChecks);
-        return StateRoot.Empty with { Catalog = batch.Commit() };
+        if (head.Index == 0)
+            return null;
+        var batch = new CatalogBatch(built.Catalog, new ChangeSet());
+        foreach ((_, object row) in removed)
+            batch.Forget(row);
+        return RootOf(BatchOf(added, batch), head);
     }
 
     public override WatchTopic[] WatchTopicsOf(string name) =>
         [WatchTopic.Service(name), WatchTopic.Named(WatchKind.ServiceWithoutChecks, name)];
+
+    private static StateRoot RootOf(CatalogBatch batch, ViewHead head)
+    {
+        if (head.Index > 0)
+            batch.RestoreGroup(head.Name, head.Index, head.IndexWithoutChecks);
+        return StateRoot.Empty with { Catalog = batch.Commit() };
+    }
 }
