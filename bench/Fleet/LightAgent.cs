@@ -20,6 +20,8 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
 {
     private const int PauseMs = 50;
     private const int UsualFrameBytes = 1024;
+    private const uint WaitingId = 1;
+    private const uint AskingId = 2;
 
     private static readonly TimeSpan s_dialLimit = TimeSpan.FromSeconds(10);
 
@@ -56,7 +58,7 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
             {
                 using DialedConnection connection = await dialer.DialAsync(servers[Server], Lane.Calls, s_dialLimit, stopping);
                 await using CancellationTokenRegistration stop = stopping.Register(connection.Dispose);
-                await StreamAsync(connection.Output);
+                await StreamAsync(connection.Output, connection.Welcome.Features.HasFlag(Features.Parts));
             }
             catch (Exception lost) when (lost is ServerCallException or IOException or ObjectDisposedException)
             {
@@ -72,11 +74,10 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
         }
     }
 
-    private static byte[] FrameOf(ViewCall call)
+    private static byte[] FrameOf(FrameType type, byte[] body, FrameFlags flags = FrameFlags.None, uint id = WaitingId)
     {
-        byte[] body = call.Encode();
         byte[] header = new byte[FrameHeader.SizeBytes];
-        new FrameHeader(body.Length, FrameType.Call, FrameFlags.None, (byte)ServerMethod.Views, StreamId: 1).Write(header);
+        new FrameHeader(body.Length, type, flags, (byte)ServerMethod.Views, id).Write(header);
         return [.. header, .. body];
     }
 
@@ -89,7 +90,8 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
 
     private static ReadOnlyMemory<byte> AnswerIn(ReadOnlyMemory<byte> frame) => HeaderOf(frame.Span) switch
     {
-        { Type: not FrameType.Answer } => throw new IOException(Encoding.UTF8.GetString(frame.Span[FrameHeader.SizeBytes..])),
+        { Type: not (FrameType.Answer or FrameType.Part) } =>
+            throw new IOException(Encoding.UTF8.GetString(frame.Span[FrameHeader.SizeBytes..])),
         { Flags: FrameFlags.Compressed } =>
             CompressedBody.TryDecompress(new ReadOnlySequence<byte>(frame[FrameHeader.SizeBytes..]), int.MaxValue),
         _ => frame[FrameHeader.SizeBytes..],
@@ -99,31 +101,55 @@ internal sealed class LightAgent(IPAddress address, ServerAddress[] servers, int
     /// Returns when the server no longer knows the stream. It does without the client of a real agent, whose timers and tasks would take
     /// the processors from the server.
     /// </summary>
-    private async Task StreamAsync(Stream connection)
+    private async Task StreamAsync(Stream connection, bool pushes)
     {
         ulong stream = (ulong)Random.Shared.NextInt64();
-        byte[] waits = FrameOf(new ViewCall(stream) { Waits = true });
+        byte[] waits = FrameOf(FrameType.Call, new ViewCall(stream) { Waits = true }.Encode(), pushes ? FrameFlags.Parts : default);
+        byte[] grant = FrameOf(FrameType.Part, [0]);
         byte[] usual = new byte[UsualFrameBytes];
         _toFollow.UnionWith(Enumerable.Range(0, views.Length));
         long bytes = 0;
-        bool hasBegun = false;
+        bool hasBegun = false, isWaiting = false, isAsking = false;
+        (byte[] frame, int filled, int owed, long grantedAt) = (usual, 0, 0, 0);
         while (true)
         {
-            await connection.WriteAsync(_toFollow.Count == 0 ? waits : FrameOf(Follow(stream, bytes == 0 ? _index : null)));
-            (byte[] frame, int filled) = (usual, 0);
-            for (int length; filled < (length = FrameBytes(frame.AsSpan(0, filled)));)
+            if (_toFollow.Count > 0 && !isAsking)
+                await connection.WriteAsync(FrameOf(FrameType.Call, Follow(stream, bytes == 0 ? _index : null).Encode(), id: AskingId));
+            else if (_toFollow.Count == 0 && !isWaiting)
+                await connection.WriteAsync(waits);
+            (isAsking, isWaiting) = (_toFollow.Count > 0, isWaiting || _toFollow.Count == 0);
+            int length;
+            while (filled < (length = FrameBytes(frame.AsSpan(0, filled))))
             {
                 if (length > frame.Length)
                     Array.Resize(ref frame, length);
                 filled += await connection.ReadAsync(frame.AsMemory(filled)) is > 0 and var read ? read : throw new EndOfStreamException();
             }
 
-            ReadOnlyMemory<byte> answer = AnswerIn(frame.AsMemory(0, filled));
+            ReadOnlyMemory<byte> answer = AnswerIn(frame.AsMemory(0, length));
             if (answer.IsEmpty)
                 return;
             long now = Stopwatch.GetTimestamp();
             bytes += answer.Length;
             Apply(answer.Span, now);
+            FrameHeader header = HeaderOf(frame);
+            if (header.StreamId == AskingId)
+            {
+                isAsking = false;
+            }
+            else if (header.Type == FrameType.Answer)
+            {
+                (isWaiting, owed) = (false, 0);
+            }
+            else if (Credit.IsDue(owed += Credit.CostOf(answer.Length), (long)Stopwatch.GetElapsedTime(grantedAt, now).TotalMilliseconds))
+            {
+                (grant[^1], owed, grantedAt) = ((byte)owed, 0, now);
+                await connection.WriteAsync(grant);
+            }
+
+            // A long frame has a buffer of its own size, so only the usual one can have the start of the next.
+            frame.AsSpan(length..filled).CopyTo(usual);
+            (frame, filled) = (usual, filled - length);
             if (hasBegun || _toFollow.Count > 0)
                 continue;
             hasBegun = true;

@@ -93,8 +93,8 @@ public readonly ref struct FieldWriter(IBufferWriter<byte> output)
     public void List<T>(IReadOnlyList<T>? values, WriteValue<T> write)
     {
         UInt(values is null ? 0 : (ulong)values.Count + 1);
-        foreach (T value in values ?? [])
-            write(this, value);
+        for (int i = 0; i < values?.Count; i++)
+            write(this, values[i]);
     }
 
     /// <summary>Writes an optional map of texts, sorted by ordinal key order so that equal maps give equal bytes.</summary>

@@ -51,7 +51,7 @@ public sealed record ViewCall(ulong Stream)
     /// <summary>For the first call of a stream, the index that the agent has reached, at any server; otherwise null.</summary>
     public long? ResumeIndex { get; init; }
 
-    /// <summary>The server answers when something has changed, or with the next pulse.</summary>
+    /// <summary>The server answers with the next change or pulse, or pushes these against <see cref="Credit"/>.</summary>
     public bool Waits { get; init; }
 
     /// <summary>What the server confirms before it answers.</summary>

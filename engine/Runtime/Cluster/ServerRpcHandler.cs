@@ -109,7 +109,7 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
             _served[(byte)method] ?? throw new ServerErrorException((byte)ServerError.Other, "the server is starting, or lacks connect.enable_mesh_gateway_wan_federation"), request, cancellation),
         ServerMethod.Dns when HasNoState => throw LeaderLoss.Refusal(),
         ServerMethod.Dns => ForwardAsync(Dns, request, cancellation),
-        ServerMethod.Views => Views?.AnswerAsync(from.Id, request, cancellation) ?? ForwardAsync(null, request, cancellation),
+        ServerMethod.Views => Views?.AnswerAsync(from, request, cancellation) ?? ForwardAsync(null, request, cancellation),
         ServerMethod.Doctor => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl =>
             ForwardElsewhereAsync(_served[(byte)method], request, cancellation),

@@ -185,7 +185,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     /// <inheritdoc/>
     /// <remarks>These calls do not count for the rate: they follow changes and pulses, not the requests of programs.</remarks>
     public async ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
-        ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation)
+        ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation)
     {
         ServerAddress server = ChooseForViews() ?? throw new NoServersException();
         if (!FeedsViews(server))
@@ -194,11 +194,10 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
         using var either = CancellationTokenSource.CreateLinkedTokenSource(TokenOf(_notLeft, server.Id), cancellation);
         try
         {
+            PartReceiver? receiver = pushed is null ? null : OnPush;
             ReadOnlyMemory<byte> answer =
-                await calls.CallAsync(server, ServerMethod.Views, request, timeout, either.Token).ConfigureAwait(false);
-            // A relay goes back to the server in use, which is watched.
-            if (_feedingId is not null && !answer.IsEmpty && LeaderContact.OfDelivery(answer.Span).IsLost)
-                _feedingId = null;
+                await calls.CallAsync(server, ServerMethod.Views, request, receiver, timeout, either.Token).ConfigureAwait(false);
+            NoteLeader(answer.Span);
             return answer;
         }
         catch (Exception lost) when (lost is ServerCallException or ServerErrorException or OperationCanceledException)
@@ -208,6 +207,24 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             Failed(server.Id);
             _feedingId = null;
             throw new IOException($"rpc error making call: {lost.Message}", lost);
+        }
+
+        // The stream moves with the other calls.
+        void OnPush(ReadOnlySpan<byte> delivery, IOpenCall call)
+        {
+            pushed(delivery, call);
+            NoteLeader(delivery);
+            if (ChooseForViews()?.Id != server.Id)
+                call.TrySend([Credit.Leave]);
+            else if (server.Datacenter.Length > 0)
+                _feedingId = server.Id;
+        }
+
+        // A relay goes back to the server in use, which is watched.
+        void NoteLeader(ReadOnlySpan<byte> delivery)
+        {
+            if (_feedingId == server.Id && !delivery.IsEmpty && LeaderContact.OfDelivery(delivery).IsLost)
+                _feedingId = null;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Publishing;
@@ -17,11 +18,13 @@ internal static class FollowerCalls
     public static async Task MakeAsync(
         IViewServers? servers, Follower follower, ViewCall call, Action<Action> run, TimeProvider time, CancellationToken stopping)
     {
+        int queued = 0;
         try
         {
+            PartReceiver? pushed = call.Waits ? OnPush : null;
             ReadOnlyMemory<byte> answer =
-                servers is null ? default : await servers.CallViewsAsync(call.Encode(), s_limit, stopping).ConfigureAwait(false);
-            run(() => Apply(follower, call, answer, ViewMeters.NowMs(time)));
+                servers is null ? default : await servers.CallViewsAsync(call.Encode(), pushed, s_limit, stopping).ConfigureAwait(false);
+            run(() => Apply(follower, call, answer, open: null, ViewMeters.NowMs(time)));
         }
         catch (Exception lost) when (lost is IOException or OperationCanceledException or ObjectDisposedException)
         {
@@ -32,13 +35,34 @@ internal static class FollowerCalls
             // The server has no views. Forwarding gives the right answers.
             run(() => follower.EndAll(ViewEnd.Unsupported));
         }
+
+        void OnPush(ReadOnlySpan<byte> part, IOpenCall open)
+        {
+            // A relay queues its events. What a server sends beyond its credit must not pile up there.
+            if (Interlocked.Increment(ref queued) > Credit.Window)
+            {
+                Interlocked.Decrement(ref queued);
+                open.TrySend([Credit.Leave]);
+                return;
+            }
+
+            byte[] delivery = part.ToArray();
+            run(() =>
+            {
+                Interlocked.Decrement(ref queued);
+                Apply(follower, call, delivery, open, ViewMeters.NowMs(time));
+            });
+        }
     }
 
-    private static void Apply(Follower follower, ViewCall call, ReadOnlyMemory<byte> answer, long nowMs)
+    private static void Apply(Follower follower, ViewCall call, ReadOnlyMemory<byte> answer, IOpenCall? open, long nowMs)
     {
         try
         {
-            follower.OnAnswer(call, answer, nowMs);
+            if (open is null)
+                follower.OnAnswer(call, answer, nowMs);
+            else
+                follower.OnPush(call, answer, credit => open.TrySend([credit]), nowMs);
         }
         catch (Exception)
         {

@@ -1,3 +1,5 @@
+using Praetor.Core.Ports;
+
 namespace Praetor.Runtime.Views;
 
 /// <summary>The way from a follower to the servers of one datacenter.</summary>
@@ -7,7 +9,9 @@ public interface IViewServers
     bool HasViews { get; }
 
     /// <summary>Makes one call to that server, without a retry. After a failure, another server is next.</summary>
+    /// <remarks>With a receiver, a server that can do so pushes deliveries before its answer.</remarks>
     /// <exception cref="IOException">No answer arrived.</exception>
     /// <exception cref="NotSupportedException">The server has no views.</exception>
-    ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation);
+    ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
+        ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation);
 }

@@ -23,6 +23,7 @@ public sealed class ViewFollower : IDisposable
     private readonly ConcurrentDictionary<ViewKey, View> _views = new();
     private readonly RecentQuestions _recent = new();
     private readonly ChangeSignal _progress = new();
+    private readonly List<BarrierRead> _reads = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly ViewBudget _budget;
     private readonly Follower _own;
@@ -32,6 +33,7 @@ public sealed class ViewFollower : IDisposable
     private readonly ViewMeters _meters;
     private readonly ITimer _ticks;
     private readonly ITimer _retry;
+    private EventLoop? _sendingLoop;
     private long _pastResets;
     private long _pastStreams;
     private readonly ThreadCounter _hits = new();
@@ -154,21 +156,27 @@ public sealed class ViewFollower : IDisposable
     }
 
     /// <summary>Returns a content with all that was committed before the call; null if no server confirms one.</summary>
-    public async ValueTask<ViewContent?> ReadAfterAsync(View view, BarrierKind barrier)
+    public ValueTask<ViewContent?> ReadAfterAsync(View view, BarrierKind barrier)
     {
-        (Follower follower, long number) = (view.Follower, 0);
-        Run(follower, () => number = follower.IsDown ? 0 : follower.AskBarrier(barrier));
-        // Every call ends in time, with an answer or a failure.
-        while (true)
+        EventLoop? loop = EventLoop.Current;
+        BarrierRead read;
+        lock (_gate)
         {
-            Task next = _progress.Next;
-            ViewContent? content = view.Content;
-            if (view.End != ViewEnd.None || follower.FailedBarrier >= number)
-                return null;
-            if (content is { IsCurrent: true } current && current.Progress.Barrier >= number)
-                return content;
-            await EventLoop.After(next);
+            if (view.End != ViewEnd.None || view.Follower.IsDown)
+                return default;
+            // Every call ends in time, with an answer or a failure.
+            _reads.Add(read = new BarrierRead(view, view.Follower.AskBarrier(barrier), loop));
+            if (loop is not null && loop == _sendingLoop)
+                return new(read.Task);
+            _sendingLoop = loop;
         }
+
+        // All reads of a loop's turn share one call.
+        if (loop is null)
+            SendBarriers();
+        else
+            loop.AtEndOfTurn(static views => ((ViewFollower)views!).SendBarriers(), this);
+        return new(read.Task);
     }
 
     /// <summary>
@@ -197,6 +205,8 @@ public sealed class ViewFollower : IDisposable
         _retry.Dispose();
         Watches.Dispose();
     }
+
+    private void SendBarriers() => Run(_own, () => _sendingLoop = null);
 
     private async ValueTask<ViewContent?> ReadOwnWritesAsync(View view, TimeSpan limit)
     {
@@ -250,6 +260,7 @@ public sealed class ViewFollower : IDisposable
         List<Tuple<Follower, ViewCall>>? calls = null;
         List<View>? changed = null;
         bool hasMoved;
+        using EventLoop.Batch wakes = EventLoop.BeginBatch();
         lock (_gate)
         {
             (Progress progress, long failed) = (target.Progress, target.FailedBarrier);
@@ -274,13 +285,14 @@ public sealed class ViewFollower : IDisposable
                 _retry.Change(TimeSpan.FromMilliseconds(_own.RetryAtMs - now + 1), Timeout.InfiniteTimeSpan);
             changed?.ForEach(ForgetIfEnded);
             hasMoved = changed is not null || !ReferenceEquals(progress, target.Progress) || failed != target.FailedBarrier;
+            if (hasMoved)
+                _reads.RemoveAll(static read => read.TryResume());
         }
 
         calls?.ForEach(Send);
         if (hasMoved)
             _progress.Raise();
-        using (EventLoop.BeginBatch())
-            changed?.ForEach(Wake);
+        changed?.ForEach(Wake);
     }
 
     private void ForgetIfEnded(View view)

@@ -29,6 +29,8 @@ internal sealed class ViewMeters
 
     public static KeyValuePair<string, object?> Label(ViewEnd reason) => new("reason", reason.ToString().ToLowerInvariant());
 
+    public static KeyValuePair<string, object?> Label(StreamDrop reason) => new("reason", reason.ToString().ToLowerInvariant());
+
     /// <summary>The clock of views.</summary>
     public static long NowMs(TimeProvider time) => (long)time.GetElapsedTime(0).TotalMilliseconds;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Praetor.Core;
+using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Core.Views.Following;
 using Praetor.Core.Views.Relaying;
@@ -26,10 +27,12 @@ public sealed class ViewRelays
     private readonly long _maxBytes;
     private readonly TimeProvider _time;
     private readonly Counter<long> _ended;
+    private readonly Counter<long> _dropped;
     private readonly ChangeSignal _work = new();
 
     // The transport bounds the calls under way, and a relay has two of its own.
-    private readonly ConcurrentQueue<Arrival> _calls = new();
+    private readonly ConcurrentQueue<AgentCall> _calls = new();
+    private readonly ConcurrentQueue<AgentCall> _grants = new();
     private readonly ConcurrentQueue<Action> _outcomes = new();
 
     private readonly Dictionary<string, Relay> _relays = new(StringComparer.Ordinal);
@@ -50,6 +53,7 @@ public sealed class ViewRelays
     {
         (_serversOf, _isLocalToken, _maxBytes, _time) = (serversOf, isLocalToken, maxBytes, time);
         _ended = meter.CreateCounter<long>("views.relay.ended");
+        _dropped = meter.CreateCounter<long>("views.relay.dropped");
         meter.CreateObservableGauge("views.relay.datacenters", () => (long)_datacenters);
         meter.CreateObservableGauge("views.relay.agents", () => (long)_agents);
         meter.CreateObservableGauge("views.relay.views", () => (long)_views);
@@ -58,14 +62,14 @@ public sealed class ViewRelays
     }
 
     /// <summary>Answers a call for another datacenter. A refusal is empty: after an error, the agent would leave this server.</summary>
-    public Task<ReadOnlyMemory<byte>> AnswerAsync(string agent, ViewCall call)
+    public Task<ReadOnlyMemory<byte>> AnswerAsync(Caller from, ViewCall call)
     {
-        var arrival = new Arrival(agent, call, new Answer());
+        var arrival = new AgentCall(from, call, OnGrant);
         _calls.Enqueue(arrival);
         _work.Raise();
         if (_stopping.IsCancellationRequested)
             RefuseQueued();
-        return arrival.Answer.Task;
+        return arrival.Task;
     }
 
     /// <summary>Relays until the server stops. After a failure all streams have ended, and it may run again.</summary>
@@ -96,8 +100,8 @@ public sealed class ViewRelays
 
     private void RefuseQueued()
     {
-        while (_calls.TryDequeue(out Arrival? arrival))
-            arrival.Answer.Send([]);
+        while (_calls.TryDequeue(out AgentCall? arrival))
+            arrival.Answer([]);
     }
 
     private void OnTick()
@@ -117,8 +121,10 @@ public sealed class ViewRelays
             _isTickDue = false;
         foreach (Relay relay in _relays.Values)
             relay.Advance(nowMs, now, CallsInTurn);
-        for (int left = CallsInTurn; left > 0 && _calls.TryDequeue(out Arrival? arrival); left--)
+        for (int left = CallsInTurn; left > 0 && _calls.TryDequeue(out AgentCall? arrival); left--)
             Take(arrival, nowMs, now);
+        for (int left = _grants.Count; left > 0 && _grants.TryDequeue(out AgentCall? open); left--)
+            _relays.GetValueOrDefault(open.Call.Datacenter)?.Grant(open.Agent, open.Push!, open.TakeGrant());
         (int agents, int views, bool hasMore) = (0, 0, !_calls.IsEmpty);
         foreach ((string datacenter, Relay relay) in _relays)
         {
@@ -135,25 +141,31 @@ public sealed class ViewRelays
         return hasMore;
     }
 
+    private void OnGrant(AgentCall open)
+    {
+        _grants.Enqueue(open);
+        _work.Raise();
+    }
+
     private void OnOutcome(Action outcome)
     {
         _outcomes.Enqueue(outcome);
         _work.Raise();
     }
 
-    private void Take(Arrival arrival, long nowMs, DateTimeOffset now)
+    private void Take(AgentCall arrival, long nowMs, DateTimeOffset now)
     {
-        (string agent, ViewCall call, Answer answer) = arrival;
+        ViewCall call = arrival.Call;
         try
         {
             if ((_relays.GetValueOrDefault(call.Datacenter) ?? Begin(call, nowMs, now)) is { } relay)
-                relay.Take(agent, call, answer.Send);
+                relay.Take(arrival.Agent, call, arrival.Answer, arrival.Push);
             else
-                answer.Send([]);
+                arrival.Answer([]);
         }
         catch (Exception failure)
         {
-            answer.TrySetException(failure);
+            arrival.TrySetException(failure);
             throw;
         }
     }
@@ -172,16 +184,9 @@ public sealed class ViewRelays
         Relay relay = _relays[call.Datacenter] = new Relay(_budget, TokenRights.DecodeForRelay, FollowerCalls.NewStream, _isLocalToken)
         {
             OnEnded = reason => _ended.Add(1, ViewMeters.Label(reason)),
+            OnDropped = reason => _dropped.Add(1, ViewMeters.Label(reason)),
         };
         relay.Advance(nowMs, now);
         return relay;
-    }
-
-    private sealed record Arrival(string Agent, ViewCall Call, Answer Answer);
-
-    /// <summary>The transport writes the answer on the loop's thread, so the loop relays no faster than the network takes it.</summary>
-    private sealed class Answer : TaskCompletionSource<ReadOnlyMemory<byte>>
-    {
-        public void Send(byte[] delivery) => TrySetResult(delivery);
     }
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using Praetor.Core.Ports;
+using Praetor.Core.Views;
 using Praetor.Runtime.Views;
 using Praetor.Tests.Support;
 
@@ -25,6 +27,30 @@ public sealed class ViewPublisherTests
         time.Timers.Advance(TimeSpan.FromSeconds(1));
 
         await time.Read.Task.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        await stopping.CancelAsync();
+        await running;
+    }
+
+    [Fact]
+    public async Task With_many_shards_each_agent_finds_its_stream_again()
+    {
+        await using TestServer server = await TestServer.StartAsync(new());
+        using var meter = new Meter(nameof(ViewPublisherTests));
+        using var stopping = new CancellationTokenSource();
+        var time = new ManualTime();
+        var rights = new TokenRights(null, allowsByDefault: true, needsListRight: false);
+        var publisher = new ViewPublisher(server.Runtime, rights, new("", "", "dc1", true), time, meter, cores: 256)
+        {
+            Relays = new ViewRelays(static _ => null, static _ => false, maxBytes: 0, time, meter),
+        };
+        Task running = publisher.RunAsync(stopping.Token);
+
+        foreach (ViewCall call in new[] { new ViewCall(1) { ResumeIndex = 0 }, new ViewCall(1) })
+        {
+            for (int agent = 0; agent < 50; agent++)
+                Assert.False((await publisher.AnswerAsync(new Caller($"agent-{agent}", ""), call.Encode(), stopping.Token)).IsEmpty);
+        }
+
         await stopping.CancelAsync();
         await running;
     }

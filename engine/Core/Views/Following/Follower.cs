@@ -102,38 +102,16 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
 
     /// <summary>Takes the answer to a call.</summary>
     /// <exception cref="InvalidDataException">Malformed. All views have ended.</exception>
-    public void OnAnswer(ViewCall call, ReadOnlyMemory<byte> answer, long nowMs)
-    {
-        if (_stream is not { } stream || stream.Id != call.Stream)
-            return;
-        if (answer.IsEmpty)
-        {
-            OnFailure(call, nowMs);
-            return;
-        }
+    public void OnAnswer(ViewCall call, ReadOnlyMemory<byte> answer, long nowMs) => Receive(new(call, answer, null), nowMs);
 
-        try
-        {
-            // A call counts as under way until its answer is applied, so at most two wait here.
-            stream.Early.Add(Tuple.Create(call, answer));
-            while (_stream == stream && stream.Early.Find(early => NumberOf(early.Item2) == stream.Applied) is { } next)
-            {
-                stream.Early.Remove(next);
-                Apply(stream, next.Item1, next.Item2.Span, nowMs);
-            }
-
-            if (stream.Early.Count > 1 || (stream.Early.Count > 0 && stream.Applied == 0))
-                throw new InvalidDataException("a delivery is missing");
-        }
-        catch (InvalidDataException)
-        {
-            EndAll(ViewEnd.Unsupported);
-            throw;
-        }
-
-        budget.Evict();
-        _views.Publish();
-    }
+    /// <summary>Takes a delivery after which the waiting call stays open.</summary>
+    /// <param name="call">That call.</param>
+    /// <param name="delivery">The delivery.</param>
+    /// <param name="grant">Sends credit on that call, now or at a later event. It must not call this object.</param>
+    /// <param name="nowMs">A monotonic clock.</param>
+    /// <exception cref="InvalidDataException">Malformed, or beyond the credit. All views have ended.</exception>
+    public void OnPush(ViewCall call, ReadOnlyMemory<byte> delivery, Action<byte> grant, long nowMs) =>
+        Receive(new(call, delivery, grant), nowMs);
 
     /// <summary>An answer is lost, maybe with changes. A new stream begins at once, unless this was the attempt at one.</summary>
     public void OnFailure(ViewCall call, long nowMs)
@@ -247,16 +225,52 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         return stream.Asking;
     }
 
-    private void Apply(OpenStream stream, ViewCall call, ReadOnlySpan<byte> answer, long nowMs)
+    private void Receive(Arrival arrival, long nowMs)
     {
-        var reader = new FieldReader(answer);
+        if (_stream is not { } stream || stream.Id != arrival.Call.Stream || arrival.Bytes.IsEmpty)
+        {
+            arrival.Grant?.Invoke(Credit.Leave);
+            OnFailure(arrival.Call, nowMs);
+            return;
+        }
+
+        try
+        {
+            stream.Early.Add(arrival);
+            while (_stream == stream && stream.Early.Find(early => NumberOf(early.Bytes) == stream.Applied) is { } next)
+            {
+                stream.Early.Remove(next);
+                Apply(stream, next, nowMs);
+            }
+
+            // Each call's deliveries come in order, so only those of one can be early. Nothing is granted for them yet.
+            if (stream.Early is [var first, ..]
+                && (stream.Applied == 0 || stream.Early.Count > Credit.Window || first.Call.Waits != stream.Early[^1].Call.Waits))
+                throw new InvalidDataException("a delivery is missing");
+        }
+        catch (InvalidDataException)
+        {
+            EndAll(ViewEnd.Unsupported);
+            throw;
+        }
+
+        budget.Evict();
+        _views.Publish();
+    }
+
+    private void Apply(OpenStream stream, Arrival arrival, long nowMs)
+    {
+        ViewCall call = arrival.Call;
+        var reader = new FieldReader(arrival.Bytes.Span);
         Delivery delivery = Delivery.Read(ref reader);
         if (stream.Applied++ == 0 && !Open(stream, delivery, nowMs))
             return;
         Progress before = _views.Progress;
         long barrier = before.Barrier;
-        if (call.Waits)
-            stream.Waiting = null;
+        if (arrival.Grant is { } grant)
+            stream.Owe(Credit.CostOf(arrival.Bytes.Length), grant, nowMs);
+        else if (call.Waits)
+            (stream.Waiting, stream.Owed) = (null, 0);
         else
             stream.Asking = null;
         if (call.Barrier != BarrierKind.None && delivery.IsConfirmed)
@@ -284,8 +298,13 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         return false;
     }
 
+    /// <summary>A delivery. Only one that was pushed has a way to grant.</summary>
+    private sealed record Arrival(ViewCall Call, ReadOnlyMemory<byte> Bytes, Action<byte>? Grant);
+
     private sealed class OpenStream(ulong id)
     {
+        private long _grantedMs;
+
         public ulong Id => id;
 
         /// <summary>Number of deliveries that are applied.</summary>
@@ -304,7 +323,18 @@ public sealed class Follower(ViewBudget budget, Func<byte[], ViewRights> readRig
         /// <summary>Number of the last barrier that was sent.</summary>
         public long AskedBarrier { get; set; }
 
-        /// <summary>Answers that have overtaken another.</summary>
-        public List<Tuple<ViewCall, ReadOnlyMemory<byte>>> Early { get; } = [];
+        /// <summary>Deliveries that have overtaken another.</summary>
+        public List<Arrival> Early { get; } = [];
+
+        /// <summary>The credit that applied pushes have taken since the last grant.</summary>
+        public int Owed { get; set; }
+
+        public void Owe(int cost, Action<byte> grant, long nowMs)
+        {
+            if (!Credit.IsDue(Owed += cost, nowMs - _grantedMs))
+                return;
+            grant(byte.CreateSaturating(Owed));
+            (Owed, _grantedMs) = (0, nowMs);
+        }
     }
 }

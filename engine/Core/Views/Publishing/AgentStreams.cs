@@ -8,7 +8,7 @@ internal readonly record struct StreamsNow(
     ulong Epoch, long Index, TableIndexes Tables, LeaderContact Leader, long NowMs, DateTimeOffset Now);
 
 /// <summary>The streams of all agents to one source of feeds: takes their calls, and writes deliveries. Not thread-safe.</summary>
-internal sealed class AgentStreams(IFeedSource source)
+internal sealed class AgentStreams(IFeedSource source, int shards = 1)
 {
     private const int MaxAgents = 100_000;
     private const int MaxViews = 2_000_000;
@@ -36,6 +36,12 @@ internal sealed class AgentStreams(IFeedSource source)
     /// <summary>Called for each view that this server refuses or ends.</summary>
     public Action<ViewEnd>? OnEnded { get; set; }
 
+    /// <summary>Called for each stream whose agent does not keep up with pushes.</summary>
+    public Action<StreamDrop>? OnDropped { get; set; }
+
+    /// <summary>Called after each push, where an agent that polls would make its next call.</summary>
+    public Action<Subscriber>? OnPushed { get; set; }
+
     /// <summary>Returns the stream of an agent, or null.</summary>
     public Subscriber? Find(string agent) => _subscribers.GetValueOrDefault(agent);
 
@@ -50,7 +56,7 @@ internal sealed class AgentStreams(IFeedSource source)
     }
 
     /// <summary>Takes a call, and answers it now or later, exactly once.</summary>
-    public void Take(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer)
+    public void Take(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer, PushDelivery? push)
     {
         if (call.ResumeIndex is not null)
             Open(agent, call, isConfirmed);
@@ -61,17 +67,28 @@ internal sealed class AgentStreams(IFeedSource source)
         }
 
         subscriber.LastCallMs = Now.NowMs;
-        if (!call.Waits || subscriber.Waiting is not null || (subscriber.Due.Count > 0 && !HasBacklog))
+        if (!call.Waits || subscriber.Waiting is not null)
         {
-            answer(Deliver(subscriber, call, isConfirmed));
+            answer(Deliver(subscriber, call, isConfirmed).ToArray());
             return;
         }
 
-        // Each stream has its own period. Otherwise a change that all agents follow would align their pulses.
-        subscriber.PulseAtMs = Now.NowMs + (Publisher.PulseMs / 2) + (long)(call.Stream % (Publisher.PulseMs / 2));
-        subscriber.Waiting = answer;
-        if (subscriber.Due.Count > 0)
-            Subscriptions.Woken.Enqueue(subscriber);
+        (subscriber.Waiting, subscriber.Push, subscriber.Credit) = (answer, push, Credit.Window);
+        PlanPulse(subscriber);
+        CatchUp(subscriber);
+    }
+
+    /// <summary>Takes a grant for the call that came with <paramref name="push"/>.</summary>
+    public void Grant(string agent, PushDelivery push, byte credit)
+    {
+        if (Find(agent) is not { } subscriber || subscriber.Push != push)
+            return;
+        bool hadNone = subscriber.Credit <= 0;
+        (subscriber.Credit, subscriber.LastCallMs) = (Math.Min(subscriber.Credit + credit, Credit.Window), Now.NowMs);
+        if (credit == Credit.Leave)
+            Close(subscriber);
+        else if (hadNone)
+            CatchUp(subscriber);
     }
 
     /// <summary>Sends the pulses that are due, and forgets silent streams.</summary>
@@ -81,10 +98,12 @@ internal sealed class AgentStreams(IFeedSource source)
             (_output, _rows) = (new(), new());
         foreach (Subscriber subscriber in _subscribers.Values)
         {
-            if (subscriber.Waiting is not null && Now.NowMs >= subscriber.PulseAtMs)
+            if (Now.NowMs >= subscriber.PulseAtMs && subscriber is { Waiting: not null, Push: null })
                 AnswerWaiting(subscriber);
             else if (Now.NowMs - subscriber.LastCallMs > Publisher.SilenceMs)
-                Close(subscriber);
+                Close(subscriber, subscriber.Push is null ? null : StreamDrop.NoCredit);
+            else if (Now.NowMs >= subscriber.PulseAtMs)
+                AnswerWaiting(subscriber);
         }
     }
 
@@ -103,29 +122,57 @@ internal sealed class AgentStreams(IFeedSource source)
     {
         if (_subscribers.TryGetValue(agent, out Subscriber? earlier))
             Close(earlier);
-        if (_subscribers.Count < MaxAgents && (isConfirmed || call.ResumeIndex <= Now.Index))
+        if (_subscribers.Count < MaxAgents / shards && (isConfirmed || call.ResumeIndex <= Now.Index))
             _subscribers[agent] = new Subscriber(agent, call.Stream);
     }
 
-    private void Close(Subscriber subscriber)
+    private void Close(Subscriber subscriber, StreamDrop? drop = null)
     {
+        if (drop is { } reason)
+            OnDropped?.Invoke(reason);
         _subscribers.Remove(subscriber.Agent);
         foreach (Subscription subscription in subscriber.Subscriptions.Values)
             Subscriptions.End(subscription, ViewEnd.Idle);
         subscriber.Due.Clear();
-        subscriber.Waiting?.Invoke([]);
-        subscriber.Waiting = null;
+        EndWaiting(subscriber, []);
+    }
+
+    private static void EndWaiting(Subscriber subscriber, byte[] answer)
+    {
+        subscriber.Waiting?.Invoke(answer);
+        (subscriber.Waiting, subscriber.Push) = (null, null);
+    }
+
+    /// <summary>Each stream has its own period. Otherwise a change that all agents follow would align their pulses.</summary>
+    private void PlanPulse(Subscriber subscriber) =>
+        subscriber.PulseAtMs = Now.NowMs + (Publisher.PulseMs / 2) + (long)(subscriber.Stream % (Publisher.PulseMs / 2));
+
+    /// <summary>Sends what became due while the agent could take nothing, but not ahead of other agents.</summary>
+    private void CatchUp(Subscriber subscriber)
+    {
+        if (subscriber.Due.Count > 0 && HasBacklog)
+            Subscriptions.Woken.Enqueue(subscriber);
+        else if (subscriber.Due.Count > 0)
+            AnswerWaiting(subscriber);
     }
 
     private void AnswerWaiting(Subscriber subscriber)
     {
-        if (subscriber.Waiting is not { } answer)
+        if (subscriber.Waiting is null || subscriber.Credit <= 0)
             return;
-        subscriber.Waiting = null;
-        answer(Deliver(subscriber, call: null, isConfirmed: false));
+        ReadOnlySpan<byte> delivery = Deliver(subscriber, call: null, isConfirmed: false);
+        subscriber.Credit -= Credit.CostOf(delivery.Length);
+        PlanPulse(subscriber);
+        if (subscriber.Push is not { } push || delivery.Length > Credit.MaxPushBytes)
+            EndWaiting(subscriber, delivery.ToArray());
+        else if (push(delivery))
+            OnPushed?.Invoke(subscriber);
+        else
+            Close(subscriber, StreamDrop.Unsent);
     }
 
-    private byte[] Deliver(Subscriber subscriber, ViewCall? call, bool isConfirmed)
+    /// <summary>The result is valid until the next delivery.</summary>
+    private ReadOnlySpan<byte> Deliver(Subscriber subscriber, ViewCall? call, bool isConfirmed)
     {
         _output.ResetWrittenCount();
         var writer = new FieldWriter(_output);
@@ -140,7 +187,7 @@ internal sealed class AgentStreams(IFeedSource source)
             WriteSnapshot(writer, subscriber, follow, Math.Min(call!.MaxViewBytes, Publisher.MaxViewBytes), ref work);
         // Only refused snapshots have added something since.
         subscriber.Due.Clear();
-        return _output.WrittenSpan.ToArray();
+        return _output.WrittenSpan;
     }
 
     /// <summary>Ends a view without telling its agent.</summary>
@@ -183,7 +230,8 @@ internal sealed class AgentStreams(IFeedSource source)
         Drop(subscriber, follow.Id);
         // The mesh can hold thousands of these, and must leave room for DNS and the HTTP API.
         double share = follow.Topic.Kind is ViewKind.EndpointSet or ViewKind.Intentions ? 0.75 : 1;
-        bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent || Subscriptions.Count >= share * MaxViews;
+        bool isFull = subscriber.Subscriptions.Count >= share * Publisher.MaxViewsOfAgent
+            || Subscriptions.Count >= share * MaxViews / shards;
         ViewEnd refusal = isFull ? ViewEnd.TooMany : work > DeliveryBytes ? ViewEnd.Lagged : ViewEnd.None;
         if (refusal == ViewEnd.None && Subscriptions.Add(subscriber, follow, out ViewRights? rights, out refusal) is { } added)
         {

@@ -27,7 +27,7 @@ public sealed class Publisher
     /// <summary>An idle stream gets a delivery after half of this time at the earliest, and after all of it at the latest.</summary>
     public const int PulseMs = 4000;
 
-    /// <summary>A stream without a call for so long is forgotten.</summary>
+    /// <summary>A stream without a call or a grant for so long is forgotten.</summary>
     public const int SilenceMs = 20_000;
 
     private readonly StateFeeds _feeds;
@@ -38,8 +38,9 @@ public sealed class Publisher
     /// <param name="values">The values of keys.</param>
     /// <param name="rightsOf">Resolves a token from the server's newest state; null if it is refused.</param>
     /// <param name="settings">How this server plans, without a proxy.</param>
-    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings) =>
-        _streams = new AgentStreams(_feeds = new StateFeeds(values, rightsOf, settings));
+    /// <param name="shards">Number of publishers that share the limits of a server.</param>
+    public Publisher(IRecordHeap values, Func<string, ViewRights?> rightsOf, PlanRequest settings, int shards = 1) =>
+        _streams = new AgentStreams(_feeds = new StateFeeds(values, rightsOf, settings) { Snapshots = new(shards) }, shards);
 
     /// <summary>Number of agents with a stream.</summary>
     public int Agents => _streams.Agents;
@@ -55,6 +56,9 @@ public sealed class Publisher
 
     /// <summary>Called for each view that this server refuses or ends.</summary>
     public Action<ViewEnd>? OnEnded { get => _streams.OnEnded; init => _streams.OnEnded = value; }
+
+    /// <summary>Called for each stream whose agent does not keep up with pushes.</summary>
+    public Action<StreamDrop>? OnDropped { get => _streams.OnDropped; init => _streams.OnDropped = value; }
 
     /// <summary>Moves to the present, and answers the waiting calls of the agents that it concerns. Call it before the others.</summary>
     /// <param name="now">The present.</param>
@@ -84,8 +88,12 @@ public sealed class Publisher
     /// <param name="call">The call.</param>
     /// <param name="isConfirmed">True if the last <see cref="Advance"/> had a state that satisfies the call's barrier.</param>
     /// <param name="answer">Receives the answer. It must not call this object.</param>
-    public void Take(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer) =>
-        _streams.Take(agent, call, isConfirmed, answer);
+    /// <param name="push">Null for an agent that polls. It must not call this object.</param>
+    public void Take(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer, PushDelivery? push = null) =>
+        _streams.Take(agent, call, isConfirmed, answer, push);
+
+    /// <summary>Takes a grant for the call that came with <paramref name="push"/>.</summary>
+    public void Grant(string agent, PushDelivery push, byte credit) => _streams.Grant(agent, push, credit);
 
     /// <summary>Sends the pulses that are due, and forgets silent streams.</summary>
     public void Tick()

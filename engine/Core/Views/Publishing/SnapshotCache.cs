@@ -12,7 +12,7 @@ internal sealed record Snapshot(long Version, int Count, byte[] Rows)
 /// <summary>
 /// Lets agents that arrive at about the same time share their snapshots. It is emptied when it is full, and once a minute. Not thread-safe.
 /// </summary>
-internal sealed class SnapshotCache
+internal sealed class SnapshotCache(int shards)
 {
     private const int MaxBytes = 128 * 1024 * 1024;
     private const int EntryBytes = 512;
@@ -29,7 +29,7 @@ internal sealed class SnapshotCache
     {
         if (_snapshots.Remove(feed, out Snapshot? older))
             _bytes -= EntryBytes + older.Rows.Length;
-        if (_bytes + snapshot.Rows.Length > MaxBytes)
+        if (_bytes + snapshot.Rows.Length > MaxBytes / shards)
             (_snapshots, _bytes) = ([], 0);
         _snapshots[feed] = snapshot;
         _bytes += EntryBytes + snapshot.Rows.Length;

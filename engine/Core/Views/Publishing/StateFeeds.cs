@@ -26,7 +26,7 @@ internal sealed class StateFeeds(IRecordHeap values, Func<string, ViewRights?> r
 
     public IRecordHeap Values => values;
 
-    public SnapshotCache Snapshots { get; } = new();
+    public required SnapshotCache Snapshots { get; init; }
 
     public PlanRequest Settings { get; } = settings with { RefusesSlowFilters = true };
 

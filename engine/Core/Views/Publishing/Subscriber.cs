@@ -21,7 +21,13 @@ internal sealed class Subscriber(string agent, ulong stream)
     /// <summary>Answers the call that waits for changes; null while there is none.</summary>
     public Action<byte[]>? Waiting { get; set; }
 
-    /// <summary>When that call gets an answer without changes.</summary>
+    /// <summary>Sends on that call without ending it; null for an agent that polls.</summary>
+    public PushDelivery? Push { get; set; }
+
+    /// <summary>What is left of that call's credit. The last delivery may overdraw it.</summary>
+    public int Credit { get; set; }
+
+    /// <summary>When that call gets a delivery without changes.</summary>
     public long PulseAtMs { get; set; }
 
     public long LastCallMs { get; set; }

@@ -31,6 +31,7 @@ public sealed class Relay
         // An election in the other datacenter should not end the views of a whole fleet.
         Upstream = new Follower(budget, readRights, newStream) { IsRelay = true, PatienceMs = Publisher.PulseMs };
         _streams = new AgentStreams(_feeds = new RelayedFeeds(Upstream, isLocalToken));
+        _streams.OnPushed = subscriber => _feeds.CheckTokens(subscriber, _streams.Subscriptions);
     }
 
     /// <summary>Follows the other datacenter. Its owner carries its calls and answers, and does nothing else with it.</summary>
@@ -50,6 +51,9 @@ public sealed class Relay
 
     /// <summary>Called for each view of an agent that is refused or ended.</summary>
     public Action<ViewEnd>? OnEnded { get => _streams.OnEnded; init => _streams.OnEnded = value; }
+
+    /// <summary>Called for each stream whose agent does not keep up with pushes.</summary>
+    public Action<StreamDrop>? OnDropped { get => _streams.OnDropped; init => _streams.OnDropped = value; }
 
     /// <summary>Moves to what has arrived, and answers the calls that it concerns. Call it before the others.</summary>
     /// <param name="nowMs">A monotonic clock.</param>
@@ -73,12 +77,13 @@ public sealed class Relay
     /// <param name="agent">Node id of the caller.</param>
     /// <param name="call">The call.</param>
     /// <param name="answer">Receives the answer. It must not call this object.</param>
-    public void Take(string agent, ViewCall call, Action<byte[]> answer)
+    /// <param name="push">Null for an agent that polls. It must not call this object.</param>
+    public void Take(string agent, ViewCall call, Action<byte[]> answer, PushDelivery? push = null)
     {
         bool isOfKnownStream = call.ResumeIndex is not null || _streams.Find(agent)?.Stream == call.Stream;
         if (!isOfKnownStream || (call.Barrier == BarrierKind.None && call.Follows.Count == 0))
         {
-            Pass(agent, call, isConfirmed: false, answer);
+            Pass(agent, call, isConfirmed: false, answer, push);
             return;
         }
 
@@ -91,6 +96,9 @@ public sealed class Relay
         else
             _held[agent] = held;
     }
+
+    /// <summary>Takes a grant for the call that came with <paramref name="push"/>.</summary>
+    public void Grant(string agent, PushDelivery push, byte credit) => _streams.Grant(agent, push, credit);
 
     /// <summary>Sends the pulses that are due, forgets silent streams and idle views, and ends holds that are too long.</summary>
     public void Tick()
@@ -171,14 +179,14 @@ public sealed class Relay
     }
 
     /// <summary>Before the first delivery of the other datacenter there is no stream to give.</summary>
-    private void Pass(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer)
+    private void Pass(string agent, ViewCall call, bool isConfirmed, Action<byte[]> answer, PushDelivery? push = null)
     {
         if (_streams.Find(agent) is { } subscriber)
             _feeds.CheckTokens(subscriber, _streams.Subscriptions);
         if (_streams.Now.Index == 0)
             answer([]);
         else
-            _streams.Take(agent, call, isConfirmed, answer);
+            _streams.Take(agent, call, isConfirmed, answer, push);
     }
 
     private void Refuse(HeldCall held)

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Praetor.Api.Dns.Forwarding;
+using Praetor.Core.Ports;
 using Praetor.Core.Views;
 using Praetor.Runtime.Views;
 using Praetor.Tests.Support;
@@ -34,7 +35,7 @@ public sealed class NameListTests
         public bool HasViews => true;
 
         public ValueTask<ReadOnlyMemory<byte>> CallViewsAsync(
-            ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellation) =>
+            ReadOnlyMemory<byte> request, PartReceiver? pushed, TimeSpan timeout, CancellationToken cancellation) =>
             new(new TaskCompletionSource<ReadOnlyMemory<byte>>().Task);
     }
 }

@@ -92,6 +92,7 @@ public sealed class SharedMemoryTests(SharedMemoryTests.Agents agents) : IClassF
                 for (int left = 60_000; loop.Answer(packet, [], reply) <= 0; left--)
                 {
                     Assert.NotEqual(0, left);
+                    (EventLoop.Current as ReadingLoop)?.RunUntil(static () => true);
                     Thread.Sleep(1);
                 }
 

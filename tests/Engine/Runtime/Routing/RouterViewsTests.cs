@@ -56,7 +56,7 @@ public sealed class RouterViewsTests
 
     private async Task<string> CallAsync(ServerRouter router, bool fails)
     {
-        Task call = router.CallViewsAsync(default, TimeSpan.FromSeconds(8), CancellationToken.None).AsTask();
+        Task call = router.CallViewsAsync(default, null, TimeSpan.FromSeconds(8), CancellationToken.None).AsTask();
         (ServerAddress to, TaskCompletionSource<ReadOnlyMemory<byte>> answer) = await _calls.NextAsync();
         if (fails)
             answer.SetException(new ServerCallException("it died", mayHaveRun: true));

@@ -23,7 +23,7 @@ internal sealed record Truth(ulong Rights, ulong Rows, bool HasHidden, long Inde
 }
 
 /// <summary>The other datacenter: a real <see cref="Publisher"/>, and what each question had in each state that it was given.</summary>
-internal sealed class FarDatacenter
+internal sealed class FarDatacenter : IViewServer
 {
     private readonly RelayWorld _world;
     private readonly TokenRights _rights;
@@ -82,16 +82,18 @@ internal sealed class FarDatacenter
         Publisher = new Publisher(Log.Heap, RightsOf, RandomLog.Planning);
     }
 
-    public void Take(string relay, ViewCall call, Action<byte[]> answer)
+    public void Grant(string agent, PushDelivery push, byte credit) => Publisher.Grant(agent, push, credit);
+
+    public void Take(string agent, ViewCall call, Action<byte[]> answer, PushDelivery? push = null)
     {
         Calls.Add(call);
         if (_world.Sabotage == RelaySabotage.TokenShared)
             call = call with { Follows = [.. call.Follows.Select(static follow => follow with { Token = "" })] };
         Advance();
-        Publisher.Take(relay, call, call.Barrier != BarrierKind.None && HasLeader, delivery => answer(Inspected(delivery)));
+        Publisher.Take(agent, call, call.Barrier != BarrierKind.None && HasLeader, delivery => answer(Inspected(delivery)), push);
     }
 
-    private byte[] Inspected(byte[] delivery)
+    public byte[] Inspected(byte[] delivery)
     {
         List<DeliveredItem> items = delivery.Length == 0 ? [] : DeliveredItem.AllOf(delivery, out _);
         SentRows += items.Sum(static item => item.Rows.Count);

@@ -77,11 +77,40 @@ internal sealed class RelayWorld
     }
 
     /// <summary>Makes a call over a network. Its end comes exactly once, with the answer or with null.</summary>
-    public void Call(ViewCall call, int delayMs, Func<bool> isCut, Action<ViewCall, Action<byte[]>> take, Action<byte[]?> end)
+    public void Call(
+        ViewCall call, int delayMs, Func<bool> isCut, string caller, IViewServer server, Action<byte[], Action<byte>> onPush,
+        Action<byte[]?> end)
     {
-        bool isOver = false;
-        After(2 * Publisher.PulseMs, () => End(null));
-        Travel(() => take(ViewCall.Decode(call.Encode()), answer => Travel(() => End(answer))));
+        (bool isOver, int pushes, var travelling) = (false, 0, new Queue<Action>());
+        // Some peers are of a release that polls.
+        PushDelivery? push = call.Waits && call.Stream % 4 != 0 ? Push : null;
+        Watch(pushes);
+        Travel(() => server.Take(caller, ViewCall.Decode(call.Encode()), answer => Return(() => End(answer)), push));
+
+        void Watch(int seen) => After(2 * Publisher.PulseMs, () =>
+        {
+            if (pushes == seen)
+                End(null);
+        });
+
+        void Return(Action arrive)
+        {
+            travelling.Enqueue(arrive);
+            Travel(() => travelling.Dequeue()());
+        }
+
+        bool Push(ReadOnlySpan<byte> delivery)
+        {
+            byte[] sent = server.Inspected(delivery.ToArray());
+            Return(() =>
+            {
+                if (isOver)
+                    return;
+                Watch(++pushes);
+                onPush(sent, credit => Travel(() => server.Grant(caller, Push, credit)));
+            });
+            return !isOver;
+        }
 
         void Travel(Action arrive)
         {
@@ -106,4 +135,15 @@ internal sealed class RelayWorld
         Relays.ForEach(static relay => relay.Tick());
         After(TickMs, Tick);
     }
+}
+
+/// <summary>The server's end of a call.</summary>
+internal interface IViewServer
+{
+    void Take(string agent, ViewCall call, Action<byte[]> answer, PushDelivery? push);
+
+    void Grant(string agent, PushDelivery push, byte credit);
+
+    /// <summary>Returns a delivery as it travels.</summary>
+    byte[] Inspected(byte[] delivery) => delivery;
 }

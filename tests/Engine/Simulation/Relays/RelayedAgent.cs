@@ -80,7 +80,13 @@ internal sealed class RelayedAgent
         while (Follower.NextCall(_world.NowMs) is { } call)
         {
             int relay = _relay;
-            _world.Call(call, 2, () => _world.NowMs < CutUntilMs, (sent, to) => _world.Relays[relay].Take(_name, sent, to), answer =>
+            _world.Call(call, 2, () => _world.NowMs < CutUntilMs, _name, _world.Relays[relay], (pushed, grant) =>
+            {
+                Follower.OnPush(call, pushed, grant, _world.NowMs);
+                if (_relay != relay)
+                    grant(Credit.Leave);
+                Run();
+            }, answer =>
             {
                 if (answer is null && _relay == relay)
                     Move();

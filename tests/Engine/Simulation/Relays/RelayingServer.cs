@@ -7,7 +7,7 @@ using Praetor.Runtime.Views;
 namespace Praetor.Tests.Simulation.Relays;
 
 /// <summary>A server that drives a real <see cref="Relay"/> as its shell does.</summary>
-internal sealed class RelayingServer
+internal sealed class RelayingServer : IViewServer
 {
     /// <summary>Time for one way between the datacenters.</summary>
     public const int WanMs = 20;
@@ -36,12 +36,14 @@ internal sealed class RelayingServer
         Relay = NewRelay();
     }
 
-    public void Take(string agent, ViewCall call, Action<byte[]> answer)
+    public void Grant(string agent, PushDelivery push, byte credit) => Run(() => Relay.Grant(agent, push, credit));
+
+    public void Take(string agent, ViewCall call, Action<byte[]> answer, PushDelivery? push = null)
     {
         bool skipsBarrier = _world.Sabotage == RelaySabotage.BarrierStaysLocal && call is { Barrier: > BarrierKind.None, Follows.Count: 0 };
         Run(skipsBarrier
             ? () => Relay.Take(agent, call with { Barrier = BarrierKind.None }, delivery => answer(Confirmed(delivery)))
-            : () => Relay.Take(agent, call, answer));
+            : () => Relay.Take(agent, call, answer, push));
     }
 
     private static byte[] Confirmed(byte[] delivery) => delivery.Length == 0 ? delivery : FieldWriter.ToBytes(writer =>
@@ -62,7 +64,11 @@ internal sealed class RelayingServer
         Follower upstream = Relay.Upstream;
         while (upstream.NextCall(_world.NowMs) is { } call)
         {
-            _world.Call(call, WanMs, () => _world.NowMs < CutUntilMs, (sent, answer) => _world.Far.Take(_name, sent, answer), answer =>
+            _world.Call(call, WanMs, () => _world.NowMs < CutUntilMs, _name, _world.Far, (pushed, grant) =>
+            {
+                upstream.OnPush(call, pushed, grant, _world.NowMs);
+                Run(static () => { });
+            }, answer =>
             {
                 upstream.OnAnswer(call, answer ?? [], _world.NowMs);
                 Run(static () => { });

@@ -20,7 +20,7 @@ internal sealed class DirectStream
             ? PublishedStates.RightsIn(() => State.Root)
             : new TokenRights(null, allowsByDefault: true, needsListRight: false);
         Follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => ++_streams);
-        Publisher = new Publisher(State.Heap, _rights.Of, RandomLog.Planning);
+        Publisher = new Publisher(State.Heap, _rights.Of, RandomLog.Planning) { OnDropped = Drops.Add };
     }
 
     public StateHarness State { get; } = new();
@@ -28,6 +28,8 @@ internal sealed class DirectStream
     public Publisher Publisher { get; private set; }
 
     public Follower Follower { get; }
+
+    public List<StreamDrop> Drops { get; } = [];
 
     public string ClusterId { get; set; } = "cluster";
 

@@ -15,6 +15,7 @@ internal sealed class FollowingAgent
     private readonly Follower _follower;
     private readonly ViewInvariants _invariants;
     private readonly List<Action<byte[]?>> _calls = [];
+    private readonly bool _polls;
     private LeaderSearch _search = new();
     private int _server;
     private long _retryAtMs;
@@ -24,6 +25,7 @@ internal sealed class FollowingAgent
         (_world, _name, _server) = (world, name, world.Random.Next(world.Servers.Count));
         _follower = new Follower(new ViewBudget(maxBytes), TokenRights.Decode, () => (ulong)world.Random.NextInt64());
         _invariants = new ViewInvariants(world, _follower, maxBytes);
+        _polls = world.Random.Next(4) == 0;
         Search(_search);
     }
 
@@ -110,13 +112,64 @@ internal sealed class FollowingAgent
     private void Send(ViewCall call)
     {
         int server = _server;
+        (int credit, long heardMs, var travelling) = (Credit.Window, 0, new Queue<Action>());
+        bool isSlow = _world.Random.Next(3) == 0;
         _calls.Add(End);
-        _world.After(2 * Publisher.PulseMs, () => End(null));
-        Travel(() => _world.Servers[server].Take(_name, call.Encode(), answer =>
+        Heard();
+        Travel(() => _world.Servers[server].Take(_name, call.Encode(), Answer, call.Waits && !_polls ? Push : null), () => End(null));
+
+        void Heard()
         {
+            long atMs = heardMs = _world.NowMs;
+            _world.After(2 * Publisher.PulseMs, () =>
+            {
+                if (heardMs == atMs)
+                    End(null);
+            });
+        }
+
+        // What one call receives keeps its order.
+        void Return(Action arrive)
+        {
+            travelling.Enqueue(arrive);
+            Travel(() => travelling.Dequeue()(), () => End(null));
+        }
+
+        void Answer(byte[] answer)
+        {
+            if (call.Waits && answer.Length > 0)
+                _world.Count("polled");
             byte[] sent = answer.Length > 0 ? Inspected(answer) : answer;
-            Travel(() => End(sent), () => End(null));
-        }), () => End(null));
+            Return(() => End(sent));
+        }
+
+        bool Push(ReadOnlySpan<byte> delivery)
+        {
+            if (credit <= 0)
+                throw new InvalidOperationException("a push beyond the credit");
+            if (_world.HasFaults && _world.Random.Next(100) == 0)
+                return _world.Sabotage == ViewSabotage.RefusedPushIgnored;
+            _world.Count((credit -= Credit.CostOf(delivery.Length)) > 0 ? "pushed" : "out of credit");
+            if (_world.HasFaults && _world.Sabotage == ViewSabotage.PushIsFree)
+                _world.After(0, () => _world.Servers[server].Grant(_name, Push, 1));
+            byte[] sent = Inspected(delivery.ToArray());
+            Return(() =>
+            {
+                if (!_calls.Contains(End))
+                    return;
+                Heard();
+                Run(() => _follower.OnPush(call, sent, Grant, _world.NowMs));
+                if (_server != server)
+                    Grant(Credit.Leave);
+            });
+            return true;
+        }
+
+        void Grant(byte granted) => _world.After(_world.HasFaults && isSlow ? 3000 : _world.Random.Next(5), () =>
+        {
+            credit += granted;
+            _world.Servers[server].Grant(_name, Push, granted);
+        });
 
         void End(byte[]? answer)
         {

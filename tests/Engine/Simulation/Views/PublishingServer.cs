@@ -31,7 +31,7 @@ internal sealed class PublishingServer
 
     public Publisher Publisher { get; private set; } = null!;
 
-    /// <summary>Its release cannot hold a question until the leader is lost.</summary>
+    /// <summary>Its release cannot hold a question until the leader is lost, and does not push.</summary>
     public bool IsOlder { get; init; }
 
     private bool IsCut => _world.NowMs < _cutUntilMs;
@@ -89,7 +89,14 @@ internal sealed class PublishingServer
         Start(Applied - _world.Random.Next(Math.Min(Applied, 20)));
     }
 
-    public void Take(string agent, byte[] request, Action<byte[]> answer)
+    public void Grant(string agent, PushDelivery push, byte credit)
+    {
+        Advance();
+        if (_world.Sabotage != ViewSabotage.GrantIgnored)
+            Publisher.Grant(agent, push, credit);
+    }
+
+    public void Take(string agent, byte[] request, Action<byte[]> answer, PushDelivery? push)
     {
         ViewCall call = Tampered(ViewCall.Decode(request));
         int committed = _world.Log.Count;
@@ -101,7 +108,7 @@ internal sealed class PublishingServer
             PublishedState state = Advance();
             bool isOvertaken = _world.Random.Next(4) == 0 && Apply(_world.Random.Next(Applied, _world.Log.Count + 1));
             state.Newest = _machine.Root;
-            Publisher.Take(agent, call, isConfirmed, answer);
+            Publisher.Take(agent, call, isConfirmed, answer, IsOlder ? null : push);
             if (isOvertaken)
                 _world.After(1, () => Advance());
         });

@@ -37,4 +37,13 @@ public enum ViewSabotage
 
     /// <summary>An agent takes the follower of a dead leader for a server that has one.</summary>
     SilenceIgnored,
+
+    /// <summary>A server forgets the credit that comes back.</summary>
+    GrantIgnored,
+
+    /// <summary>A push costs no credit.</summary>
+    PushIsFree,
+
+    /// <summary>A server takes a push that its connection has refused for sent.</summary>
+    RefusedPushIgnored,
 }

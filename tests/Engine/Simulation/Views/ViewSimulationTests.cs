@@ -21,6 +21,8 @@ public sealed class ViewSimulationTests
         if (seeds < UsualSeeds)
             return;
         Assert.All(cases, each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few cases of {each}"));
+        Assert.All(["pushed", "polled"], each => Assert.True(counts.GetValueOrDefault(each) > seeds, $"too few deliveries were {each}"));
+        Assert.True(counts.GetValueOrDefault("out of credit") > seeds / 8, "too few agents have run out of credit");
         Assert.True(counts.GetValueOrDefault("left") > seeds / 2, "too few agents have left a server");
         Assert.All(Enum.GetValues<ViewKind>(), kind =>
             Assert.True(counts.GetValueOrDefault($"changed {kind}") > seeds / 4, $"too few changes of views of the kind {kind}"));
@@ -38,6 +40,9 @@ public sealed class ViewSimulationTests
     [InlineData(ViewSabotage.WritesWakeNobody, "no convergence|old answer")]
     [InlineData(ViewSabotage.CutServerKept, "old answer")]
     [InlineData(ViewSabotage.SilenceIgnored, "moved in an election")]
+    [InlineData(ViewSabotage.GrantIgnored, "no convergence|old answer")]
+    [InlineData(ViewSabotage.PushIsFree, "beyond the credit")]
+    [InlineData(ViewSabotage.RefusedPushIgnored, "delivery is missing|no convergence")]
     public void Every_sabotage_is_found(ViewSabotage sabotage, string violation)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>
