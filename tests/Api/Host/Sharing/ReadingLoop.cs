@@ -18,7 +18,6 @@ internal sealed class ReadingLoop : EventLoop, IDisposable
         _read = new(() => prepare(this));
         _thread = new Thread(() =>
         {
-            Current = this;
             foreach (Task job in _jobs.GetConsumingEnumerable())
                 job.RunSynchronously(TaskScheduler.Default);
         });
@@ -27,6 +26,9 @@ internal sealed class ReadingLoop : EventLoop, IDisposable
 
     /// <summary>True while a read waits for a lock or for another thread.</summary>
     public bool IsBlocked => _isReading && _thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin) && _isReading;
+
+    /// <summary>Lets the agent take this thread for an event loop. Each read must then end with <see cref="RunUntil"/>.</summary>
+    public void BecomeCurrent() => Current = this;
 
     public Task ReadAsync(int times)
     {

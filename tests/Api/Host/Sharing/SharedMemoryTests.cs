@@ -103,6 +103,7 @@ public sealed class SharedMemoryTests(SharedMemoryTests.Agents agents) : IClassF
 
     private Action Get(HostedAgent agent, string path, ReadingLoop loop)
     {
+        loop.BecomeCurrent();
         var socket = new MemorySocket();
         PartOf<HttpServer>(agent).Accept(socket);
         byte[] request = Encoding.ASCII.GetBytes($"GET {path} HTTP/1.1\r\nHost: a\r\nX-Consul-Token: {agents.Token}\r\n\r\n");
