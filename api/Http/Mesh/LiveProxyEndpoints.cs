@@ -88,8 +88,10 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
         var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, request.Services.Time.GetUtcNow());
         int status = Take(request.Services.Runtime.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy });
-        await (status == 400 ? request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes")
-            : request.RespondStatusAsync(status)).ConfigureAwait(false);
+        if (status == 400)
+            await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
+        else
+            await request.RespondStatusAsync(status).ConfigureAwait(false);
     }
 
     private ValueTask ListAsync(ApiRequest request)
