@@ -19,10 +19,10 @@ internal sealed class FrameBuffer(ByteBudget? budget = null)
     /// <summary>The appended bytes; valid until the next call.</summary>
     public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
 
-    /// <summary>Reserves budget for a frame before it is appended; false if too little is left.</summary>
-    internal bool TryReserve(int sizeBytes)
+    /// <summary>Reserves budget for a frame before it is appended; false if too little is left. Parts count once they pile up.</summary>
+    internal bool TryReserve(int sizeBytes, bool isPart = false)
     {
-        if (budget is null || sizeBytes <= ShortFrameBytes)
+        if (budget is null || sizeBytes + (isPart ? Length : 0) <= ShortFrameBytes)
             return true;
         if (!budget.TryTake(sizeBytes))
             return false;

@@ -30,6 +30,7 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly DatagramSocket _datagrams;
     private readonly ByteBudget _budget;
     private readonly AddressLimit _sources;
+    private readonly AddressLimit _lingering = new(64, 128);
     private readonly CancellationTokenSource _stopping = new();
 
     private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log, SocketListener listener, Socket datagrams)
@@ -194,8 +195,11 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
                 _sources.Leave(source);
         }
 
-        if (socket.MayHaveUnread)
-            await socket.LingerAsync(_time).ConfigureAwait(false);
+        if (socket.MayHaveUnread && _lingering.TryEnter(source))
+        {
+            await socket.LingerAsync(_time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _lingering.Leave(source);
+        }
     }
 
     internal async Task<(ExchangeContent Content, ReadOnlyMemory<byte> Answer, bool IsSealed)> AnswerAsync(Stream stream, IPEndPoint? from, bool mayEnter, IPacketReceiver receiver, CancellationToken cancellation)

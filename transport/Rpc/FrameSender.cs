@@ -131,7 +131,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         lock (_gate)
         {
             int size = FrameHeader.SizeBytes + head.Length + body.Length;
-            if (_isClosed || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size))
+            if (_isClosed || !HasRoom(head.Length + body.Length, maxQueuedBytes) || !_pending.TryReserve(size, type == FrameType.Part))
                 return NotAppended;
             _pending.Append(type, flags, method, streamId, head, body);
             at = _appendedBytes;
@@ -157,12 +157,13 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
 
     private async Task WriteAllAsync()
     {
+        const int TurnWrites = 8;
         try
         {
             for (int writes = 0; TakePending() is { } buffer; writes++)
             {
                 // Neither a long write nor the frames of other threads may keep a loop.
-                if ((buffer.Length > FrameInput.MaxLoopBytes || writes > CallsToGather) && !Thread.CurrentThread.IsThreadPoolThread)
+                if ((buffer.Length > FrameInput.MaxLoopBytes || writes > TurnWrites) && !Thread.CurrentThread.IsThreadPoolThread)
                     await Task.Yield();
                 await _output!.WriteAsync(buffer.Memory).ConfigureAwait(false);
             }
