@@ -30,7 +30,7 @@ internal static partial class Collector
         if (Environment.GetEnvironmentVariable(ServerVariable) == Chosen)
             Environment.SetEnvironmentVariable(ServerVariable, null);
         else if (Environment.ProcessorCount >= 8 && GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >= 4L << 30
-            && paths.All(IsOnDisk) && isServer())
+            && paths.Where(static path => path.Length > 0).Select(Path.GetFullPath).All(IsOnDisk) && isServer())
             StartAnew(ServerVariable, Chosen);
     }
 

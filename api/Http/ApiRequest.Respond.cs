@@ -112,7 +112,8 @@ public sealed partial class ApiRequest
         FilterTime.Begin();
         try
         {
-            write(BeginJson());
+            using (Services.Budgets.FilterPace.Measure(this))
+                write(BeginJson());
         }
         catch (RegexMatchTimeoutException)
         {

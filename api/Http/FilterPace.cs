@@ -8,8 +8,9 @@ namespace Praetor.Api.Http;
 /// </summary>
 /// <param name="cores">What slow filters may use in the long run.</param>
 /// <param name="time">Clock.</param>
+/// <param name="usedUs">The processor time of the current thread. Without it, elapsed time counts.</param>
 #pragma warning disable CA1001 // SemaphoreSlim holds no handle unless AvailableWaitHandle is used.
-internal sealed class FilterPace(double cores, TimeProvider time)
+internal sealed class FilterPace(double cores, TimeProvider time, Func<long>? usedUs = null)
 #pragma warning restore CA1001
 {
     private static readonly TimeSpan s_slow = TimeSpan.FromMilliseconds(10);
@@ -62,31 +63,33 @@ internal sealed class FilterPace(double cores, TimeProvider time)
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
+    private TimeSpan Used => usedUs is null ? Now : TimeSpan.FromMicroseconds(usedUs());
+
     internal bool IsQuick(string filter) => SlotOf(filter, out int hash) == hash;
 
     internal Work Measure(string filter)
     {
         (bool isNested, s_isMeasuring) = (s_isMeasuring, true);
-        return isNested ? default : new Work(this, filter, Now);
+        return isNested ? default : new Work(this, filter, Used);
     }
 
     private ref int SlotOf(string filter, out int hash) => ref _quick[(uint)(hash = filter.GetHashCode()) % _quick.Length];
 
-    private void Charge(string filter, TimeSpan begun)
+    private void Charge(string filter, TimeSpan work)
     {
         (TimeSpan now, s_isMeasuring) = (Now, false);
-        SlotOf(filter, out int hash) = now - begun < s_slow ? hash : 0;
-        if (now - begun < s_slow)
+        SlotOf(filter, out int hash) = work < s_slow ? hash : 0;
+        if (work < s_slow)
             return;
         lock (_quick)
         {
-            TimeSpan paidAt = (_paidAt > begun ? _paidAt : begun) + ((now - begun) / cores);
+            TimeSpan paidAt = (_paidAt > now - work ? _paidAt : now - work) + (work / cores);
             _paidAt = paidAt < now + s_maxDebt ? paidAt : now + s_maxDebt;
         }
     }
 
     internal readonly struct Work(FilterPace? pace, string filter, TimeSpan begun) : IDisposable
     {
-        public void Dispose() => pace?.Charge(filter, begun);
+        public void Dispose() => pace?.Charge(filter, pace.Used - begun);
     }
 }

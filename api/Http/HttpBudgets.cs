@@ -1,3 +1,4 @@
+using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Pipeline;
 using Praetor.Core.State.Uploads;
 
@@ -34,7 +35,8 @@ internal sealed class HttpBudgets(HttpOptions options)
     public FilterTime Filters { get; } = new(options.FilterTime);
 
     /// <summary>Limits the processor time of all slow filters together.</summary>
-    public FilterPace FilterPace { get; } = new(Environment.ProcessorCount / 8.0, TimeProvider.System);
+    public FilterPace FilterPace { get; } =
+        new(Environment.ProcessorCount / 8.0, TimeProvider.System, OperatingSystem.IsLinux() ? WorkTimer.UsedUs : null);
 
     /// <summary>Answers requests whose caller lacks a right, and limits their log lines.</summary>
     public Denials Denials { get; } = new();

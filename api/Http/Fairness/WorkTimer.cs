@@ -32,7 +32,8 @@ internal readonly ref partial struct WorkTimer
         _bill.AddMeasured(UsedUs() - _startUs);
     }
 
-    private static long UsedUs()
+    /// <summary>The processor time of this thread.</summary>
+    public static long UsedUs()
     {
         Span<nint> time = stackalloc nint[2];
         return ReadClock(ThreadClock, time) == 0 ? time[0] * 1_000_000L + time[1] / 1000 : 0;

@@ -29,7 +29,7 @@ internal sealed class SnapshotCache(int shards)
     {
         if (_snapshots.Remove(feed, out Snapshot? older))
             _bytes -= EntryBytes + older.Rows.Length;
-        if (_bytes + snapshot.Rows.Length > MaxBytes / shards)
+        if (_bytes + snapshot.Rows.Length > MaxBytes / Math.Min(shards, 2))
             (_snapshots, _bytes) = ([], 0);
         _snapshots[feed] = snapshot;
         _bytes += EntryBytes + snapshot.Rows.Length;
