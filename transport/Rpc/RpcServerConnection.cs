@@ -109,6 +109,8 @@ internal sealed class RpcServerConnection(
                     aside.Loop!.Move(aside, EpollLoop.LeastUsed() ?? throw new InvalidOperationException("no event loop can start"));
             }
 
+            // A caller that has its welcome must not be dropped as late.
+            await limit.DisposeAsync().ConfigureAwait(false);
             var welcome = new Welcome(options.Features, identity.NodeId, identity.NodeName, identity.ClusterId());
             await accepted.Output.WriteAsync(FrameHeader.Frame(FrameType.Welcome, 0, welcome.Encode())).ConfigureAwait(false);
             return accepted;
