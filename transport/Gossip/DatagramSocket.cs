@@ -8,7 +8,8 @@ using Praetor.Transport.Framing;
 namespace Praetor.Transport.Gossip;
 
 /// <summary>The datagram half of the gossip port. Allocates nothing per datagram. Sending is thread-safe; one loop receives.</summary>
-internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher seal, GossipOptions options, Drops<PacketDrop> drops, ILogger log) : IDisposable
+internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher seal, GossipOptions options,
+    Drops<PacketDrop> drops, ILogger log) : IDisposable
 {
     private const int MaxDatagramBytes = 64 * 1024;
 

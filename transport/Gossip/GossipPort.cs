@@ -33,7 +33,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     private readonly AddressLimit _lingering = new(64, 128);
     private readonly CancellationTokenSource _stopping = new();
 
-    private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log, SocketListener listener, Socket datagrams)
+    private GossipPort(string pool, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log,
+        SocketListener listener, Socket datagrams)
     {
         _pool = pool;
         _seal = seal;
@@ -67,7 +68,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     /// <param name="time">Clock for timeouts.</param>
     /// <param name="log">Log of the pool.</param>
     /// <exception cref="IOException">The address is in use or cannot be bound. Nothing stays bound.</exception>
-    public static GossipPort Bind(string pool, IPEndPoint endPoint, PacketCipher seal, GossipOptions options, TimeProvider time, ILogger log)
+    public static GossipPort Bind(string pool, IPEndPoint endPoint, PacketCipher seal, GossipOptions options,
+        TimeProvider time, ILogger log)
     {
         for (int attempt = 1; ; attempt++)
         {

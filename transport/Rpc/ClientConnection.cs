@@ -104,7 +104,8 @@ internal sealed class ClientConnection(ServerAddress to, Lane lane, RpcOptions o
     }
 
     /// <summary>Ends the connection.</summary>
-    public void Close(string reason, Exception? cause) => Close(new ServerCallException($"connection to server {to.Id} at {to.Address} was lost: {reason}", mayHaveRun: false, cause));
+    public void Close(string reason, Exception? cause) =>
+        Close(new ServerCallException($"connection to server {to.Id} at {to.Address} was lost: {reason}", mayHaveRun: false, cause));
 
     /// <summary>Ends the connection if it has been idle for long.</summary>
     public void CloseIfIdle()

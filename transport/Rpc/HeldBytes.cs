@@ -14,7 +14,13 @@ internal sealed class HeldBytes(RpcOptions options)
     private readonly HeldShare[] _ofServers = Shares(options);
 
     // Newcomers have proven nothing, and their requests and answers are short.
-    private readonly HeldShare[] _ofNewcomers = Shares(options with { MaxHeldBytes = 8 << 20, MaxHeldBytesPerAddress = 1 << 20, MaxUnsentBytes = 8 << 20, MaxUnsentBytesPerAddress = 1 << 20 });
+    private readonly HeldShare[] _ofNewcomers = Shares(options with
+    {
+        MaxHeldBytes = 8 << 20,
+        MaxHeldBytesPerAddress = 1 << 20,
+        MaxUnsentBytes = 8 << 20,
+        MaxUnsentBytesPerAddress = 1 << 20,
+    });
 
     /// <summary>The share of a source address.</summary>
     public HeldShare Of(CallerRole role, IPAddress address) =>

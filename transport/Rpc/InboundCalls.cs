@@ -6,7 +6,8 @@ using Praetor.Transport.Framing;
 namespace Praetor.Transport.Rpc;
 
 /// <summary>The running calls of one accepted connection. Thread-safe.</summary>
-internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held, RpcOptions options, Drops<RpcDrop> drops, ILogger log)
+internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee, FrameSender sender, ByteBudget held,
+    RpcOptions options, Drops<RpcDrop> drops, ILogger log)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, RunningCall> _running = [];
@@ -143,7 +144,8 @@ internal sealed class InboundCalls(AcceptedConnection caller, IRpcHandler callee
             || sender.TryAppendAnswer(answer.Type, answer.Code, streamId, answer.Body, Count) != FrameSender.NotAppended)
             return;
         // The queue is full, or the connection is closed. Short frames always fit into the queue.
-        if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue, Count) != FrameSender.NotAppended)
+        if (sender.TryAppend(FrameType.Error, 0, streamId, "too many answers wait to be read"u8, int.MaxValue,
+            Count) != FrameSender.NotAppended)
             drops.Count(RpcDrop.TooManyBytes);
     }
 

@@ -3,7 +3,7 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Transport.Rpc;
 
-/// <summary>A call that waits for its answer. Whoever takes it from its connection's table ends it, once.</summary>
+/// <summary>A call that waits for its answer. The thread that takes it from its connection's table ends it, once.</summary>
 internal sealed class PendingCall(uint streamId, int requestBytes, long dueAt) : IValueTaskSource<ReadOnlyMemory<byte>>
 {
     private readonly EventLoop? _loop = EventLoop.Current;

@@ -35,7 +35,8 @@ internal sealed class OwnCoordinate(AgentContext context, IDatacenter datacenter
         try
         {
             byte[] body = CompactJson.BytesOf(json => CoordinateJson.OfNode(json, place));
-            var request = new DatacenterRequest("PUT", "/v1/coordinate/update") { Subject = place, Token = context.Tokens.OfAgent, Body = body };
+            var request =
+                new DatacenterRequest("PUT", "/v1/coordinate/update") { Subject = place, Token = context.Tokens.OfAgent, Body = body };
             answer = await datacenter.AskAsync(request, cancellation).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is IOException or OverloadedException)

@@ -72,7 +72,8 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
     }
 
     private ValueTask<ReadOnlyMemory<byte>> AskLeaderAsync(ReadOnlyMemory<byte> request, bool _, TimeSpan wait, CancellationToken ended) =>
-        new(services.Runtime.AskLeaderAsync(Core.Ports.ServerMethod.Http, request, static () => throw new IOException("new leader"), ended));
+        new(services.Runtime.AskLeaderAsync(Core.Ports.ServerMethod.Http, request,
+            static () => throw new IOException("new leader"), ended));
 
     private DatacenterAnswer Take(NodeCoordinate place, Caller caller)
     {

@@ -21,7 +21,8 @@ internal sealed class ForwardedHttp(ApiApplication application)
         object? subject = null)
     {
         long mark = loss?.WriteMark ?? 0;
-        using var call = new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue, Subject = subject };
+        using var call =
+            new ForwardedCall(ForwardedCodec.ReadRequest(forwarded), cancellation) { TakeValue = takeValue, Subject = subject };
         var request = new ApiRequest(application.Services);
         try
         {

@@ -212,7 +212,8 @@ internal sealed class Forwarder(Exchange exchange)
             }
 
             if (!IsProbe)
-                instance.Cluster.Report(instance, _call.Response.Status < 500, isGatewayFailure: _call.Response.Status is >= 502 and <= 504);
+                instance.Cluster.Report(instance, _call.Response.Status < 500,
+                    isGatewayFailure: _call.Response.Status is >= 502 and <= 504);
         }
         catch (UpstreamException error)
         {

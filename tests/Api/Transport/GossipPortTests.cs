@@ -21,7 +21,8 @@ public class GossipPortTests
         foreach (char key in keys)
             ring.Install([(byte)key, .. new byte[15]]);
         var seal = new PacketCipher("lan", ring) { VerifyIncoming = incoming, VerifyOutgoing = outgoing };
-        GossipPort port = GossipPort.Bind("lan", new IPEndPoint(IPAddress.Loopback, 0), seal, options ?? new GossipOptions(), time ?? TimeProvider.System, NullLogger.Instance);
+        GossipPort port = GossipPort.Bind("lan", new IPEndPoint(IPAddress.Loopback, 0), seal,
+            options ?? new GossipOptions(), time ?? TimeProvider.System, NullLogger.Instance);
         var receiver = new Receiver();
         port.Start(receiver);
         return (port, receiver);
@@ -332,7 +333,8 @@ public class GossipPortTests
         await using (port)
         {
             Assert.ThrowsAny<IOException>(() =>
-                GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance));
+                GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(),
+                    TimeProvider.System, NullLogger.Instance));
         }
     }
 
@@ -342,7 +344,8 @@ public class GossipPortTests
         (GossipPort port, _) = await OpenAsync();
         await port.DisposeAsync();
         Assert.True(port.Running.IsCompletedSuccessfully);
-        await using GossipPort again = GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
+        await using GossipPort again = GossipPort.Bind("lan", port.EndPoint, new PacketCipher("lan", new KeyRing()),
+            new GossipOptions(), TimeProvider.System, NullLogger.Instance);
         Assert.Equal(port.EndPoint, again.EndPoint);
     }
 

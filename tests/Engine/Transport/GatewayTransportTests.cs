@@ -63,7 +63,8 @@ public sealed class GatewayTransportTests : IDisposable
     {
         var ring = new KeyRing();
         ring.Install([key, .. new byte[31]]);
-        return GossipPort.Bind("wan", new IPEndPoint(IPAddress.Loopback, 0), new PacketCipher("wan", ring), new GossipOptions(), TimeProvider.System, NullLogger.Instance);
+        return GossipPort.Bind("wan", new IPEndPoint(IPAddress.Loopback, 0), new PacketCipher("wan", ring),
+            new GossipOptions(), TimeProvider.System, NullLogger.Instance);
     }
 
     private sealed class Routes(string[] gateways) : IGatewayRoutes

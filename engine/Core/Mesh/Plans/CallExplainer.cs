@@ -26,7 +26,7 @@ public sealed record CallQuestion(string Source, string Destination, string Path
     /// <summary>The peer of the called service. Optional.</summary>
     public string DestinationPeer { get; init; } = "";
 
-    /// <summary>If the caller has a sidecar on this node, the way of that one is told. Optional.</summary>
+    /// <summary>If the caller has a sidecar on this node, its way is described. Optional.</summary>
     public string Node { get; init; } = "";
 
     /// <summary>Takes the request through a caller's proxy, given the routes of the chain. Without it, it meets no condition.</summary>

@@ -16,7 +16,7 @@ internal sealed class ViewRows
 
     private const int EmptyBytes = 2048;
 
-    /// <summary>A view that nobody reads forgets its earlier state after so many changed rows.</summary>
+    /// <summary>An unread view forgets its earlier state after so many changed rows.</summary>
     private const int MaxUpdatedRows = 64;
 
     private static readonly ImmutableSortedDictionary<string, Row> s_noRows =

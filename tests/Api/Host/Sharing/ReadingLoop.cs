@@ -3,7 +3,7 @@ using Praetor.Core.Ports;
 
 namespace Praetor.Tests.Host.Sharing;
 
-/// <summary>An event loop that repeats one read when it is told to.</summary>
+/// <summary>An event loop that repeats one read on request.</summary>
 internal sealed class ReadingLoop : EventLoop, IDisposable
 {
     private readonly BlockingCollection<Task> _jobs = [];
