@@ -9,7 +9,7 @@ if (args is [SocketKeeper.Argument, string time] && await SocketKeeper.RunAsync(
 if (OperatingSystem.IsLinux() && args is [TiedProcess.Argument, string parent, string withheld, _, ..])
     return CliIo.OfProcess().Fail($"==> {TiedProcess.Become(parent, withheld, args[3..])}");
 if (args is ["connect", "proxy", ..])
-    Collector.ChooseForProxy();
+    YoungHeap.Shrink();
 var io = CliIo.OfProcess(OperatingSystem.IsWindows() && args is ["agent", ..] ? WindowsService.Begin() : null);
 OpenSsl.Guard(args, io.Error);
 // An agent replaces this with its log.

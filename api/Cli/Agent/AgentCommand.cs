@@ -69,13 +69,11 @@ internal sealed class AgentCommand : CliCommand
     /// <inheritdoc/>
     public override Task<int> RunAsync(CliCall call, CancellationToken cancellation)
     {
-        var input = _flags.ToInput(call.Flags);
-        if (call.Io.OwnsProcess && call.Io.Environment(ChildPlan.Variable) is null)
-            Collector.ChooseForAgent(input.Paths, () => Load().Config is { Server: true, DevMode: false });
         CommandLineSecrets.Hide();
         // What follows an equals sign may be the secret of a -retry-join that lacks its quotes.
         if (call.Arguments.Count > 0)
             return Fail(call, $"Unexpected extra arguments: [{string.Join(' ', call.Arguments.Select(static argument => argument.Split('=')[0]))}]");
+        var input = _flags.ToInput(call.Flags);
         if (call.Io.Environment(ChildPlan.Variable) is { } consul
             && new FrontProcess(consul, _words, input, _unknownFlags) is var front && !front.HasTakenOver())
             return front.RunAsync(call.Io);
