@@ -91,8 +91,9 @@ internal sealed class AgentCluster : IAsyncDisposable
             await agent.UntilAsync(async () => (await agent.SendAsync("PUT", $"/v1/kv/whole/{agent.Name}", "yes")).Status == 200, "an accepted write");
         }
 
+        // A client agent forwards a read with "near". Any other that is repeated would leave a view, on a slow machine only.
         foreach (HostedAgent agent in Agents)
-            await agent.UntilBodyAsync($"/v1/health/node/{agent.Name}", "Agent alive and reachable");
+            await agent.UntilBodyAsync($"/v1/health/node/{agent.Name}?near=_agent", "Agent alive and reachable");
         await Agents[0].UntilBodyAsync("/v1/operator/autopilot/configuration", "CleanupDeadServers");
     }
 

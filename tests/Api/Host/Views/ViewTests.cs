@@ -213,6 +213,17 @@ public sealed class ViewTests
     }
 
     [Fact]
+    public async Task Waiting_for_a_cluster_leaves_no_view_however_often_it_asks()
+    {
+        await using AgentCluster agents = await AgentCluster.StartAsync(servers: 1, clients: 1);
+
+        for (int i = 0; i < 3; i++)
+            await agents.WaitUntilWholeAsync();
+
+        Assert.Matches(@"\n0 +0 ", (await agents.Agents[^1].RunAsync("top", "-views")).Output);
+    }
+
+    [Fact]
     public async Task Top_shows_the_views_of_a_client_agent_and_says_that_a_server_has_none()
     {
         await using ViewCluster cluster = await ViewCluster.StartAsync();
