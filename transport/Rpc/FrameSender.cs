@@ -98,6 +98,9 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
     /// <summary>Completes when the queue has room for a body of this length, or the sender is closed.</summary>
     public Task WhenRoomAsync(int bodyBytes, int maxQueuedBytes)
     {
+        // A loop asks after each frame, and must not wait while another thread copies a long answer. Appending checks again.
+        if (HasRoom(bodyBytes, maxQueuedBytes))
+            return Task.CompletedTask;
         lock (_gate)
         {
             if (_isClosed || HasRoom(bodyBytes, maxQueuedBytes))
@@ -152,7 +155,7 @@ internal sealed class FrameSender(ByteBudget? unsent = null) : IThreadPoolWorkIt
         return at;
     }
 
-    /// <summary>An empty queue accepts a frame of any length. Requires the lock.</summary>
+    /// <summary>An empty queue accepts a frame of any length. Exact only under the lock.</summary>
     private bool HasRoom(int bodyBytes, int maxQueuedBytes) => _pending.Length == 0 || _pending.Length + (long)FrameHeader.SizeBytes + bodyBytes <= maxQueuedBytes;
 
     private async Task WriteAllAsync()

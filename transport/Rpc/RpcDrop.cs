@@ -74,6 +74,9 @@ public enum RpcDrop
 
     /// <summary>The caller does not read what is sent to it.</summary>
     NotRead,
+
+    /// <summary>The process cannot start an event loop, for lack of threads or file handles.</summary>
+    NoEventLoop,
 }
 
 /// <summary>The other side has broken the protocol or a limit, which ends its connection.</summary>

@@ -106,7 +106,7 @@ internal sealed class RpcServerConnection(
             lock (_gate)
             {
                 if (!_isClosed && accepted.Hello.Lane == Lane.Calls && socket is LoopSocket aside)
-                    aside.Loop!.Move(aside, EpollLoop.LeastUsed() ?? throw new InvalidOperationException("no event loop can start"));
+                    aside.Loop!.Move(aside, EpollLoop.LeastUsed() ?? throw new RpcDropException(RpcDrop.NoEventLoop));
             }
 
             // A caller that has its welcome must not be dropped as late.
