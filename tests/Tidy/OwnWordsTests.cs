@@ -29,7 +29,6 @@ public partial class OwnWordsTests
         ("a client's request is passed on in the form of HTTP, and its receiver may be this process: gRPC calls, for rights, limits and"
             + " the audit log; the local part of dc=*; a rehearsal, which compares the answers that clients would get",
             "ApiCalls Certificates Logins ServerAgent Sampler"),
-        ("the editor finds the place of an error by the names in its text", "CheckEndpoint"),
         ("a record becomes a document by way of its only writer", "StateObject"),
     ];
 

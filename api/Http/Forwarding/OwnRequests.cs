@@ -7,9 +7,9 @@ using Praetor.Transport.Http1;
 namespace Praetor.Api.Http.Forwarding;
 
 /// <summary>Requests of the agent itself, in the form of those that it forwards: a <see cref="DatacenterCall"/>. Thread-safe.</summary>
-/// <param name="ask">Sends them to a server, or to the own state.</param>
+/// <param name="ask">Sends them to a server, or to this server's state.</param>
 /// <param name="node">Node name of this agent.</param>
-/// <param name="shared">Returns what the own state has shared of its answer. Optional.</param>
+/// <param name="shared">Returns what this server's state has shared of its answer. Optional.</param>
 internal sealed class OwnRequests(ForwardedAsk ask, string node, Func<object?>? shared = null)
 {
     /// <summary>Sends one request.</summary>

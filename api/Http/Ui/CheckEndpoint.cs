@@ -114,25 +114,26 @@ internal static class CheckEndpoint
         if (EntryOf(text, out string wrong, out HclException? cause) is not { } entry)
             return PlaceOf(wrong.Trim(), cause);
         string? refusal;
+        var problems = new EntryProblems(compiles: false);
         try
         {
-            refusal = await request.Services.Entries.CheckAsync(EntryChange.Set(entry), request.Caller, request.Aborted).ConfigureAwait(false);
+            refusal = await request.Services.Entries.CheckAsync(EntryChange.Set(entry), request.Caller, problems.Blamed, request.Aborted);
+            _ = EntryKinds.Refusal(entry, problems);
         }
         catch (PermissionDeniedException denied)
         {
             refusal = denied.Message;
         }
 
-        return refusal is null ? null : (PlaceOfName(text, refusal, entry.Name), refusal.Trim());
+        return refusal is null ? null : (PlaceOfName(text, problems.Blamed, entry.Name), refusal.Trim());
     }
 
-    /// <summary>The graph knows no lines. Its errors end with their most exact name, so the last one that the text quotes gives the place; else the entry's name does.</summary>
-    private static HclPosition PlaceOfName(string text, string refusal, string entryName)
+    /// <summary>Checks know no lines. The most exact blamed value that the text has gives the place; else the entry's name does.</summary>
+    private static HclPosition PlaceOfName(string text, List<string> blamed, string entryName)
     {
-        const int MaxWords = 32;
-        string[] words = refusal.Split([' ', '"', '[', ']', ':', ',', '\n'], StringSplitOptions.RemoveEmptyEntries);
-        // Nodes of a chain are named like web.default.default.dc1.
-        foreach (string name in words.TakeLast(MaxWords).Reverse().Select(static word => word.Split(".default.")[0]).Where(word => word != entryName).Append(entryName))
+        const int MaxValues = 32;
+        IEnumerable<string> values = blamed.TakeLast(MaxValues).Reverse().Select(static value => value.Trim('"'));
+        foreach (string name in values.Where(value => value.Length > 0 && value != entryName).Append(entryName))
         {
             int at = text.IndexOf($"\"{name}\"", StringComparison.Ordinal);
             if (at >= 0)

@@ -31,7 +31,7 @@ public class PermissionDeniedException : Exception
     /// <summary>The missing right, also if the message does not name it; null if the token is not valid.</summary>
     public AclRight? Right { get; init; }
 
-    /// <summary>Whether clients are told that something is not found, or that it is denied.</summary>
+    /// <summary>Whether the answer says "not found" or "denied".</summary>
     public FailureKind Kind
     {
         get => field != FailureKind.Unspecified ? field : this is UnknownTokenException ? FailureKind.UnknownToken : FailureKind.Denied;

@@ -57,12 +57,12 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         throw new OverloadedException();
     }
 
-    /// <summary>Returns why a change would be refused now, or null. Writes nothing.</summary>
+    /// <summary>Returns why a change would be refused now, or null, and adds the values of a conflict to a list. Writes nothing.</summary>
     /// <exception cref="PermissionDeniedException">The caller lacks a right.</exception>
-    public async Task<string?> CheckAsync(EntryChange change, Caller caller, CancellationToken cancellation)
+    public async Task<string?> CheckAsync(EntryChange change, Caller caller, List<string> blamed, CancellationToken cancellation)
     {
         StateRoot root = await runtime.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        (CommandBuffer? command, CommandResult decided) = await DecideInTurnAsync(_ => change, caller, root, cancellation).ConfigureAwait(false);
+        var (command, decided) = await InTurnAsync(() => Decide(change, caller, root, blamed), cancellation).ConfigureAwait(false);
         command?.Dispose();
         return decided.Refusal;
     }
@@ -71,7 +71,7 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     private async Task<CommandResult?> TryAsync(Func<StateRoot, EntryChange> change, Caller? caller, CancellationToken cancellation)
     {
         StateRoot root = await runtime.ReadAsync(ReadConsistency.Default, cancellation).ConfigureAwait(false);
-        (CommandBuffer? command, CommandResult decided) = await DecideInTurnAsync(change, caller, root, cancellation).ConfigureAwait(false);
+        var (command, decided) = await InTurnAsync(() => Decide(change(root), caller, root, null), cancellation).ConfigureAwait(false);
         if (command is null)
             return decided;
         CommandResult result = await runtime.ProposeAsync(command, CancellationToken.None).ConfigureAwait(false);
@@ -79,12 +79,12 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     }
 
     /// <summary>One change at a time is checked: that can compile the chains of all services, and other requests need the processors, too.</summary>
-    private async Task<(CommandBuffer? Command, CommandResult Decided)> DecideInTurnAsync(Func<StateRoot, EntryChange> change, Caller? caller, StateRoot root, CancellationToken cancellation)
+    private async Task<T> InTurnAsync<T>(Func<T> decide, CancellationToken cancellation)
     {
         await _checking.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            return Decide(change(root), caller, root);
+            return decide();
         }
         finally
         {
@@ -93,7 +93,7 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
     }
 
     /// <summary>Checks a change in the order that clients see (mesh 3). Returns the command, or only the result if there is nothing to write.</summary>
-    private (CommandBuffer? Command, CommandResult Decided) Decide(EntryChange change, Caller? caller, StateRoot root)
+    private (CommandBuffer? Command, CommandResult Decided) Decide(EntryChange change, Caller? caller, StateRoot root, List<string>? blamed)
     {
         var done = new CommandResult(root.ClientIndex, CommandOutcome.Applied);
         IReadOnlyList<ProxyPatch> patches = caller is null || change.Entry is not { } written
@@ -127,7 +127,7 @@ public sealed class EntryWrites(ServerRuntime runtime, Func<ProxyPatch, string?>
         if (change.Entry?.Level > root.FeatureLevel)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = FeatureLevel.Refusal(change.Entry.Level, root.FeatureLevel) });
         EntryTable entries = root.ConfigEntries;
-        if (EntryGraph.Refusal(entries, kind, change.Name, change.Entry, runtime.Datacenter, entries.Links) is { } conflict)
+        if (EntryGraph.Refusal(entries, kind, change.Name, change.Entry, runtime.Datacenter, entries.Links, blamed) is { } conflict)
             return (null, done with { Outcome = CommandOutcome.Refused, Refusal = conflict });
 
         long checkedAt = entries.Index;

@@ -15,9 +15,9 @@ public sealed class ChainCompiler
     private readonly SortedList<string, ChainNode> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ChainNode> _splitters = new(StringComparer.Ordinal);
 
-    private ChainCompiler(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead)
+    private ChainCompiler(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead, List<string>? blamed)
     {
-        _context = new ChainContext(entries, request, mayRead);
+        _context = new ChainContext(entries, request, mayRead, blamed);
         _resolver = new TargetResolver(_context);
     }
 
@@ -26,11 +26,12 @@ public sealed class ChainCompiler
     /// <param name="request">The service, the caller's place and its overrides.</param>
     /// <param name="refusal">The text for clients if the entries contradict each other; empty otherwise.</param>
     /// <param name="mayRead">Selects the services whose entries are followed. Optional.</param>
+    /// <param name="blamed">Gets the values that a refusal is about, the most exact one last. Optional.</param>
     /// <returns>The chain, or null with a refusal.</returns>
     public static DiscoveryChain? Compile(
-        IConfigEntries entries, ChainRequest request, out string refusal, Func<string, bool>? mayRead = null)
+        IConfigEntries entries, ChainRequest request, out string refusal, Func<string, bool>? mayRead = null, List<string>? blamed = null)
     {
-        var compiler = new ChainCompiler(entries, request, mayRead);
+        var compiler = new ChainCompiler(entries, request, mayRead, blamed);
         DiscoveryChain? chain = compiler.Compile();
         refusal = compiler._context.Refusal ?? "";
         return refusal.Length == 0 ? chain : null;
@@ -57,7 +58,8 @@ public sealed class ChainCompiler
         string protocol = _context.Protocol;
         if (!DiscoveryChain.HasRequests(protocol) && _nodes.Values.Any(static node => node.Resolver is null))
         {
-            _context.Refuse($"discovery chain {GoQuote.Quote(request.Service)} uses a protocol {GoQuote.Quote(protocol)} that does not permit advanced routing or splitting behavior");
+            _context.Refuse($"discovery chain {GoQuote.Quote(request.Service)} uses a protocol {GoQuote.Quote(protocol)} "
+                + "that does not permit advanced routing or splitting behavior", protocol);
             return null;
         }
 
@@ -85,6 +87,8 @@ public sealed class ChainCompiler
     }
 
     private TargetName Named(string service, string subset) => new(service, subset, _context.Request.Datacenter, "");
+
+    private static string SplitterKey(string service) => $"splitter:{NodeName(service)}";
 
     private static string NodeName(string service) => $"{service}.{DiscoveryChain.Default}.{DiscoveryChain.Default}";
 
@@ -136,11 +140,11 @@ public sealed class ChainCompiler
     {
         if (_splitters.TryGetValue(service, out ChainNode? known))
             return known;
-        string key = $"splitter:{NodeName(service)}";
-        bool isCircle = above.Contains(key);
-        above.Add(key);
+        string key = SplitterKey(service);
+        bool isCircle = above.Contains(service);
+        above.Add(service);
         if (isCircle)
-            _context.Refuse($"detected circular reference: [{string.Join(" -> ", above)}]");
+            _context.Refuse($"detected circular reference: [{string.Join(" -> ", above.ConvertAll(SplitterKey))}]", [.. above]);
         if (isCircle || !_context.IsWithin(above.Count) || !_context.Visit(service))
             return null;
         var splits = new List<ChainSplit>();

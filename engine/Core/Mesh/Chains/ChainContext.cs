@@ -4,7 +4,7 @@ using Praetor.Core.Mesh.Entries;
 namespace Praetor.Core.Mesh.Chains;
 
 /// <summary>What the parts of one compilation share: the entries, the protocol that all services must agree on, the first refusal, and the limits. Use once.</summary>
-internal sealed class ChainContext(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead)
+internal sealed class ChainContext(IConfigEntries entries, ChainRequest request, Func<string, bool>? mayRead, List<string>? blamed)
 {
     /// <summary>Maximum number of routes, splits and targets. It bounds the time of a compilation, whatever the entries say.</summary>
     public const int MaxParts = 10_000;
@@ -41,8 +41,9 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request,
         IsHidden(service) ? null : entries.Find(kind, service);
 
     /// <summary>Ends the compilation. Returns false, so that callers can pass it on.</summary>
-    public bool Refuse(string text)
+    public bool Refuse(string text, params ReadOnlySpan<string> names)
     {
+        blamed?.AddRange(Refusal is null ? names : []);
         Refusal ??= text;
         return false;
     }
@@ -67,6 +68,7 @@ internal sealed class ChainContext(IConfigEntries entries, ChainRequest request,
         if (Protocol.Length == 0)
             Protocol = protocol;
         return protocol == Protocol || Refuse(
-            $"discovery chain {GoQuote.Quote(Request.Service)} uses inconsistent protocols; service {GoQuote.Quote(service)} has {GoQuote.Quote(protocol)} which is not {GoQuote.Quote(Protocol)}");
+            $"discovery chain {GoQuote.Quote(Request.Service)} uses inconsistent protocols; service {GoQuote.Quote(service)} "
+            + $"has {GoQuote.Quote(protocol)} which is not {GoQuote.Quote(Protocol)}", service, protocol, Protocol);
     }
 }

@@ -45,7 +45,7 @@ internal sealed class TargetResolver(ChainContext context)
     /// <summary>Follows redirects and default subsets to the group of instances that answers. The service of a peer is always the last one.</summary>
     private TargetName? Follow(TargetName name)
     {
-        var way = new List<string>();
+        List<string> way = [], services = [];
         while (name.Peer.Length == 0)
         {
             if (!context.IsShort(name) || !context.Count() || !context.IsWithin(way.Count) || !context.Visit(name.Service))
@@ -53,8 +53,9 @@ internal sealed class TargetResolver(ChainContext context)
             string id = name.Id;
             bool isCircle = way.Contains(id);
             way.Add(id);
+            services.Add(name.Service);
             if (isCircle)
-                return Refuse($"detected circular resolver redirect: [{string.Join(" -> ", way)}]");
+                return Refuse($"detected circular resolver redirect: [{string.Join(" -> ", way)}]", [.. services]);
             if (EntryOf(name) is not { } entry)
                 return name.Subset.Length == 0 || context.IsHidden(name.Service) ? name : RefuseSubset(name);
             if (!IsAllowed(name.Service, entry))
@@ -140,11 +141,12 @@ internal sealed class TargetResolver(ChainContext context)
         return wanted;
     }
 
-    private TargetName? RefuseSubset(TargetName name) => Refuse($"service {GoQuote.Quote(name.Service)} does not have a subset named {GoQuote.Quote(name.Subset)}");
+    private TargetName? RefuseSubset(TargetName name) => Refuse(
+        $"service {GoQuote.Quote(name.Service)} does not have a subset named {GoQuote.Quote(name.Subset)}", name.Service, name.Subset);
 
-    private TargetName? Refuse(string text)
+    private TargetName? Refuse(string text, params ReadOnlySpan<string> names)
     {
-        context.Refuse(text);
+        context.Refuse(text, names);
         return null;
     }
 }

@@ -76,6 +76,9 @@ public sealed class EntryProblems(bool compiles = true)
     /// <summary>All problems.</summary>
     public IReadOnlyList<string> Texts => _texts;
 
+    /// <summary>The values that the first problem is about, the most exact one last. They may be quoted.</summary>
+    public List<string> Blamed { get; } = [];
+
     /// <summary>True if the first problem is a feature that only Consul Enterprise has.</summary>
     public bool NeedsEnterprise { get; private set; }
 
@@ -93,7 +96,7 @@ public sealed class EntryProblems(bool compiles = true)
     }
 
     /// <summary>As above. The text is only built if the condition holds, because an entry can have thousands of parts.</summary>
-    public void AddIf(bool isWrong, [InterpolatedStringHandlerArgument(nameof(isWrong))] ref ProblemText text)
+    public void AddIf(bool isWrong, [InterpolatedStringHandlerArgument("", nameof(isWrong))] ref ProblemText text)
     {
         if (isWrong)
             _texts.Add(text.Finish());
@@ -141,12 +144,13 @@ public sealed class EntryProblems(bool compiles = true)
 [InterpolatedStringHandler]
 public ref struct ProblemText
 {
+    private readonly List<string>? _blamed;
     private DefaultInterpolatedStringHandler _text;
 
     /// <summary>Called by the compiler.</summary>
-    public ProblemText(int literalLength, int formattedCount, bool isWrong, out bool isNeeded)
+    public ProblemText(int literalLength, int formattedCount, EntryProblems problems, bool isWrong, out bool isNeeded)
     {
-        isNeeded = isWrong;
+        (isNeeded, _blamed) = (isWrong, problems.Texts.Count == 0 ? problems.Blamed : null);
         _text = isWrong ? new(literalLength, formattedCount, CultureInfo.InvariantCulture) : default;
     }
 
@@ -154,7 +158,12 @@ public ref struct ProblemText
     public void AppendLiteral(string value) => _text.AppendLiteral(value);
 
     /// <summary>Called by the compiler.</summary>
-    public void AppendFormatted<T>(T value, string? format = null) => _text.AppendFormatted(value, format);
+    public void AppendFormatted<T>(T value, string? format = null)
+    {
+        _text.AppendFormatted(value, format);
+        if (value is string named)
+            _blamed?.Add(named);
+    }
 
     internal string Finish() => _text.ToStringAndClear();
 }

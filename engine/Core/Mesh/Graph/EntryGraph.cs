@@ -26,6 +26,8 @@ public sealed class EntryGraph
         _datacenter = datacenter;
     }
 
+    private List<string>? Blamed { get; init; }
+
     /// <summary>Returns why entries would contradict each other after a change, or null.</summary>
     /// <param name="before">All entries before the change.</param>
     /// <param name="kind">Kind of the changed entry.</param>
@@ -33,9 +35,16 @@ public sealed class EntryGraph
     /// <param name="written">The new entry, which is valid on its own; null if it is deleted.</param>
     /// <param name="datacenter">The datacenter of the servers.</param>
     /// <param name="links">The links of <paramref name="before"/>.</param>
-    public static string? Refusal(
-        IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter, ServiceLinks links) =>
-        new EntryGraph(before, kind, name, written, datacenter).Refusal(links);
+    /// <param name="blamed">Gets the values that a refusal is about, the most exact one last. Optional.</param>
+    public static string? Refusal(IConfigEntries before, EntryKind kind, string name, ConfigEntry? written, string datacenter,
+        ServiceLinks links, List<string>? blamed = null) =>
+        new EntryGraph(before, kind, name, written, datacenter) { Blamed = blamed }.Refusal(links);
+
+    private string Blame(string value, bool isQuoted = true)
+    {
+        Blamed?.Add(value);
+        return isQuoted ? GoQuote.Quote(value) : value;
+    }
 
     private string? Refusal(ServiceLinks links)
     {
@@ -88,7 +97,8 @@ public sealed class EntryGraph
 
     private string? ChainRefusal(string service) => Compile(service, out string refusal) is null ? refusal : null;
 
-    private DiscoveryChain? Compile(string service, out string refusal) => ChainCompiler.Compile(_after, new ChainRequest(service, _datacenter, ""), out refusal);
+    private DiscoveryChain? Compile(string service, out string refusal) =>
+        ChainCompiler.Compile(_after, new ChainRequest(service, _datacenter, ""), out refusal, blamed: Blamed);
 
     /// <summary>Rules for single requests need a protocol that has requests.</summary>
     private string? IntentionsRefusal(string service)
@@ -98,7 +108,7 @@ public sealed class EntryGraph
         string protocol = ChainCompiler.ProtocolOf(_after, service);
         return DiscoveryChain.HasRequests(protocol)
             ? null
-            : $"service {GoQuote.Quote(service)} has protocol {GoQuote.Quote(protocol)}, which is incompatible with L7 intentions permissions";
+            : $"service {Blame(service)} has protocol {Blame(protocol)}, which is incompatible with L7 intentions permissions";
     }
 
     /// <summary>The services of a listener have its protocol.</summary>
@@ -124,8 +134,8 @@ public sealed class EntryGraph
     {
         string protocol = ChainCompiler.ProtocolOf(_after, service);
         return protocol != listener.Protocol && (isWritten || listener.Protocol != "tcp" || Compile(service, out _)?.Start.Resolver is null)
-            ? $"service {GoQuote.Quote(service)} has protocol {GoQuote.Quote(protocol)}, "
-                + $"which does not match defined listener protocol {GoQuote.Quote(listener.Protocol)}"
+            ? $"service {Blame(service)} has protocol {Blame(protocol)}, "
+                + $"which does not match defined listener protocol {Blame(listener.Protocol)}"
             : null;
     }
 
@@ -152,7 +162,8 @@ public sealed class EntryGraph
     private string? ProvidersRefusal()
     {
         string[] missing = [.. ((_written as ServiceIntentions)?.ReferencedProviders ?? []).Where(provider => _after.Find(JwtProvider.Description, provider) is null)];
-        return missing.Length == 0 ? null : MultiError.Of([.. missing.Select(static provider => $"Referenced JWT Provider does not exist. Provider Name: {provider}")]);
+        return missing.Length == 0 ? null : MultiError.Of(
+            [.. missing.Select(provider => $"Referenced JWT Provider does not exist. Provider Name: {Blame(provider, isQuoted: false)}")]);
     }
 
     private string? UsedProviderRefusal() => _written is null
@@ -177,7 +188,7 @@ public sealed class EntryGraph
 
     private string? ExportRefusal(string service)
     {
-        string subject = $"peer exported service {GoQuote.Quote(service)}";
+        string subject = $"peer exported service {Blame(service)}";
         IEnumerable<string> reached = ServiceLinks.ReachedFrom(_after, service);
         foreach (ServiceResolver resolver in reached.Select(name => _after.Find(ServiceResolver.Description, name)).OfType<ServiceResolver>())
         {
@@ -200,7 +211,7 @@ public sealed class EntryGraph
         HashSet<string> known = new(StringComparer.OrdinalIgnoreCase) { service };
         known.UnionWith(Unchanged().Compile(service, out _)?.Targets.Values.Select(static target => target.Name.Service) ?? []);
         return chain.Targets.Values.FirstOrDefault(target => !known.Contains(target.Name.Service)) is { } added
-            ? $"peer exported service {GoQuote.Quote(service)} uses protocol={GoQuote.Quote(chain.Protocol)} "
+            ? $"peer exported service {Blame(service)} uses protocol={Blame(chain.Protocol)} "
                 + $"and cannot introduce new discovery chain targets like {GoQuote.Quote(added.Id)}"
             : null;
     }

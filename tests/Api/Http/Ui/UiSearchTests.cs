@@ -60,6 +60,18 @@ public sealed class UiSearchTests : IAsyncLifetime
         Assert.Equal((500, write.Body.Trim()), (write.Status, Assert.Single(found.RootElement.EnumerateArray()).GetProperty("text").GetString()));
     }
 
+    [Theory]
+    [InlineData("default_subset = \"gone\"", 18)]
+    [InlineData("redirect { service = \"db\" service_subset = \"v9\" }", 44)]
+    public async Task A_refused_entry_has_the_place_of_the_wrong_value(string line, int column)
+    {
+        string entry = $"kind = \"service-resolver\"\nname = \"web\"\n{line}";
+
+        Reply found = await _server.SendAsync("POST", "/v1/internal/ui/check?as=config-entry", entry);
+
+        Assert.StartsWith($"[{{\"line\":3,\"column\":{column},", found.Body, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_check_writes_nothing()
     {
