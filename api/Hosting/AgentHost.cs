@@ -126,6 +126,7 @@ public sealed class AgentHost : IAsyncDisposable
                 enrollment?.StartRenewal(datacenter);
             setup.Move?.TakeOver(context, datacenter, http.Server);
             autoReload.Start(reload.RunAsync);
+            SecretsTag.Start(context, certificates.Rpc, datacenter.Pools);
             proxies?.PassOnAtStop();
             return new AgentHost(context, http, leave, reload, telemetry.Store) { Proxies = proxies };
         }

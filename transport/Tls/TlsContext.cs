@@ -15,6 +15,7 @@ public sealed class TlsContext
 {
     private readonly Lock _gate = new();
     private readonly KnownIntermediates _ofCallers = new();
+    private readonly HashSet<string> _everInFiles = [];
     private TlsMaterial _files;
     private ReceivedTls? _received;
     private TlsMaterial _material;
@@ -150,7 +151,8 @@ public sealed class TlsContext
 
     private void Combine(TlsMaterial files, ReceivedTls? received)
     {
-        Volatile.Write(ref _material, files.With(received));
+        _everInFiles.UnionWith(_files.Authorities.Select(static each => each.Thumbprint));
+        Volatile.Write(ref _material, files.With(received, _everInFiles));
         (_files, _received) = (files, received);
     }
 

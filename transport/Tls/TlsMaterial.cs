@@ -44,13 +44,14 @@ internal sealed class TlsMaterial
         return new TlsMaterial(settings, authorities, certificate);
     }
 
-    /// <summary>Adds what the servers have sent. A certificate from a file stays in use.</summary>
-    public TlsMaterial With(ReceivedTls? received)
+    /// <summary>Adds what the servers have sent. A certificate from a file stays in use, and files decide about their CAs.</summary>
+    public TlsMaterial With(ReceivedTls? received, HashSet<string> everInFiles)
     {
         if (received is null)
             return this;
-        var authorities = new X509Certificate2Collection(_authorities);
-        authorities.ImportFromPem(received.Authorities);
+        X509Certificate2Collection sent = [];
+        sent.ImportFromPem(received.Authorities);
+        X509Certificate2Collection authorities = [.. _authorities, .. sent.Where(each => !everInFiles.Contains(each.Thumbprint))];
         TlsSettings settings = Settings with { VerifyServerHostname = Settings.VerifyServerHostname || received.VerifyServerHostname };
         return new TlsMaterial(settings, authorities, Certificate ?? KeyPair.Read(received.Chain, received.PrivateKey));
     }

@@ -30,7 +30,9 @@ internal sealed class GossipPools
     private static readonly TimeSpan s_leavePropagation = TimeSpan.FromSeconds(1);
 
     private readonly AgentContext _context;
+    private readonly Lock _tags = new();
     private string _clusterId;
+    private string _secrets = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -73,8 +75,7 @@ internal sealed class GossipPools
     public IReadOnlyList<Member> WanMembers => Wan?.Loop.Members ?? [];
 
     /// <summary>Creates the pool of a client agent.</summary>
-    public static GossipPools OfClient(AgentContext context) =>
-        Create(context, "", OwnMember.Client(LocalServices.IdentityOf(context.Config), FactsOf(context.Config, "")), wan: null);
+    public static GossipPools OfClient(AgentContext context) => Create(context, "", ClientOf(context.Config), wan: null);
 
     /// <summary>Creates the pools of a server.</summary>
     /// <param name="context">The agent.</param>
@@ -100,11 +101,29 @@ internal sealed class GossipPools
         if (clusterId == _clusterId)
             return;
         _clusterId = clusterId;
-        (Member lan, Member? wan) = ServerOf(_context.Config, clusterId);
-        Lan.Loop.SetTags(lan.Tags);
-        if (wan is not null)
+        PublishInLan();
+        if (ServerOf(_context.Config, clusterId) is (_, { } wan))
             Wan?.Loop.SetTags(wan.Tags);
     }
+
+    /// <summary>Publishes the <see cref="SecretsTag"/>.</summary>
+    public void PublishSecrets(string marks)
+    {
+        if (Interlocked.Exchange(ref _secrets, marks) != marks)
+            PublishInLan();
+    }
+
+    private void PublishInLan()
+    {
+        lock (_tags)
+        {
+            (Member lan, _) = _context.Config.Server ? ServerOf(_context.Config, _clusterId) : (ClientOf(_context.Config), null);
+            var tags = new SortedList<string, string>(lan.Tags.ToDictionary(), StringComparer.Ordinal);
+            Lan.Loop.SetTags(_secrets.Length > 0 ? OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets) : tags);
+        }
+    }
+
+    private static Member ClientOf(AgentConfig config) => OwnMember.Client(LocalServices.IdentityOf(config), FactsOf(config, ""));
 
     /// <summary>Receives changes of members of the WAN pool. Set it before <see cref="Start"/>.</summary>
     public Action<MemberChange>? OnWanMember { get; set; }

@@ -116,7 +116,7 @@ public static class OwnMember
         WithIfRoom(WithIfRoom(tags, DatacenterServer.ViewsTag, "1"), DatacenterServer.LeaderWatchTag, "1");
 
     /// <summary>Such a tag gives way if long names of datacenters leave no room, so that the agent still starts.</summary>
-    private static SortedList<string, string> WithIfRoom(SortedList<string, string> tags, string name, string value)
+    public static SortedList<string, string> WithIfRoom(SortedList<string, string> tags, string name, string value)
     {
         tags[name] = value;
         if (TagCodec.Encode(tags).Length > TagCodec.MaxBytes)
