@@ -36,11 +36,18 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
         return steps;
     }
 
-    /// <summary>Ids, addresses, indexes, the width of columns, and numbers of several digits may differ.</summary>
-    public bool Matches(List<string> printed, int exitCode) => exitCode == ExitCode && Comparable(printed) == Comparable(Output);
+    /// <summary>
+    /// Ids, addresses, indexes, the width of columns, and numbers of several digits may differ.
+    /// A line <c>...</c> stands for any number of lines, and <c>...</c> in a line for any part of it.
+    /// </summary>
+    public bool Matches(List<string> printed, int exitCode) => exitCode == ExitCode && Regex.IsMatch(
+        string.Concat(Comparable(printed).Select(line => line + "\n")), $@"\A{string.Concat(Comparable(Output).Select(Pattern))}\z");
 
-    private static string Comparable(List<string> lines) =>
-        string.Join('\n', lines.Select(line => Blanks().Replace(Varying().Replace(line, "~"), " ").Trim()).Where(line => line.Length > 0));
+    private static string Pattern(string line) =>
+        line == "..." ? @"(?:.*\n)*" : string.Join(".*", line.Split("...", StringSplitOptions.TrimEntries).Select(Regex.Escape)) + @"\n";
+
+    private static IEnumerable<string> Comparable(List<string> lines) =>
+        lines.Select(line => Blanks().Replace(Varying().Replace(line, "~"), " ").Trim()).Where(line => line.Length > 0);
 
     /// <summary>Ids, addresses, indexes, numbers of several digits, digits in words (s1, 10s), and what agents register.</summary>
     [GeneratedRegex(@"\d+ catalog records?|\b[0-9a-f]{8}(?:-[0-9a-f]{4,12})*\b|\d+(?:\.\d+){3}|"

@@ -18,6 +18,16 @@ public sealed class GuideStepTests
     public void A_command_without_shown_output_must_print_nothing() => Assert.False(new GuideStep("true", []).Matches(["Error"], 0));
 
     [Theory]
+    [InlineData("first|...", true)]
+    [InlineData("...|first|...|last", true)]
+    [InlineData("first|in ... middle|last", true)]
+    [InlineData("first|in ...", false)]
+    [InlineData("...|middle|...", false)]
+    [InlineData("...|last|...|first|...", false)]
+    public void Three_dots_stand_for_what_a_page_omits(string shown, bool matches) =>
+        Assert.Equal(matches, new GuideStep("true", [.. shown.Split('|')]).Matches(["first", "in the middle", "last"], 0));
+
+    [Theory]
     [InlineData("true", 0)]
     [InlineData("false; true", 1)]
     [InlineData("false | cat", 1)]

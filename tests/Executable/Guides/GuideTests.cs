@@ -10,11 +10,12 @@ namespace Praetor.Tests.Executable.Guides;
 /// </summary>
 public static class GuideTests
 {
-    /// <summary>Some pages need root or Windows: tests/Neighbours runs that about Nomad, and tests/Release tries the others.</summary>
+    /// <summary>Two pages have no commands. Others need root or Windows: tests/Neighbours and tests/Release run those.</summary>
     public static TheoryData<string> Pages(int part) =>
     [
         .. Directory.EnumerateFiles(Path.Combine(Repository.Top(), "api", "Guides"), "*.md").Order(StringComparer.Ordinal)
-            .Where(static path => Path.GetFileName(path) is not ("nomad.md" or "production.md" or "containers.md" or "windows.md"))
+            .Where(static path => Path.GetFileName(path)
+                is not ("concepts.md" or "operating.md" or "nomad.md" or "production.md" or "containers.md" or "windows.md"))
             .Select(Relative).Append("README.md").Where((_, number) => number % 3 == part),
     ];
 
