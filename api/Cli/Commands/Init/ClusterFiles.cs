@@ -7,7 +7,7 @@ using Praetor.Storage;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
-/// <summary>The directory that init writes, and that the renewal reads.</summary>
+/// <summary>The directory that init writes, and that later commands change.</summary>
 internal static class ClusterFiles
 {
     public const string Authority = "consul-agent-ca.pem";
@@ -16,12 +16,20 @@ internal static class ClusterFiles
     public const string MetricsToken = "metrics.token";
     public const string Servers = "servers";
     public const string Clients = "clients";
+    public const string Nodes = "nodes";
+    public const string Removed = "removed";
+    public const string RetiredTokens = "retired.tokens";
+    public const string Serial = "serial";
+    public const string Unfinished = "unfinished";
 
     /// <summary>Where the directory of an agent goes.</summary>
     public const string Installed = "/etc/consul.d";
 
-    /// <summary>In the directory of an agent. The unit starts only if this file exists.</summary>
+    /// <summary>In the directory of an agent. It replaces the file of the package.</summary>
     public const string Configuration = "consul.hcl";
+
+    /// <summary>The same under a name that leaves the package's file alone. Agents read it right after that.</summary>
+    public const string BesidePackage = "consul.init.hcl";
 
     /// <summary>In the directory of an agent. Agents warn of other files beside their configuration.</summary>
     public const string Trusted = "tls/ca.pem";
@@ -29,19 +37,51 @@ internal static class ClusterFiles
     /// <summary>In the directory of a server. Certificate and key share a file, so that one is never replaced without the other.</summary>
     public const string KeyPair = "tls/server.pem";
 
+    /// <summary>The files of an agent that a change may edit.</summary>
+    public static IReadOnlyList<string> Edited { get; } = [Configuration, BesidePackage, Trusted, KeyPair];
+
     /// <summary>The flag that names the directory.</summary>
     public static StringFlag Flag(string help) => new("dir", help, unset: "cluster");
 
-    /// <summary>Returns the content of <see cref="KeyPair"/> with a new key.</summary>
+    /// <summary>Returns the content of <see cref="KeyPair"/> with a new key. The root has its private key, and ends no sooner.</summary>
     /// <exception cref="CryptographicException">Peers would refuse the certificate.</exception>
     public static string NewKeyPair(
-        AgentAuthority authority, string commonName, X509Extension names, DateTimeOffset from, DateTimeOffset until)
+        X509Certificate2 root, string commonName, X509Extension names, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256),
+            rootKey = root.GetECDsaPrivateKey() ?? throw new CryptographicException("the key of the CA is no ECDSA key");
+        var authority = new AgentAuthority(root, rootKey);
+        DateTimeOffset from = TlsFiles.ValidFrom(time);
+        if (authority.End <= from)
+            throw new CryptographicException("the CA has expired");
+        DateTimeOffset until = days > (authority.End - from).TotalDays ? authority.End : from.AddDays(days);
         using X509Certificate2 certificate = authority.Issue("server", commonName, names, key, from, until);
         return authority.Refusal(certificate) is { } refusal
             ? throw new CryptographicException(refusal)
             : $"{certificate.ExportCertificatePem()}\n{key.ExportECPrivateKeyPem()}\n";
+    }
+
+    /// <summary>The same with the names of the certificate in a file.</summary>
+    public static string Renewed(X509Certificate2 root, string path, TimeProvider time, long days = AgentAuthority.DefaultAgentDays)
+    {
+        using X509Certificate2 old = CertificateIn(path);
+        X509Extension names = old.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
+            ?? throw new IOException($"The certificate in {path} names no server. Fetch that file from the server.");
+        return NewKeyPair(root, old.GetNameInfo(X509NameType.SimpleName, forIssuer: false), names, time, days);
+    }
+
+    public static X509Certificate2 CertificateIn(string path)
+    {
+        try
+        {
+            return GoFile.TryReadText(path, out string pem) is { } error
+                ? throw new IOException(error)
+                : X509Certificate2.CreateFromPem(pem);
+        }
+        catch (CryptographicException broken)
+        {
+            throw new IOException($"{path} holds no certificate. Fetch a copy from a server.", broken);
+        }
     }
 
     /// <summary>Writes a file as a whole, for its owner alone.</summary>

@@ -1,32 +1,41 @@
-using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Cli.Commands.Tls;
 using Praetor.Api.Cli.Flags;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
-using Praetor.Runtime.Mesh;
 using Praetor.Storage;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
 /// <summary>init (cli 13).</summary>
-internal sealed class InitCommand : CliCommand
+internal sealed class InitCommand : ChangeCommand
 {
     /// <summary>A common name has at most 64 characters, and that of a server is <c>server.DATACENTER.consul</c>.</summary>
     private const int MaxDatacenter = 50;
 
     private readonly StringFlag _servers;
     private readonly StringFlag _datacenter;
-    private readonly StringFlag _directory;
+    private readonly BoolFlag _besidePackage;
+    private readonly BoolFlag _sync;
+    private readonly List<ChangeFlag> _changes = [];
 
     /// <summary>Declares the flags.</summary>
     public InitCommand()
     {
         _servers = Declare(new StringFlag("servers", "Host names or addresses of the servers, separated by commas. Usually 3 or 5."));
         _datacenter = Declare(new StringFlag("datacenter", "Name of the datacenter.", unset: "dc1"));
-        _directory = Declare(Flag("Directory to create. It must not exist."));
+        _besidePackage = Declare(new BoolFlag("beside-package", $"Writes {BesidePackage}, and not the package's {Configuration}."));
+        _sync = Declare(new BoolFlag("sync", "Gives the cluster the tokens and the list of servers of the directory, as after a restore."));
+        Offer("add-server", "Servers to add, separated by commas.", ServerChanges.AddAsync);
+        Offer("remove-server", "Server to remove. If it runs, it leaves first.", ServerChanges.RemoveAsync);
+        Offer("replace-server", "Lost server to set up anew, or OLD=NEW for another host in its place.", ServerChanges.ReplaceAsync);
+        Offer("readdress-server", "Server whose name has a new address, or SERVER=ADDRESS.", ServerChanges.ReaddressAsync);
+        Offer("add-client", "Node names of clients that get tokens of their own, separated by commas.", ClientTokens.AddAsync);
+
+        void Offer(string name, string help, Func<Change, string, Task> plan) =>
+            _changes.Add(new(name, Declare(new StringFlag(name, help)), plan));
     }
 
     /// <inheritdoc/>
@@ -38,21 +47,44 @@ internal sealed class InitCommand : CliCommand
         TLS, access control and its tokens, the mesh, backups and metrics. It contacts no machine and overwrites nothing.
 
             $ consul init -servers s1.example.com,s2.example.com,s3.example.com
+
+        Later, it changes the running cluster from that directory, and the files of the members over ssh. Each change
+        can be repeated.
+
+            $ consul init -add-server s4.example.com,s5.example.com -dry-run
         """;
 
     /// <inheritdoc/>
-    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    {
+        List<ChangeFlag> asked = _changes.FindAll(change => change.Flag.IsSet(call.Flags));
+        int count = asked.Count + (_sync.Get(call.Flags) ? 1 : 0);
+        if (count == 0 && !HasChangeFlags(call))
+            return CreateAsync(call, cancellation);
+        if (count != 1 || _servers.IsSet(call.Flags) || _datacenter.IsSet(call.Flags) || _besidePackage.IsSet(call.Flags))
+        {
+            return Task.FromResult(call.Io.Fail("Give either the flags of a new cluster (-servers, -datacenter, -beside-package), "
+                + "or one change such as -add-server, with -dry-run, -ssh, -skip or -timeout."));
+        }
+
+        return call.TooMany(0) is { } surplus ? Task.FromResult(call.Io.Fail(surplus))
+            : asked is [var (name, flag, plan)] && flag.Get(call.Flags) is var value
+                ? ChangeAsync(call, $"init -{name} {Word(value)}", change => plan(change, value), cancellation)
+                : ChangeAsync(call, "init -sync", ServerChanges.SyncAsync, cancellation);
+    }
+
+    private async Task<int> CreateAsync(CliCall call, CancellationToken cancellation)
     {
         (CliIo io, string datacenter) = (call.Io, _datacenter.Get(call.Flags));
-        string directory = Path.TrimEndingDirectorySeparator(_directory.Get(call.Flags));
+        string directory = DirectoryOf(call), file = _besidePackage.Get(call.Flags) ? BesidePackage : Configuration;
         if ((UsageProblem(call, datacenter) ?? PlaceProblem(io, directory)) is { } problem)
             return io.Fail(problem);
         try
         {
             List<NewServer> servers = await ServerList.ReadAsync(_servers.Get(call.Flags), GossipPools.ResolveAsync, cancellation)
                 .ConfigureAwait(false);
-            Create(Path.GetFullPath(io.PathOf(directory)), datacenter, servers, io.Time);
-            io.Out.WriteLine(Instructions(Word(directory), servers, io.ProgramName));
+            Create(Path.GetFullPath(io.PathOf(directory)), file, datacenter, servers, io.Time);
+            io.Out.WriteLine(Instructions(Word(directory), file, servers, io.ProgramName));
             return ExitCode.Success;
         }
         catch (FormatException refused)
@@ -81,12 +113,12 @@ internal sealed class InitCommand : CliCommand
         : null;
 
     /// <summary>Writes under another name first, so that the directory is complete or absent.</summary>
-    private static void Create(string directory, string datacenter, List<NewServer> servers, TimeProvider time)
+    private static void Create(string directory, string file, string datacenter, List<NewServer> servers, TimeProvider time)
     {
         string draft = $"{directory}.{Path.GetRandomFileName()}";
         try
         {
-            WriteAll(draft, datacenter, servers, time);
+            WriteAll(draft, file, datacenter, servers, time);
             Directory.Move(draft, directory);
         }
         finally
@@ -98,7 +130,7 @@ internal sealed class InitCommand : CliCommand
         DurableFile.SyncDirectory(Path.GetDirectoryName(directory)!);
     }
 
-    private static void WriteAll(string directory, string datacenter, List<NewServer> servers, TimeProvider time)
+    private static void WriteAll(string directory, string file, string datacenter, List<NewServer> servers, TimeProvider time)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 root = AgentAuthority.CreateRoot(key, "", [], time, AgentAuthority.DefaultDays);
@@ -108,23 +140,19 @@ internal sealed class InitCommand : CliCommand
         Write(Path.Join(directory, AuthorityKey), key.ExportECPrivateKeyPem() + "\n");
         Write(Path.Join(directory, ManagementToken), cluster.Management + "\n");
         Write(Path.Join(directory, MetricsToken), cluster.Metrics + "\n");
-        Write(Path.Join(directory, Clients, Configuration), cluster.OfClients());
+        Write(Path.Join(directory, Clients, file), cluster.OfClients());
         Write(Path.Join(directory, Clients, Trusted), trusted);
-        DateTimeOffset from = TlsFiles.ValidFrom(time), until = from.AddDays(AgentAuthority.DefaultAgentDays);
+        using X509Certificate2 signer = root.CopyWithPrivateKey(key);
         foreach (NewServer server in servers)
         {
             string folder = Path.Join(directory, Servers, server.Folder);
-            List<string> names = [commonName, $"{server.Node}.{commonName}", "localhost"];
-            if (server.IsNamed)
-                names.Add(server.Host);
-            X509Extension all = CertificateForm.Names(names, [server.Address, IPAddress.Loopback]);
-            Write(Path.Join(folder, Configuration), cluster.Of(server));
+            Write(Path.Join(folder, file), cluster.Of(server));
             Write(Path.Join(folder, Trusted), trusted);
-            Write(Path.Join(folder, KeyPair), NewKeyPair(new AgentAuthority(root, key), commonName, all, from, until));
+            Write(Path.Join(folder, KeyPair), NewKeyPair(signer, commonName, server.Names(commonName), time));
         }
     }
 
-    private static string Instructions(string directory, List<NewServer> servers, string program)
+    private static string Instructions(string directory, string file, List<NewServer> servers, string program)
     {
         int width = 0;
         foreach (NewServer server in servers)
@@ -144,7 +172,7 @@ internal sealed class InitCommand : CliCommand
               8501/tcp         on servers, for operators and Prometheus
               21000-21255/tcp  on machines with services in the mesh, for each other
 
-            Keep {directory} in a safe place. The servers' consul.hcl hold the tokens, too. Copy these files to no agent:
+            Keep {directory} in a safe place. The servers' {file} hold the tokens, too. Copy these files to no agent:
               {directory}/{ManagementToken}         the token that may do everything
               {directory}/{MetricsToken}            the token for Prometheus
               {directory}/{AuthorityKey}  the key of the CA
@@ -153,4 +181,6 @@ internal sealed class InitCommand : CliCommand
             The certificates of the servers end in {AgentAuthority.DefaultAgentDays} days: {program} tls cert renew -dir={directory}
             """ + (servers.Count == 1 ? "\nWith one server, the cluster stops when that server does. Name three for production." : "");
     }
+
+    private sealed record ChangeFlag(string Name, StringFlag Flag, Func<Change, string, Task> Plan);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Praetor.Api.Config.Schema;
+using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -9,9 +10,12 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <summary>The secrets of a new cluster, and the configuration of its agents. All names must have passed their checks.</summary>
 internal sealed class NewCluster(string datacenter, List<NewServer> servers)
 {
+    /// <summary>Name of the shared token of the clients, and of its policy.</summary>
+    public const string ClientsToken = "clients";
+
     private const string ReadServices = """service_prefix "" { policy = "read" }""";
 
-    private readonly string _gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+    private readonly string _gossipKey = NewGossipKey();
     private readonly string _clientToken = NewSecret();
     private readonly string _dnsToken = NewSecret();
     private readonly List<string> _serverTokens = servers.ConvertAll(static _ => NewSecret());
@@ -51,7 +55,7 @@ internal sealed class NewCluster(string datacenter, List<NewServer> servers)
 
     /// <summary>The configuration of a server.</summary>
     public string Of(NewServer server) => $$"""
-        # The server {{server.Host}}. This file holds secrets. Put your own settings into other files of this directory.
+        {{Title(server.Host)}} This file holds secrets. Put your own settings into other files of this directory.
 
         server           = true
         bootstrap_expect = {{servers.Count}}
@@ -105,7 +109,11 @@ internal sealed class NewCluster(string datacenter, List<NewServer> servers)
             key_file  = "{Installed}/{KeyPair}"
         """;
 
-    private static string NewSecret() => new Guid(RandomNumberGenerator.GetBytes(16)).ToString();
+    public static string Title(string host) => $"# The server {host}.";
+
+    public static string NewGossipKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+
+    public static string NewSecret() => new Guid(RandomNumberGenerator.GetBytes(16)).ToString();
 
     private string Common(string agentToken, string certificate, string initialTokens) => $$"""
         datacenter     = "{{datacenter}}"
@@ -164,24 +172,29 @@ internal sealed class NewCluster(string datacenter, List<NewServer> servers)
             management = true
           }
         """,
-        .. servers.Select(server =>
-            Token($"agent-{server.Node}", _serverTokens[servers.IndexOf(server)], NodeRule(server, "write"), ReadServices)),
-        Token("clients", _clientToken,
-            ["""node_prefix "" { policy = "write" }""", .. servers.Select(static server => NodeRule(server, "read")), ReadServices]),
+        .. servers.Select(server => Block(AgentToken(server.Node, _serverTokens[servers.IndexOf(server)]))),
+        Token(ClientsToken, _clientToken,
+            ["""node_prefix "" { policy = "write" }""", .. servers.Select(static server => NodeRule(server.Node, "read")), ReadServices]),
         Token("dns", _dnsToken, """node_prefix "" { policy = "read" }""", ReadServices),
         Token("metrics", Metrics, """agent_prefix "" { policy = "read" }"""),
     ]);
 
-    private static string NodeRule(NewServer server, string level) => $$"""node "{{server.Node}}" { policy = "{{level}}" }""";
+    public static string NodeRule(string node, string level) => $$"""node "{{node}}" { policy = "{{level}}" }""";
 
-    private static string Token(string name, string secret, params string[] rules) => $$"""
+    /// <summary>The token of one agent. The name of a policy has no dot.</summary>
+    public static InitialToken AgentToken(string node, string secret) =>
+        new($"agent-{node.Replace('.', '_')}", secret, $"{NodeRule(node, "write")}\n{ReadServices}\n");
+
+    private static string Token(string name, string secret, params string[] rules) => Block(new(name, secret, string.Join('\n', rules)));
+
+    public static string Block(InitialToken token) => $$"""
 
 
           initial_tokens {
-            name   = "{{name}}"
-            secret = "{{secret}}"
+            name   = "{{token.Name}}"
+            secret = "{{token.Secret}}"
             rules  = <<-END
-              {{string.Join("\n      ", rules)}}
+              {{token.Rules!.TrimEnd().ReplaceLineEndings("\n      ")}}
               END
           }
         """;

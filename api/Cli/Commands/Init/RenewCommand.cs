@@ -59,20 +59,20 @@ internal sealed class RenewCommand : CliCommand
     private static int Renew(CliIo io, string directory, string[] folders, long days)
     {
         string rootFile = io.PathOf(Path.Join(directory, Authority)), keyFile = io.PathOf(Path.Join(directory, AuthorityKey));
-        using X509Certificate2 root = Read(rootFile);
-        using var key = ECDsa.Create();
-        var authority = new AgentAuthority(root, key);
-        if (authority.End <= io.Time.GetUtcNow())
-            return io.Fail($"The CA has ended on {Day(authority.End)}. Replace it first, as the guide Production describes.");
-        DateTimeOffset from = TlsFiles.ValidFrom(io.Time);
-        bool isCut = days > (authority.End - from).TotalDays;
-        DateTimeOffset until = isCut ? authority.End : from.AddDays(days);
+        if (File.Exists(io.PathOf(Path.Join(directory, Unfinished, "new-ca.kept"))))
+            return io.Fail("The CA is being replaced. Finish that command, which renews the certificates, too.");
+        using X509Certificate2 root = CertificateIn(rootFile);
+        DateTimeOffset from = TlsFiles.ValidFrom(io.Time), end = root.NotAfter.ToUniversalTime();
+        if (end <= io.Time.GetUtcNow())
+            return io.Fail($"The CA has ended on {Day(end)}. Replace it first, as the runbook Rotate describes.");
+        bool isCut = days > (end - from).TotalDays;
+        DateTimeOffset until = isCut ? end : from.AddDays(days);
         string[] renewed;
         try
         {
-            key.ImportFromPem(File.ReadAllText(keyFile));
+            using var signer = X509Certificate2.CreateFromPemFile(rootFile, keyFile);
             // All are made before the first is written, so that a damaged file changes nothing.
-            renewed = [.. folders.Select(folder => Renewed(authority, Path.Join(folder, KeyPair), from, until))];
+            renewed = [.. folders.Select(folder => Renewed(signer, Path.Join(folder, KeyPair), io.Time, days))];
         }
         catch (Exception broken) when (broken is CryptographicException or ArgumentException)
         {
@@ -85,30 +85,8 @@ internal sealed class RenewCommand : CliCommand
         foreach (string folder in folders)
             io.Out.WriteLine($"  {Word($"{directory}/{Servers}/{Path.GetFileName(folder)}/{KeyPair}")}");
         if (isCut)
-            io.Error.WriteLine("The CA itself ends on that day. Replace it before, as the guide Production describes.");
+            io.Error.WriteLine("The CA itself ends on that day. Replace it before, with rotate ca.");
         return ExitCode.Success;
-    }
-
-    private static string Renewed(AgentAuthority authority, string path, DateTimeOffset from, DateTimeOffset until)
-    {
-        using X509Certificate2 old = Read(path);
-        X509Extension names = old.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault()
-            ?? throw new IOException($"The certificate in {path} names no server. Fetch that file from the server.");
-        return NewKeyPair(authority, old.GetNameInfo(X509NameType.SimpleName, forIssuer: false), names, from, until);
-    }
-
-    private static X509Certificate2 Read(string path)
-    {
-        try
-        {
-            return GoFile.TryReadText(path, out string pem) is { } error
-                ? throw new IOException(error)
-                : X509Certificate2.CreateFromPem(pem);
-        }
-        catch (CryptographicException broken)
-        {
-            throw new IOException($"{path} holds no certificate. Fetch a copy from a server.", broken);
-        }
     }
 
     private static string Day(DateTimeOffset time) => time.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);

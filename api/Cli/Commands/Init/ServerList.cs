@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Praetor.Api.Config;
 using Praetor.Core.Codec;
 using Praetor.Runtime.Gossip;
+using Praetor.Runtime.Mesh;
 
 namespace Praetor.Api.Cli.Commands.Init;
 
@@ -20,6 +22,12 @@ internal sealed record NewServer(string Host, IPAddress Address, string Node)
 
     /// <summary>For messages: a name stands with its address.</summary>
     public string Shown => IsNamed ? $"{Host} ({Address})" : Host;
+
+    public static NewServer Of(KnownAgent server) => new(server.Host, IPAddress.Parse(server.Address), server.Node);
+
+    /// <summary>The names of its certificate.</summary>
+    public X509Extension Names(string commonName) => CertificateForm.Names(
+        [commonName, $"{Node}.{commonName}", "localhost", .. IsNamed ? [Host] : Array.Empty<string>()], [Address, IPAddress.Loopback]);
 }
 
 /// <summary>
@@ -53,16 +61,22 @@ internal static class ServerList
         bool isShort = Repeated([.. hosts.Select(static host => NodeOf(host, isShort: true))]) is null;
         List<NewServer> servers = [];
         foreach (string host in hosts)
-        {
-            IPAddress address = ConfigReader.ParseAddress(host) ?? await ResolveAsync(host, resolve, cancellation).ConfigureAwait(false);
-            var server = new NewServer(host, address, NodeOf(host, isShort));
-            if (ProblemOf(server, servers) is { } problem)
-                throw new FormatException(problem);
-            servers.Add(server);
-        }
-
+            servers.Add(Check(await ReadOneAsync(host, resolve, cancellation) with { Node = NodeOf(host, isShort) }, servers));
         return servers;
     }
+
+    /// <summary>Reads one name or address.</summary>
+    public static async Task<NewServer> ReadOneAsync(string given, HostResolver resolve, CancellationToken cancellation)
+    {
+        string host = Canonical(given);
+        return new(host, ConfigReader.ParseAddress(host) ?? await ResolveAsync(host, resolve, cancellation), NodeOf(host, isShort: true));
+    }
+
+    /// <summary>Returns a server if it fits the others.</summary>
+    public static NewServer Check(NewServer server, List<NewServer> others) =>
+        others.Count == MaxServers ? throw new FormatException($"A cluster can have {MaxServers} servers at most.")
+        : ProblemOf(server, others) is { } problem ? throw new FormatException(problem)
+        : server;
 
     private static string Canonical(string text)
     {
@@ -84,7 +98,7 @@ internal static class ServerList
         _ => "Use letters, digits, - and dots, without a port, and a comma between two servers",
     };
 
-    private static bool IsLabel(string label) => label.Length is > 0 and <= MaxLabel && label[0] != '-' && label[^1] != '-'
+    public static bool IsLabel(string label) => label.Length is > 0 and <= MaxLabel && label[0] != '-' && label[^1] != '-'
         && label.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-');
 
     private static string? Repeated(string[] texts) =>

@@ -1,0 +1,38 @@
+using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
+
+namespace Praetor.Api.Cli.Commands.Init;
+
+/// <summary>Gives clients tokens of their own nodes, in place of the shared one.</summary>
+internal static class ClientTokens
+{
+    public static async Task AddAsync(Change change, string list)
+    {
+        ClusterDirectory directory = change.Directory;
+        HashSet<string> nodes = [.. list.Split(',', StringSplitOptions.TrimEntries)];
+        if (nodes.FirstOrDefault(static node => node.Length > 100 || !node.Split('.').All(ServerList.IsLabel)) is { } wrong)
+            throw new FormatException($"\"{wrong}\" is no node name. Use up to 100 letters, digits, - and dots.");
+        if (directory.Servers.Find(server => nodes.Any(server.Is)) is { } taken)
+            throw new FormatException($"{taken.Node} is a server, and has its own token already.");
+        Rotations.NeedReports(change, (await change.ConnectAsync()).Where(member => nodes.Contains(member.Name)));
+        Dictionary<string, string> secrets = [];
+        change.Add($"Make files, token and policy for {string.Join(", ", nodes)}", async () =>
+        {
+            foreach (string node in nodes.Where(node => !Directory.Exists(directory.PathOf(Nodes, node))))
+            {
+                string text = AgentFile.Set(ClusterDirectory.TextIn(directory.PathOf(Clients)), "agent", $"\"{NewCluster.NewSecret()}\"");
+                directory.Add(directory.PathOf(Nodes, node), directory.PathOf(Clients), $"{text}\nnode_name = \"{node}\"\n", keyPair: null);
+            }
+
+            foreach (KnownAgent agent in directory.Agents.Where(agent => nodes.Contains(agent.Node)))
+            {
+                secrets[agent.Node] = agent.Token.Secret;
+                await change.Api.CreateAsync(agent.Token);
+            }
+        });
+        change.Add("Wait until those that run use their tokens", () => change.SpreadAsync(
+            (agent, _, text) => agent is { IsServer: false } ? AgentFile.Set(text, "agent", $"\"{agent.Token.Secret}\"") : text,
+            member => !secrets.TryGetValue(member.Name, out string? own) || member.Uses(own)));
+        change.Notes.Add($"A new machine gets {change.Shown}/{Nodes}/NAME in place of {change.Shown}/{Clients}.");
+        change.Notes.Add($"When no client needs the shared token, void its copies: {change.Io.ProgramName} rotate tokens");
+    }
+}

@@ -1,0 +1,243 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Praetor.Api.Client;
+using Praetor.Api.Hosting.Gossip;
+using Praetor.Runtime.Acl;
+using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
+
+namespace Praetor.Api.Cli.Commands.Init;
+
+/// <summary>
+/// Adds, replaces, readdresses and removes servers. A change first moves one folder of the directory. Then the cluster and all files
+/// follow the directory's list of servers.
+/// </summary>
+internal static class ServerChanges
+{
+    private const string Autopilot = "/v1/operator/autopilot/configuration";
+    private const string Peers = "/v1/operator/raft/configuration";
+
+    public static async Task AddAsync(Change change, string hosts)
+    {
+        List<NewServer> added = await ReadAsync(change, hosts.Split(','), change.Directory.Servers);
+        List<ListedMember> members = await change.ConnectAsync();
+        await NeedKnownVotersAsync(change, added);
+        added.ForEach(server => AddFolder(change, server, members));
+        AddUpdates(change);
+    }
+
+    /// <summary>For a lost server. Without a successor, a new machine takes its name and address.</summary>
+    public static async Task ReplaceAsync(Change change, string pair)
+    {
+        (KnownAgent old, string? host) = Split(change, pair);
+        List<ListedMember> members = await change.ConnectAsync(avoided: old.Node);
+        if (members.Exists(member => member.Name == old.Node && member.IsAlive) && change.Journal.Command.Length == 0)
+            throw new IOException($"{old.Node} is alive. To replace a running server, use -add-server, and then -remove-server.");
+        if (host is null || old.Is(host))
+        {
+            NeedPresent(change, old);
+            change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
+            change.Add($"Renew the certificate of {old.Node}", () =>
+                Write(Path.Join(old.Folder, KeyPair), change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time)));
+            change.Notes.Add(StartNote(change, NewServer.Of(old)));
+            return;
+        }
+
+        List<NewServer> added = await ReadAsync(change, [host], change.Directory.Servers.FindAll(server => server.Node != old.Node));
+        if (added[0].Node == old.Node)
+            throw new IOException($"{host} would be the node {old.Node}, too. Use -replace-server {old.Node}, and then -readdress-server.");
+        await NeedKnownVotersAsync(change, added);
+        await AddRemovalAsync(change, old);
+        AddFolder(change, added[0], members);
+        AddUpdates(change);
+    }
+
+    /// <summary>Needs no cluster: all servers may have moved.</summary>
+    public static async Task ReaddressAsync(Change change, string pair)
+    {
+        ClusterDirectory directory = change.Directory;
+        (KnownAgent old, string? given) = Split(change, pair, mayHaveMoved: true);
+        NeedPresent(change, old);
+        NewServer found = await ServerList.ReadOneAsync(given ?? old.Host, GossipPools.ResolveAsync, change.Cancellation);
+        string address = found.Address.ToString();
+        var next = new NewServer(old.IsNamed ? old.Host : address, found.Address, old.Node);
+        ServerList.Check(next, [.. directory.Servers.Where(server => server.Node != old.Node).Select(NewServer.Of)]);
+        change.Add($"Give {old.Node} a certificate for {address}, and write that address into {change.Shown}", () =>
+        {
+            Write(Path.Join(old.Folder, KeyPair), directory.KeyPairOf(next, change.Io.Time));
+            // Its own file is the last to lose the old address, which a repetition needs.
+            directory.Edit((agent, _, text) => agent?.Node == old.Node ? text : AgentFile.Swap(text, old.Address, address));
+            directory.Edit((_, _, text) => AgentFile.Swap(text, old.Address, address));
+            if (Path.GetFileName(old.Folder) != next.Folder)
+                ClusterDirectory.Move(old.Folder, directory.PathOf(Servers, next.Folder));
+        });
+        change.Notes.Add($"Copy {change.Shown}/{Servers}/{next.Folder} to {Installed} on {next.Shown}, and restart it with its data."
+            + (old.IsNamed ? "" : $" Then tell the other machines: {change.Io.ProgramName} init -sync"));
+    }
+
+    public static async Task RemoveAsync(Change change, string name)
+    {
+        KnownAgent old = Find(change, name);
+        if (change.Directory.Servers is [{ } only] && only.Node == old.Node)
+            throw new IOException($"{old.Node} is the only server. Add another first.");
+        List<ListedMember> members = await change.ConnectAsync(avoided: old.Node);
+        await NeedKnownVotersAsync(change, []);
+        if (members.Exists(member => member.Name == old.Node && !change.IsAway(member)))
+        {
+            change.Add($"Let {old.Node} leave", async () =>
+                ClusterApi.Checked(await change.Api.SendAsync(HttpMethod.Put, "/v1/agent/leave", to: old)));
+        }
+
+        await AddRemovalAsync(change, old);
+        AddUpdates(change);
+        change.Notes.Add($"Its certificate is still valid. On {old.Host}, disable consul.service, and empty {Installed} and /opt/consul.");
+    }
+
+    /// <summary>Undoes what the restore of an older snapshot has done to tokens and servers.</summary>
+    public static async Task SyncAsync(Change change)
+    {
+        await change.ConnectAsync(takesRetired: true);
+        await NeedKnownVotersAsync(change, []);
+        change.Add($"Create the tokens of {change.Shown} that the cluster lacks, and delete retired ones", async () =>
+        {
+            foreach (InitialToken token in change.Directory.Tokens)
+                await change.Api.CreateAsync(token);
+            change.Api.Token = change.Directory.Token("management").Secret;
+            await change.Api.DeleteAsync(change.Directory.Retired);
+        });
+        AddUpdates(change);
+    }
+
+    public static async Task AddRemovalAsync(Change change, KnownAgent old)
+    {
+        JsonElement health = await change.Api.GetAsync("/v1/operator/autopilot/state");
+        JsonMember[] others = [.. health.Field("Servers").Members()
+            .Where(server => server.Value.Text("Name") != old.Node && server.Value.Text("Status") is "voter" or "leader")];
+        if (others.Count(static server => server.Value.Text("NodeStatus") == "alive") <= others.Length / 2)
+            throw new IOException($"Without {old.Node}, no majority of the voters is alive. Start or remove the failed servers first.");
+        change.Add($"Remove {old.Node} from Raft and gossip, with its token and policy", async () =>
+        {
+            if (change.Directory.Servers.Find(server => server.Node == old.Node) is { } present)
+                change.Directory.Remove(present);
+            await ForgetAsync(change, old.Node);
+            await change.Api.DeleteAsync([old.Token.Secret]);
+            if (await change.Api.PolicyAsync(old.Token.Name) is { } policy)
+                await change.Api.WriteAsync(HttpMethod.Delete, $"/v1/acl/policy/{policy["ID"]}");
+        });
+    }
+
+    public static void AddUpdates(Change change)
+    {
+        (ClusterDirectory directory, ClusterApi api) = (change.Directory, change.Api);
+        change.Add("Update min_quorum and the policy of the clients", async () =>
+        {
+            if (await api.PolicyAsync(NewCluster.ClientsToken) is { } policy)
+            {
+                policy["Rules"] = AgentFile.Protecting((string?)policy["Rules"] ?? "", directory.Servers, directory.Removed);
+                await api.WriteAsync(HttpMethod.Put, $"/v1/acl/policy/{policy["ID"]}", policy);
+            }
+
+            JsonObject settings = await api.FindAsync(Autopilot) ?? throw new IOException("The management token has been deleted.");
+            int count = directory.Servers.Count;
+            settings["MinQuorum"] = count;
+            await api.WriteAsync(HttpMethod.Put, Autopilot, settings);
+            if (count % 2 == 0)
+                change.Notes.Insert(0, $"{count} servers tolerate no more failures than {count - 1}. Aim for an odd number.");
+        });
+        change.Add("Write the list of servers into all files", () =>
+        {
+            (List<KnownAgent> servers, List<KnownAgent> removed) = (directory.Servers, directory.Removed);
+            return change.SpreadAsync((agent, _, text) => AgentFile.WithServers(text, agent is { IsServer: true }, servers, removed));
+        });
+    }
+
+    /// <summary>Removes a node that no longer runs from gossip and Raft. The leader may do either at the same time.</summary>
+    public static Task ForgetAsync(Change change, string node) => change.UntilAsync(async () =>
+    {
+        change.Missed.Remove(node);
+        foreach (JsonElement peer in (await change.Api.GetAsync(Peers)).Field("Servers").Elements())
+        {
+            string target = $"/v1/operator/raft/peer?id={Uri.EscapeDataString(peer.Text("ID"))}";
+            if (peer.Text("Node") == node && (await change.Api.SendAsync(HttpMethod.Delete, target)).Error is { } error)
+                return error;
+        }
+
+        await change.Api.SendAsync(HttpMethod.Put, $"/v1/agent/force-leave/{Uri.EscapeDataString(node)}?prune");
+        return (await change.Api.MembersAsync()).Exists(member => member.Name == node) ? $"{node} is still a member. Stop it." : null;
+    });
+
+    private static void AddFolder(Change change, NewServer server, List<ListedMember> members)
+    {
+        ClusterDirectory directory = change.Directory;
+        string folder = directory.PathOf(Servers, server.Folder), address = server.Address.ToString();
+        if (members.Find(member => member.Name == server.Node && member.IsAlive && member.Address != address) is { } other)
+            throw new IOException($"The node {server.Node} runs at {other.Address}. Choose another name, or use -readdress-server.");
+        if (directory.Agents.Exists(agent => agent.Node == server.Node && !agent.IsServer))
+            throw new IOException($"{server.Node} is a client. Delete its token and {change.Shown}/{Nodes}/{server.Node} first.");
+        change.Add($"Make files, certificate, token and policy for {server.Shown}", () =>
+        {
+            if (!Directory.Exists(folder))
+            {
+                KnownAgent model = directory.Servers[0];
+                string text = ClusterDirectory.TextIn(model.Folder).Replace(NewCluster.Title(model.Host), NewCluster.Title(server.Host));
+                text = AgentFile.Set(AgentFile.Set(text, "node_name", $"\"{server.Node}\""), "agent", $"\"{NewCluster.NewSecret()}\"");
+                text = AgentFile.Swap(text, model.Address, address);
+                directory.Add(folder, model.Folder, text, directory.KeyPairOf(server, change.Io.Time));
+            }
+
+            return change.Api.CreateAsync(directory.Servers.First(each => each.Folder == folder).Token);
+        });
+        change.Notes.Add(StartNote(change, server));
+    }
+
+    private static string StartNote(Change change, NewServer server) =>
+        $"Copy {change.Shown}/{Servers}/{server.Folder} to {Installed} on {server.Host}, and start it with an empty /opt/consul.";
+
+    /// <summary>A server that the directory has already passes, so that a command can be repeated.</summary>
+    private static async Task<List<NewServer>> ReadAsync(Change change, string[] hosts, List<KnownAgent> present)
+    {
+        List<NewServer> all = present.ConvertAll(NewServer.Of), read = [];
+        foreach (string host in hosts)
+        {
+            NewServer server = await ServerList.ReadOneAsync(host.Trim(), GossipPools.ResolveAsync, change.Cancellation);
+            if (!all.Exists(each => each.Host == server.Host))
+                all.Add(ServerList.Check(server, all));
+            read.Add(all.First(each => each.Host == server.Host));
+        }
+
+        return read;
+    }
+
+    /// <summary>Otherwise min_quorum would be wrong.</summary>
+    private static async Task NeedKnownVotersAsync(Change change, List<NewServer> added)
+    {
+        List<NewServer> known = [.. change.Directory.Servers.Concat(change.Directory.Removed).Select(NewServer.Of), .. added];
+        foreach (JsonElement peer in (await change.Api.GetAsync(Peers)).Field("Servers").Elements())
+        {
+            IPAddress address = IPEndPoint.Parse(peer.Text("Address")).Address;
+            if (peer.IsSet("Voter") && !known.Exists(server => server.Node == peer.Text("Node") || server.Address.Equals(address)))
+            {
+                throw new IOException($"The cluster has the server {peer.Text("Node")}, and {change.Shown} does not. Use the newest "
+                    + $"copy of the directory. If you have added it by hand, copy its {Installed} into {change.Shown}/{Servers}.");
+            }
+        }
+    }
+
+    private static void NeedPresent(Change change, KnownAgent server)
+    {
+        if (!change.Directory.Servers.Exists(each => each.Node == server.Node))
+            throw new IOException($"{server.Node} has been removed. Use -add-server.");
+    }
+
+    /// <summary>Reads OLD or OLD=NEW.</summary>
+    private static (KnownAgent Old, string? Next) Split(Change change, string pair, bool mayHaveMoved = false) =>
+        pair.Split('=', 2) is not [var name, var next] ? (Find(change, pair), null)
+        : (Find(change, mayHaveMoved && IPAddress.TryParse(name, out _) && !Has(change, name) && Has(change, next) ? next : name), next);
+
+    private static bool Has(Change change, string name) => change.Directory.Servers.Exists(server => server.Is(name));
+
+    private static KnownAgent Find(Change change, string name) =>
+        change.Directory.Servers.Concat(change.Directory.Removed).FirstOrDefault(server => server.Is(name)) ?? throw new IOException(
+            $"{name} is no server of {change.Shown}. It has: "
+            + string.Join(", ", change.Directory.Servers.Select(static each => each.Host)));
+}
