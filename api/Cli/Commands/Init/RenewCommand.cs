@@ -26,7 +26,7 @@ internal sealed class RenewCommand : CliCommand
     /// <inheritdoc/>
     public override string Description => """
         Gives each server in the directory of init a new key and a new certificate with the same names. Copy the files to
-        the servers, which use them within seconds and without a restart. The old certificates stay valid until they end.
+        the servers, which use them within seconds and without a restart. The old certificates stay valid until they expire.
         """;
 
     /// <inheritdoc/>

@@ -181,6 +181,28 @@ public sealed class InitCommandTests : IDisposable
     public async Task A_renewal_without_the_directory_names_the_flag() =>
         Assert.EndsWith("with -dir.\n", (await RunAsync("tls", "cert", "renew")).Error, StringComparison.Ordinal);
 
+    [Fact]
+    public async Task Beside_the_package_no_file_has_the_name_of_its_configuration()
+    {
+        await RunAsync("init", Three, "-beside-package");
+
+        Assert.Equal(["consul.init.hcl"], Contents().Keys.Where(static name => Path.GetExtension(name) == ".hcl")
+            .Select(Path.GetFileName).Distinct());
+    }
+
+    [Fact]
+    public async Task A_new_address_needs_no_cluster_and_can_be_given_twice()
+    {
+        await RunAsync("init", Three);
+
+        await RunAsync("init", "-readdress-server=10.0.0.1=10.0.0.9");
+        Assert.Equal(0, (await RunAsync("init", "-readdress-server=10.0.0.1=10.0.0.9")).Code);
+
+        using var certificate = X509Certificate2.CreateFromPem(Contents()["cluster/servers/10.0.0.9/tls/server.pem"]);
+        Assert.True(certificate.MatchesHostname("10.0.0.9"));
+        Assert.DoesNotContain(Contents().Values, static text => text.Contains("\"10.0.0.1\"", StringComparison.Ordinal));
+    }
+
     private static int DaysOf(X509Certificate2 certificate) =>
         (certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime()).Days;
 
