@@ -48,7 +48,7 @@ public class RoomOrderTests
         ("api", "."),
         ("api", "Client Dns Jwt Shapes Integrations/Otlp Integrations/Statsd"),
         ("api", "RemoteExec Integrations/CloudCredentials"),
-        ("api", "AuthMethods Integrations/CloudJoin"),
+        ("api", "AuthMethods Integrations/CloudJoin Integrations/S3"),
         ("api", "Config"),
         ("api", "Logging Watches"),
         ("api", "Proxy"),

@@ -54,7 +54,8 @@ internal sealed class ServerDuties
         }, context.Time, context.LogOf("agent.leader")));
         Authority = context.Keep(new MeshAuthority(context, server, federation, callee));
         Telemetry.Observe(context, () => Autopilot.State);
-        Backups = new ServerBackups(server, config.Backups?.OfServer, context.Time, context.LogOf("agent.server.backups"), context.Meter)
+        BackupPlan[] plans = config.Backups?.PlansOfServer(context.Time) ?? [];
+        Backups = new ServerBackups(server, plans, context.Time, context.LogOf("agent.server.backups"), context.Meter)
         {
             NodeId = config.NodeId,
             NodeName = config.NodeName,
@@ -121,7 +122,7 @@ internal sealed class ServerDuties
             Run("virtual addresses", ranges.RunAsync);
         }
 
-        if (config.Backups?.OfServer is not null)
+        if (config.Backups is { IsOfServer: true })
             Run("backups", cancellation => Backups.RunAsync(_directory, _calls, cancellation));
         Run("coordinates", Coordinates.RunAsync);
         _server.StateReplaced += Leader.Trigger;

@@ -22,20 +22,24 @@ internal static class AwsSignature
     /// <param name="now">The time of the signature.</param>
     /// <param name="more">Further headers that are signed and added.</param>
     public static AwsPost Sign(Uri url, string body, AwsCredentials key, string region, string service, DateTimeOffset now,
-        params ReadOnlySpan<(string Name, string Value)> more)
+        params ReadOnlySpan<(string Name, string Value)> more) =>
+        new(url, body, Headers("POST", url, Hash(body), key, region, service, now,
+            body.Length > 0 ? [("content-type", FormType), .. more] : more));
+
+    /// <summary>The same headers for any method, given the SHA-256 of the body in hex.</summary>
+    public static List<(string Name, string Value)> Headers(string method, Uri url, string bodyHash, AwsCredentials key, string region,
+        string service, DateTimeOffset now, ReadOnlySpan<(string Name, string Value)> more)
     {
         var time = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         var scope = $"{time[..8]}/{region}/{service}/aws4_request";
         var headers = new SortedList<string, string>(StringComparer.Ordinal) { ["host"] = url.Authority, ["x-amz-date"] = time };
-        if (body.Length > 0)
-            headers["content-type"] = FormType;
         if (key.SessionToken.Length > 0)
             headers["x-amz-security-token"] = key.SessionToken;
         foreach (var (name, value) in more)
             headers[name.ToLowerInvariant()] = value;
         var names = string.Join(';', headers.Keys);
         var lines = string.Concat(headers.Keys.Select(name => $"{name}:{WithSingleSpaces(headers[name])}\n"));
-        var canonical = $"POST\n{url.AbsolutePath}\n{url.Query.TrimStart('?')}\n{lines}\n{names}\n{Hash(body)}";
+        var canonical = $"{method}\n{url.AbsolutePath}\n{url.Query.TrimStart('?')}\n{lines}\n{names}\n{bodyHash}";
 
         var secret = Encoding.UTF8.GetBytes($"AWS4{key.SecretAccessKey}");
         foreach (var part in scope.Split('/'))
@@ -48,7 +52,7 @@ internal static class AwsSignature
         var all = new List<(string Name, string Value)>();
         foreach (var (name, value) in headers)
             all.Add((name, value));
-        return new AwsPost(url, body, all);
+        return all;
     }
 
     private static string WithSingleSpaces(string value) => string.Join(' ', value.Split(' ', StringSplitOptions.RemoveEmptyEntries));

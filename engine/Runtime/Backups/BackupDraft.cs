@@ -32,6 +32,9 @@ internal sealed partial class BackupDraft : Stream
         (_path, _checkRoom, _file) = (path, checkRoom, new FileStream(path, options));
     }
 
+    /// <summary>The file, to be read after <see cref="Verify"/>.</summary>
+    public Stream Content => _file;
+
     public override bool CanRead => false;
 
     public override bool CanSeek => false;

@@ -8,6 +8,9 @@ namespace Praetor.Runtime.Backups;
 /// <param name="IsUnrestored">Its cluster has started empty, and is unused or has the archives of an earlier one beside it.</param>
 public sealed record BackupFile(long Id, string ClusterId, bool IsUnrestored)
 {
+    /// <summary>How an address in a bucket begins.</summary>
+    public const string Scheme = "s3://";
+
     internal const string Prefix = "consul-";
     internal const string Ending = ".snap";
     internal const string UnrestoredEnding = ".snap.unrestored";
@@ -21,6 +24,17 @@ public sealed record BackupFile(long Id, string ClusterId, bool IsUnrestored)
 
     /// <summary>The id of a backup that begins at a time.</summary>
     public static long IdOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+
+    /// <summary>True for an address in a bucket.</summary>
+    public static bool IsInBucket(string place) => place.StartsWith(Scheme, StringComparison.Ordinal);
+
+    /// <summary>The path or address of an archive, given <see cref="BackupPlan.Place"/>.</summary>
+    internal static string PathIn(string place, long id, bool isUnrestored = false)
+    {
+        string ending = isUnrestored ? UnrestoredEnding : Ending;
+        return !IsInBucket(place) ? Path.Join(place, NameOf(id, ending))
+            : place + (place.EndsWith('/') ? NameOf(id, ending) : ending[Ending.Length..]);
+    }
 
     internal static string NameOf(long id, string ending) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{id:D19}{ending}");
 

@@ -14,7 +14,7 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
     /// <summary>How far the clock of another machine may be ahead.</summary>
     private static readonly TimeSpan s_skew = TimeSpan.FromMinutes(1);
 
-    private readonly BackupFolder _folder = new(plan);
+    private readonly BackupStore _store = plan.Bucket is null ? new BackupFolder(plan) : new BackupBucket(plan, plan.Bucket, time);
     private volatile BackupFile[] _files = [];
     private volatile string? _unusable;
     private volatile string? _failure;
@@ -47,7 +47,7 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
     }
 
     /// <summary>Reads which archives the directory has.</summary>
-    public Task LookAsync(CancellationToken cancellation) => OnThreadAsync(Look).WaitAsync(cancellation);
+    public Task LookAsync(CancellationToken cancellation) => OnThreadAsync(() => Look(cancellation)).WaitAsync(cancellation);
 
     /// <summary>Takes a backup, removes old ones, and logs the outcome. Returns null if it has failed.</summary>
     /// <param name="write">Writes the archive, on a thread that may block.</param>
@@ -70,7 +70,7 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         + $" move the earlier archives away. Until then the names of new backups end in {BackupFile.UnrestoredEnding}";
 
     /// <summary>The path of the archive with an id.</summary>
-    public string PathOf(long id) => Path.Join(plan.Directory, BackupFile.NameOf(id, BackupFile.Ending));
+    public string PathOf(long id) => BackupFile.PathIn(plan.Place, id);
 
     /// <summary>
     /// The id of the newest archive of another cluster; 0 if there is none. An older release names no cluster, so its archives may be
@@ -82,17 +82,18 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
     private static Task OnThreadAsync(Action work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private void Look()
+    private void Look(CancellationToken cancellation)
     {
-        BackupFile[] files = [];
+        // A bucket that does not answer has lost nothing.
+        BackupFile[] files = plan.Bucket is null ? [] : _files;
         try
         {
-            files = _folder.List();
+            files = _store.List(cancellation);
             _unusable = null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _unusable = _folder.Explain(failure);
+            _unusable = _store.Explain(failure);
         }
 
         // A job may move each archive away at once, which must not cause the next backup.
@@ -107,8 +108,11 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         BackupFile saved;
         try
         {
-            Look();
-            saved = _folder.Save(id, write, IsUnrestored, pace, cancellation);
+            Look(cancellation);
+            // Without the list, an empty cluster could not see the backups of the one before.
+            if (_unusable is { } unusable)
+                throw new IOException(unusable);
+            saved = _store.Save(id, write, IsUnrestored, pace, cancellation);
         }
 #pragma warning disable CA1031 // Whatever has failed is reported and tried again.
         catch (Exception failure)
@@ -116,14 +120,14 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
         {
             if (cancellation.IsCancellationRequested)
                 return null;
-            _failure = _folder.Explain(failure);
+            _failure = _store.Explain(failure);
             Volatile.Write(ref _failedId, BackupFile.IdOf(time.GetUtcNow()));
             BackupLog.Failed(log, _failure);
             return null;
         }
 
         (_saved, _failure) = (saved, null);
-        string path = Path.Join(plan.Directory, saved.Name);
+        string path = BackupFile.PathIn(plan.Place, id, saved.IsUnrestored);
         BackupLog.Saved(log, id, path);
         long here = EarlierThan(saved.ClusterId);
         if (saved.IsUnrestored && elsewhere is null && here == 0)
@@ -133,14 +137,14 @@ public sealed class BackupSchedule(BackupPlan plan, TimeProvider time, ILogger l
 
         try
         {
-            _folder.Prune(saved);
+            _store.Prune(saved, cancellation);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            BackupLog.NotPruned(log, _folder.Explain(failure));
+            BackupLog.NotPruned(log, _store.Explain(failure));
         }
 
-        Look();
+        Look(cancellation);
         return saved;
 
         // A cluster whose clients have deleted everything goes on with its backups.

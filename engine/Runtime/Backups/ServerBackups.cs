@@ -12,29 +12,31 @@ namespace Praetor.Runtime.Backups;
 
 /// <summary>
 /// Duty of the leader: takes the backups. Each server has a directory of its own, so the servers ask each other what is there. An archive
-/// on a server that does not answer does not count, because its disk may be lost. Thread-safe.
+/// on a server that does not answer does not count, because its disk may be lost. The directory and the bucket each have a schedule of
+/// their own, so that a failure of one neither stops nor hurries the other. Thread-safe.
 /// </summary>
 public sealed class ServerBackups
 {
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>Stores charge for each listing.</summary>
+    private static readonly TimeSpan s_bucketPeriod = TimeSpan.FromMinutes(1);
+
     /// <summary>A new leader first creates tokens and the certificate authority, and the one before may still finish its backup.</summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(3);
 
     private readonly ServerRuntime _server;
-    private readonly BackupSchedule? _schedule;
+    private readonly Target[] _targets;
     private readonly TimeProvider _time;
     private readonly Counter<long> _failed;
     private readonly DateTimeOffset _started;
-    private readonly TaskCompletionSource _hasLooked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile BackupReport[] _others = [];
 
     /// <summary>Creates the duty and its metrics. Without a plan it only reports on a <c>snapshot agent</c>.</summary>
-    public ServerBackups(ServerRuntime server, BackupPlan? plan, TimeProvider time, ILogger log, Meter meter)
+    public ServerBackups(ServerRuntime server, BackupPlan[] plans, TimeProvider time, ILogger log, Meter meter)
     {
         (_server, _time, _started) = (server, time, time.GetUtcNow());
-        _schedule = plan is null ? null : new BackupSchedule(plan, time, log);
+        _targets = Array.ConvertAll(plans, plan => new Target(new BackupSchedule(plan, time, log)));
         _failed = meter.CreateCounter<long>("backup.failed");
         _failed.Add(0);
         meter.CreateObservableGauge("backup.age", () => Status.Age?.TotalSeconds ?? double.NaN);
@@ -59,7 +61,7 @@ public sealed class ServerBackups
         get
         {
             BackupStatus? external = SnapshotAgentCheck.Read(_server.Root, Service);
-            BackupStatus? status = _schedule is null ? external : StatusOf(_schedule);
+            BackupStatus? status = _targets.Length == 0 ? external : OwnStatus();
             if (status is null)
                 return new BackupStatus();
             if (external?.LastGood > (status.LastGood ?? DateTimeOffset.MinValue) && status.Unrestored is null)
@@ -74,38 +76,61 @@ public sealed class ServerBackups
         }
     }
 
-    /// <summary>Answers another server, which sends its cluster id and the id of the last backup. Empty without a plan.</summary>
+    /// <summary>
+    /// Answers another server, which sends its cluster id, the id of the last backup, and whether it asks for the bucket. Empty without
+    /// such a plan.
+    /// </summary>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        if (_schedule is null)
-            return default;
-        await _hasLooked.Task.WaitAsync(cancellation).ConfigureAwait(false);
         var reader = new FieldReader(request.Span);
-        return ReportOf(_schedule, reader.Text(), reader.Int()).Encode();
+        string clusterId = reader.Text();
+        long lastId = reader.Int();
+        bool isBucket = !reader.AtEnd && reader.Bool();
+        if (Array.Find(_targets, each => each.IsBucket == isBucket) is not { } target)
+            return default;
+        await target.HasLooked.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        return ReportOf(target.Schedule, clusterId, lastId).Encode();
     }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(ServerDirectory directory, IRpcClient calls, CancellationToken cancellation)
     {
-        long? settledTerm = null;
-        while (_schedule is { } schedule)
+        if (_targets.Length == 0)
+            return;
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task[] running = Array.ConvertAll(_targets, target => RunAsync(target, directory, calls, ended.Token));
+        await Task.WhenAny(running).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(running).ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(Target target, ServerDirectory directory, IRpcClient calls, CancellationToken cancellation)
+    {
+        long? settledTerm = null, looked = null;
+        while (true)
         {
             Task changed = _server.NextLeadershipChange;
-            await schedule.LookAsync(cancellation).ConfigureAwait(false);
-            _hasLooked.TrySetResult();
+            if (!target.IsBucket || looked is null || _time.GetElapsedTime(looked.Value) >= s_bucketPeriod
+                || target.Schedule.ErrorAfter(long.MaxValue) is not null)
+            {
+                await target.Schedule.LookAsync(cancellation).ConfigureAwait(false);
+                looked = _time.GetTimestamp();
+            }
+
+            target.HasLooked.TrySetResult();
             if (_server.ReadyTerm is { } term && term != settledTerm)
             {
                 await Task.Delay(s_settling, _time, cancellation).ConfigureAwait(false);
-                settledTerm = term;
+                (settledTerm, looked) = (term, null);
                 continue;
             }
 
             // A server that does not know its cluster yet would take all archives for those of another.
             TimeSpan wait = _server.HasPeers ? s_period : s_settling;
             if (_server.HasPeers)
-                await AskOthersAsync(schedule, directory, calls, cancellation).ConfigureAwait(false);
+                await AskOthersAsync(target, directory, calls, cancellation).ConfigureAwait(false);
             if (settledTerm is not null && _server.ReadyTerm == settledTerm)
-                wait = await TakeIfDueAsync(schedule, cancellation).ConfigureAwait(false);
+                wait = await TakeIfDueAsync(target, cancellation).ConfigureAwait(false);
             // Timers count whole milliseconds.
             wait = TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling(wait.TotalMilliseconds), 1, s_period.TotalMilliseconds));
             await changed.WaitAsync(wait, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -122,10 +147,11 @@ public sealed class ServerBackups
     }
 
     /// <summary>Returns the time until the next backup is due.</summary>
-    private async Task<TimeSpan> TakeIfDueAsync(BackupSchedule schedule, CancellationToken cancellation)
+    private async Task<TimeSpan> TakeIfDueAsync(Target target, CancellationToken cancellation)
     {
-        BackupReport[] reports = Reports(schedule);
-        BackupReport? earlier = Earlier(reports);
+        BackupSchedule schedule = target.Schedule;
+        BackupReport[] reports = Reports(target);
+        BackupReport? earlier = Earlier(AllReports());
         Func<BackupReport, long> idOf = earlier is null ? LastIdOf : static report => report.UnrestoredId;
         long lastId = idOf(Newest(reports, idOf));
         if (schedule.UntilDue(lastId) is { Ticks: > 0 } wait)
@@ -145,19 +171,21 @@ public sealed class ServerBackups
         }
     }
 
-    private BackupStatus StatusOf(BackupSchedule schedule)
+    /// <summary>Of a directory and a bucket, the one that is further behind gives the age.</summary>
+    private BackupStatus OwnStatus()
     {
-        BackupReport[] reports = Reports(schedule);
+        BackupReport[] reports = AllReports();
         BackupReport? earlier = Earlier(reports);
-        BackupReport holder = earlier ?? Newest(reports, LastIdOf);
-        long id = earlier?.EarlierId ?? LastIdOf(holder);
+        long id = long.MaxValue;
+        foreach (Target target in _targets)
+            id = Math.Min(id, earlier?.EarlierId ?? LastIdOf(Newest(Reports(target), LastIdOf)));
         return new BackupStatus
         {
             IsConfigured = true,
-            Interval = schedule.Plan.Interval,
+            Interval = _targets[0].Schedule.Plan.Interval,
             LastGood = id > 0 ? BackupFile.TimeOf(id) : null,
             LastError = Array.Find(reports, static report => report.Error is not null) is { } bad ? $"{bad.Node}: {bad.Error}" : null,
-            Unrestored = earlier is null ? null : BackupSchedule.Unrestored(holder.PlaceOf(id)),
+            Unrestored = earlier is null ? null : BackupSchedule.Unrestored(earlier.PlaceOf(id)),
         };
     }
 
@@ -172,35 +200,38 @@ public sealed class ServerBackups
         _server.HasHadLeader && _server.HasPeers && _server.Root.LastRestore.Length == 0
         && Newest(reports, static report => report.EarlierId) is { EarlierId: > 0 } holder ? holder : null;
 
-    private BackupReport[] Reports(BackupSchedule schedule)
+    private BackupReport[] AllReports() => [.. _targets.SelectMany(Reports)];
+
+    private BackupReport[] Reports(Target target)
     {
-        BackupReport[] others = _others;
+        BackupReport[] others = target.Others;
         long lastId = 0;
         foreach (BackupReport other in others)
             lastId = Math.Max(lastId, Math.Max(other.LastId, other.UnrestoredId));
-        return [ReportOf(schedule, _server.ClusterId, lastId), .. others];
+        return [ReportOf(target.Schedule, _server.ClusterId, lastId), .. others];
     }
 
     /// <summary>A failure before the backup with the id <paramref name="lastId"/> is over.</summary>
     private BackupReport ReportOf(BackupSchedule schedule, string clusterId, long lastId) => new(
         NodeName,
-        schedule.Plan.Directory,
+        schedule.Plan.Place,
         schedule.Newest(file => file.ClusterId == clusterId && !file.IsUnrestored),
         schedule.Newest(file => file.ClusterId == clusterId && file.IsUnrestored),
         schedule.EarlierThan(clusterId),
         schedule.ErrorAfter(lastId));
 
-    private async Task AskOthersAsync(BackupSchedule schedule, ServerDirectory directory, IRpcClient calls, CancellationToken cancellation)
+    private async Task AskOthersAsync(Target target, ServerDirectory directory, IRpcClient calls, CancellationToken cancellation)
     {
         byte[] request = FieldWriter.ToBytes(writer =>
         {
             writer.Text(_server.ClusterId);
-            writer.Int(Newest(Reports(schedule), static report => report.LastId).LastId);
+            writer.Int(Newest(Reports(target), static report => report.LastId).LastId);
+            writer.Bool(target.IsBucket);
         });
         // Releases before this feature level do not know the question.
         IEnumerable<DatacenterServer> others = directory.All.Where(
             server => server.Id != NodeId && server.Status == MemberStatus.Alive && server.FeatureLevel >= FeatureLevel.Consul2);
-        _others = [.. (await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false)).OfType<BackupReport>()];
+        target.Others = [.. (await Task.WhenAll(others.Select(AskAsync)).ConfigureAwait(false)).OfType<BackupReport>()];
 
         async Task<BackupReport?> AskAsync(DatacenterServer server)
         {
@@ -208,12 +239,26 @@ public sealed class ServerBackups
             {
                 ReadOnlyMemory<byte> answer =
                     await calls.CallAsync(server.Target, ServerMethod.Backups, request, s_patience, cancellation).ConfigureAwait(false);
-                return answer.IsEmpty ? null : BackupReport.Decode(answer.Span);
+                BackupReport? report = answer.IsEmpty ? null : BackupReport.Decode(answer.Span);
+                // A server may have another bucket, and a release without buckets answers for its directory.
+                return target.IsBucket && report?.Directory != target.Schedule.Plan.Place ? null : report;
             }
             catch (Exception silent) when (silent is ServerCallException or ServerErrorException or InvalidDataException)
             {
                 return null;
             }
         }
+    }
+
+    /// <summary>The directory or the bucket, with what the other servers say of theirs.</summary>
+    private sealed class Target(BackupSchedule schedule)
+    {
+        public volatile BackupReport[] Others = [];
+
+        public BackupSchedule Schedule => schedule;
+
+        public bool IsBucket => schedule.Plan.Bucket is not null;
+
+        public TaskCompletionSource HasLooked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -5,6 +5,9 @@ namespace Praetor.Tests.Cli;
 /// <summary>Every command of the command line reference with every flag of its own (cli 1, 7, 8, 9, 10, 11, 12, 13, acl 11). C, S, N, P stand for the groups of client flags (cli 4).</summary>
 public sealed class ReferenceTests
 {
+    private const string S3 = " aws-access-key-id aws-secret-access-key aws-session-token aws-role-arn aws-role-session-name "
+        + "aws-web-identity-token-file aws-sts-endpoint aws-s3-region aws-s3-endpoint aws-s3-force-path-style";
+
     private const string Client = "ca-file ca-path client-cert client-key http-addr tls-server-name token token-file";
     private const string Server = "datacenter stale";
 
@@ -183,12 +186,13 @@ public sealed class ReferenceTests
         { "snapshot", "group", "" },
         {
             "snapshot agent", "C S", "config-dir config-file deregister-after interval local-path local-scratch-path lock-key log-level "
-            + "max-failures retain service syslog syslog-facility"
+            + "max-failures retain service syslog syslog-facility aws-iam-endpoint aws-s3-bucket aws-s3-key-prefix "
+            + "aws-s3-static-snapshot-name aws-s3-server-side-encryption aws-s3-enable-kms aws-s3-kms-key" + S3
         },
         { "snapshot decode", "", "" },
         { "snapshot diff", "", "" },
-        { "snapshot inspect", "", "format kvdepth kvdetails kvfilter" },
-        { "snapshot restore", "C S", "accept-losses from-datacenter" },
+        { "snapshot inspect", "", "format kvdepth kvdetails kvfilter" + S3 },
+        { "snapshot restore", "C S", "accept-losses from-datacenter" + S3 },
         { "snapshot save", "C S", "append-filename" },
         { "tls", "group", "" },
         { "tls ca", "group", "" },

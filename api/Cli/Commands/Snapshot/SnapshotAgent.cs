@@ -14,7 +14,7 @@ internal sealed partial class SnapshotAgent(ConsulClient client, BackupSettings 
     /// <summary>Longer than another instance needs to take the lock.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(10);
 
-    private readonly BackupSchedule _schedule = new(settings.Plan(io.PathOf("")), io.Time, log);
+    private readonly BackupSchedule _schedule = new(settings.Plan(io.PathOf(""), SnapshotSource.CloudOf(io)), io.Time, log);
     private readonly SnapshotAgentService _service = new(client, settings, io.Time);
 
     /// <summary>Runs until it is done or cancelled. Returns null, or the error that has ended it.</summary>

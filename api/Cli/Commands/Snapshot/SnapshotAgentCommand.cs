@@ -7,6 +7,7 @@ using Praetor.Api.Client;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
 using Praetor.Api.Config.Sources;
+using Praetor.Api.Integrations.S3;
 using Praetor.Api.Logging;
 using Praetor.Core.Codec;
 
@@ -30,7 +31,8 @@ internal sealed class SnapshotAgentCommand : ClientCommand
             new DurationFlag("deregister-after", "Removes the service this long after the process has died; 0 for never. Default 72h."));
         Key("snapshot.interval", new DurationFlag("interval", "Time between two backups; 0 takes one and exits. Default 1h."));
         Key("local_storage.path", new StringFlag("local-path", "Directory of the backups. It must exist. Default: the working directory."));
-        Key("snapshot.local_scratch_path", new StringFlag("local-scratch-path", "Has no effect, and warns."));
+        Key("snapshot.local_scratch_path",
+            new StringFlag("local-scratch-path", "Directory of a snapshot before its upload. Default: TMPDIR."));
         Key("snapshot.lock_key", new StringFlag("lock-key", "Key by which several instances choose one. Default consul-snapshot/lock."));
         Key("log.level", new StringFlag("log-level", "One of trace, debug, info, warn and error. Default info."));
         Key("snapshot.max_failures", new IntFlag("max-failures", "Failures in a row after which another instance may lead. Default 3."));
@@ -38,6 +40,8 @@ internal sealed class SnapshotAgentCommand : ClientCommand
         Key("snapshot.service", new StringFlag("service", "Name under which it registers. Default consul-snapshot."));
         Key("log.enable_syslog", new BoolFlag("syslog", "Also sends the log to syslog."));
         Key("log.syslog_facility", new StringFlag("syslog-facility", "Facility for -syslog. Default LOCAL0."));
+        foreach (S3Key key in S3Settings.Keys)
+            Key($"aws_storage.{key.Name}", SnapshotSource.FlagOf(key));
         _keys[Client.All.First(static flag => flag.Name == "stale")] = "snapshot.stale";
     }
 
@@ -46,7 +50,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Saves the state of the servers to a directory on a schedule, verifies each archive, and removes old ones.
+        Saves the state of the servers to a directory or to S3 on a schedule, verifies each snapshot, and removes old ones.
         Of several instances, the one that holds a lock saves. Servers can do the same without this command:
         give them the stanza snapshot_agent.
 
@@ -56,7 +60,7 @@ internal sealed class SnapshotAgentCommand : ClientCommand
     /// <inheritdoc/>
     public override string? FlagAdvice(string word) => word.TrimStart('-').Split('-', '=')[0] switch
     {
-        "aws" or "azure" or "google" => $"Cloud storage is not supported: {BackupSettings.LocalOnly}",
+        "azure" or "google" => $"This storage is not supported: {BackupSettings.KnownStores}",
         "login" => $"Logins are not supported: {BackupSettings.LogInFirst}",
         _ => null,
     };

@@ -13,7 +13,7 @@ internal sealed class SnapshotDecodeCommand : CliCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Prints the records of an archive as JSON, one a line. It needs no agent.
+        Prints the records of a snapshot as JSON, one a line. It needs no agent.
 
             $ consul snapshot decode backup.snap
         """;

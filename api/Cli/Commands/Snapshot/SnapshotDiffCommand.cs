@@ -10,7 +10,7 @@ internal sealed class SnapshotDiffCommand : CliCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Lists what archive B adds to, changes in and removes from archive A. Either may be Consul's.
+        Lists what snapshot B adds to, changes in and removes from snapshot A. Either may be Consul's.
         It prints names, never values, and needs no agent. The exit code is 2 if they differ.
 
             $ consul snapshot diff monday.snap tuesday.snap

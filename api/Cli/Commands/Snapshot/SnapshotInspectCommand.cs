@@ -17,10 +17,12 @@ internal sealed class SnapshotInspectCommand : CliCommand
     private readonly BoolFlag _kvDetails;
     private readonly IntFlag _kvDepth;
     private readonly StringFlag _kvFilter;
+    private readonly SnapshotSource _source;
 
     /// <summary>Declares the flags.</summary>
     public SnapshotInspectCommand()
     {
+        _source = new SnapshotSource(Declare);
         _format = Declare(new StringFlag("format", "Shape of the output: pretty or json.", unset: "pretty"));
         _kvDetails = Declare(new BoolFlag("kvdetails", "Shows how much space keys take, grouped by prefix."));
         _kvDepth = Declare(new IntFlag("kvdepth", "Number of path elements that make a prefix for -kvdetails. The default is 2."));
@@ -32,8 +34,9 @@ internal sealed class SnapshotInspectCommand : CliCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Shows what an archive contains and how much of it. It needs no agent.
-        For an archive of Consul's, it also lists what a restore would change or leave out.
+        Shows what a snapshot contains and how much of it. It needs no agent.
+        For a snapshot of Consul's, it also lists what a restore would change or leave out.
+        FILE may be s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest good snapshot there.
 
             $ consul snapshot inspect backup.snap
         """;
@@ -42,15 +45,12 @@ internal sealed class SnapshotInspectCommand : CliCommand
     public override string? FlagErrorTrailer(string error) => error;
 
     /// <inheritdoc/>
-    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) => Task.FromResult(Run(call));
+    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) =>
+        _source.UseAsync(call, (path, _) => Task.FromResult(Run(call, path)), cancellation);
 
-    private int Run(CliCall call)
+    private int Run(CliCall call, string path)
     {
-        if (call.Arguments.Count == 0)
-            return call.Io.Fail("Missing FILE argument");
-        if (call.TooMany(1) is { } tooMany)
-            return call.Io.Fail(tooMany);
-        if (SnapshotFile.Open(call.Arguments[0], out var file) is { } error)
+        if (SnapshotFile.Open(path, out var file) is { } error)
             return call.Io.Fail($"Error reading snapshot: {error}");
         using (file)
         {

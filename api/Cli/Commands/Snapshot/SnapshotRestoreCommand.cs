@@ -8,12 +8,15 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
 {
     private readonly StringFlag _from;
     private readonly BoolFlag _acceptsLosses;
+    private readonly SnapshotSource _source;
 
     /// <summary>Declares the flags.</summary>
     public SnapshotRestoreCommand() : base(ClientFlagGroups.Server)
     {
+        _source = new SnapshotSource(Declare);
         _acceptsLosses = Declare(ImportText.AcceptLosses());
-        _from = Declare(new StringFlag("from-datacenter", "Accepts an archive that Consul saved in this other datacenter, and renames that to the one of the servers."));
+        _from = Declare(new StringFlag("from-datacenter",
+            "Accepts a snapshot that Consul saved in this other datacenter, and renames that to the one of the servers."));
     }
 
     /// <inheritdoc/>
@@ -22,27 +25,27 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
     /// <inheritdoc/>
     public override string Description => """
         Replaces the state of the servers with the state in a file. The servers verify the file first.
-        Archives of Consul 1.10 to 2.1 are imported, with a list of what is changed or left out.
+        Snapshots of Consul 1.10 to 2.1 are imported, with a list of what is changed or left out.
+        FILE may be s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest good snapshot there.
 
             $ consul snapshot restore backup.snap
         """;
 
     /// <inheritdoc/>
-    public override async Task<int> RunAsync(CliCall call, CancellationToken cancellation)
+    public override Task<int> RunAsync(CliCall call, CancellationToken cancellation) =>
+        _source.UseAsync(call, (path, ended) => RestoreAsync(call, path, ended), cancellation);
+
+    private async Task<int> RestoreAsync(CliCall call, string path, CancellationToken cancellation)
     {
         var io = call.Io;
-        if (call.Arguments.Count == 0)
-            return io.Fail("Missing FILE argument");
-        if (call.TooMany(1) is { } tooMany)
-            return io.Fail(tooMany);
         FileStream archive;
         try
         {
-            archive = File.OpenRead(call.Arguments[0]);
+            archive = File.OpenRead(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return io.Fail($"Error opening snapshot file: {GoFile.Explain(call.Arguments[0], e)}");
+            return io.Fail($"Error opening snapshot file: {GoFile.Explain(path, e)}");
         }
 
         await using (archive.ConfigureAwait(false))
@@ -54,15 +57,17 @@ internal sealed class SnapshotRestoreCommand : ClientCommand
                 .WithFlag("accept-losses", _acceptsLosses.Get(call.Flags));
             // A pipe can be read only once.
             Task<string?> contents = archive.CanSeek
-                ? Task.Run(() => SnapshotContents.Describe(call.Arguments[0]), cancellation)
+                ? Task.Run(() => SnapshotContents.Describe(path), cancellation)
                 : Task.FromResult<string?>(null);
             ApiAnswer answer;
             using (Progress.Of(io, "Sending", archive, after: "The servers verify and restore it"))
                 answer = await client.UploadAsync(query, archive, cancellation).ConfigureAwait(false);
+            // Windows cannot remove a download that is still being read.
+            string? described = await contents.ConfigureAwait(false);
             if (answer.Error is { } error)
                 return io.Fail($"Error restoring snapshot: {error}");
             // Scripts match standard output.
-            if (await contents.ConfigureAwait(false) is { } described)
+            if (described is not null)
                 io.Error.WriteLine(described);
             using var report = answer.ReadJson(out _);
             if (report is not null && answer.Body.Length > 0)
