@@ -19,6 +19,11 @@ has_settings() {
     and (.ExposedPorts | keys | join(" ")) == "8300/tcp 8301/tcp 8301/udp 8302/tcp 8302/udp 8500/tcp 8600/tcp 8600/udp"'
 }
 
+root_variant_matches() {
+  skopeo inspect --config "oci-archive:$archive" | jq '.config.User = "0:0"' >expected.json
+  skopeo inspect --config "oci-archive:$(released 'praetor_*_linux_x64.root.oci.tar')" | jq . | diff expected.json -
+}
+
 has_licences() {
   local package
   for package in bundle/rootfs/var/lib/dpkg/status.d/*; do [ -s "bundle/rootfs/usr/share/doc/${package##*/}/copyright" ]; done
@@ -26,22 +31,26 @@ has_licences() {
   has_native_notices bundle/rootfs/usr/share/doc/praetor/NOTICES.txt
 }
 
-# container [NAME=VALUE...] -- [ARGUMENT...]: becomes runc. $volume is mounted at /consul/data; $as_root is Docker's --user 0.
+# container [NAME=VALUE...] -- [ARGUMENT...]: becomes runc. $volume is mounted at /consul/data, and $config read-only at
+# /consul/config. $as_root is Docker's --user 0 or the root variant, and $no_capabilities its --cap-drop ALL. All have --group-add 77.
 container() {
   local variables=() name=praetor-${PWD##*.}-$BASHPID
   while [ "$1" != -- ]; do variables+=("$1"); shift; done
   shift
   mkdir "$name"
   jq --arg root "$PWD/bundle/rootfs" --arg volume "$PWD/${volume:-volume}" --arg as_root "${as_root:-}" \
+    --arg config "${config:+$PWD/$config}" --arg no_capabilities "${no_capabilities:-}" \
     --argjson variables "$(jq -n '$ARGS.positional' --args "${variables[@]}")" \
     --argjson words "$(printf '%s\0' "$@" | jq -Rs 'split("\u0000") | map(select(. != ""))')" '
     .root.path = $root | .process.terminal = false | .process.env += $variables
     | if $words != [] then .process.args = .process.args[:1] + $words else . end
-    | if $as_root != "" then .process.user = {uid: 0, gid: 0} else . end
-    | (["CHOWN", "DAC_OVERRIDE", "KILL", "NET_BIND_SERVICE", "SETGID", "SETPCAP", "SETUID"] | map("CAP_" + .)) as $all
+    | if $as_root != "" then .process.user = {uid: 0, gid: 0} else . end | .process.user.additionalGids = [77]
+    | (["CHOWN", "DAC_OVERRIDE", "KILL", "NET_BIND_SERVICE", "SETGID", "SETPCAP", "SETUID"]
+      | map(select($no_capabilities == "") | "CAP_" + .)) as $all
     | .process.capabilities = {bounding: $all} + if $as_root != "" then {effective: $all, permitted: $all} else {} end
     | .linux.namespaces |= map(select(.type != "network" and .type != "cgroup")) | del(.linux.resources, .process.rlimits)
     | .mounts |= map(select(.destination | . != "/consul/data" and . != "/sys/fs/cgroup"))
+    | .mounts += [{destination: "/consul/config", source: $config, type: "bind", options: ["bind", "ro"]} | select($config != "")]
     | .mounts += [{destination: "/consul/data", source: $volume, type: "bind", options: ["bind"]}]' bundle/config.json >"$name/config.json"
   exec runc --root "$PWD/runc" run --bundle "$name" "$name"
 }
@@ -54,6 +63,19 @@ prints() {
   cat printed.out
   grep -qF -- "$text" printed.out
   [ "$status" = "$expected" ]
+}
+
+# inside SCRIPT: as docker exec, in the agent's container.
+inside() { runc --root "$PWD/runc" exec "praetor-${PWD##*.}-$agent_pid" /bin/sh -ec "$1"; }
+
+write_tls_config() {
+  mkdir tls
+  cd tls
+  praetor tls ca create
+  praetor tls cert create -server
+  jq -n '{ports: {https: 8501}, tls: {https: {cert_file: "/consul/config/dc1-server-consul-0.pem",
+    key_file: "/consul/config/dc1-server-consul-0-key.pem"}}}' >tls.json
+  chmod 644 ./*
 }
 
 runs_as() { [ "$(ps -o uid=,gid= -C consul | xargs)" = "$1" ]; }
@@ -72,18 +94,36 @@ start_sidecar() {
   echo $! >sidecar.pid
 }
 
-check "the image is under 30 MB: $(stat -c %s "$archive") bytes" test "$(stat -c %s "$archive")" -lt 30000000
+check "the image is under 35 MB: $(stat -c %s "$archive") bytes" test "$(stat -c %s "$archive")" -lt 35000000
 check "umoci unpacks it" unpack
 check "it has the user, volume and ports of Consul's" has_settings
+check "the root variant differs only in its user" root_variant_matches
 check "it has the licences of what is inside" has_licences
 install -d -o 100 -g 1000 volume
-mkdir of-root
+mkdir of-root of-engine
 
 check "a command is Praetor's" prints 'Consul v' 0 -- version
 check "OpenSSL works" prints '=' 0 -- keygen
 check "another word is a program" prints 'uid=100(consul) gid=1000(consul)' 0 -- sh -c id
 check "an unknown interface is named" prints 'eth9 has no IPv4 address' 1 CONSUL_BIND_INTERFACE=eth9 -- agent -dev
 volume=of-root check "a volume of root is refused with the way out" prints 'chown 100:1000' 1 -- agent -server
+no_capabilities=1 check "it needs no capabilities" prints 'Consul v' 0 -- version
+no_capabilities=1 as_root=1 check "as root without them, it asks for --user" prints '--user 100:1000' 1 -- version
+
+check "a configuration with TLS is written" write_tls_config
+volume=of-engine config=tls as_root=1 start_agent container TZ=Asia/Shanghai -- agent -server -bootstrap -bind=127.0.0.1
+check "as root it starts with a volume of root and a read-only configuration" eventually answers catalog/nodes 'length == 1'
+check "the agent keeps added groups, but not root's" test "$(ps -o supgid= -C consul | xargs)" = 77,1000
+check "the log follows TZ" grep -E '^[-0-9]+T[0-9:.]+\+08' agent.log
+check "commands write to the working directory" inside 'consul snapshot save backup.snap; consul tls ca create; consul kv export >f'
+check "nc -z tells an open port from a closed one" inside 'nc -z 127.0.0.1 8500; ! nc -z 127.0.0.1 8499'
+leader=https://127.0.0.1:8501/v1/status/leader
+check "the Helm chart's probe works over TLS" inside "curl --cacert /consul/config/consul-agent-ca.pem $leader | grep -E '\".+\"'"
+check "wget and jq work" inside 'wget -qO- http://127.0.0.1:8500/v1/status/peers | jq -e "length == 1"'
+# As container engines set it.
+echo 0 2147483647 >/proc/sys/net/ipv4/ping_group_range
+check "so do openssl and ping" inside 'openssl x509 -in consul-agent-ca.pem; ping -c 1 127.0.0.1'
+stop_agent
 
 main_job container -- agent "-hcl=$(server_config)"
 

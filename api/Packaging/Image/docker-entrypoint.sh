@@ -30,12 +30,19 @@ is_for_praetor() {
 
 # Gives the directories to the user, and runs this script again as that user.
 leave_root() {
+  /usr/bin/setpriv --reuid="$owner" --regid="$group" --clear-groups true 2>/dev/null ||
+    fail "The container lacks the capabilities SETUID and SETGID to drop root. Start it with --user $owner:$group."
   for directory in "$data" "$config"; do
-    [ ! -w "$directory" ] || [ "$(stat -c %u "$directory")" = "$owner" ] || chown "$owner:$group" "$directory"
+    # It may be missing or read-only. need_writable reports the cases in which that matters.
+    { [ "$(stat -c %u "$directory")" = "$owner" ] || chown "$owner:$group" "$directory"; } 2>/dev/null || true
   done
+  # Those of --group-add stay.
+  groups=$group
+  for added in $(id -G); do [ "$added" = 0 ] || groups=$groups,$added; done
+  [ "${HOME:-/root}" != /root ] || export HOME=/consul
   keep=${CONSUL_ALLOW_PRIVILEGED_PORTS+,+net_bind_service}
   unset CONSUL_ALLOW_PRIVILEGED_PORTS
-  exec /usr/bin/setpriv --reuid="$owner" --regid="$group" --clear-groups --inh-caps="-all$keep" --ambient-caps="-all$keep" "$0" "$@"
+  exec /usr/bin/setpriv --reuid="$owner" --regid="$group" --groups="$groups" --inh-caps="-all$keep" --ambient-caps="-all$keep" "$0" "$@"
 }
 
 case ${1:-consul} in
