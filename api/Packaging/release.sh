@@ -104,6 +104,20 @@ copy_documents() {
   install -D -m 0644 -t "$2/monitoring" "$here"/Monitoring/{alerts.yml,dashboard.json}
 }
 
+# copy_manual DIRECTORY: the guides and the reference. A link to another file of the source becomes its text.
+copy_manual() {
+  mkdir -p "$1"
+  cp -r --no-preserve=mode "$top"/api/{Guides,Reference} "$1/"
+  find "$1"/{Guides,Reference} -name '*.md' -exec perl -0pi -e \
+    'my $folder = $ARGV =~ s,[^/]+\z,,r; s{\[([^][]+)\]\((\.\./[^)#]*)[^)]*\)}{-e "$folder$2" ? $& : $1}ge' {} +
+}
+
+# fill FILE: prints a file of Linux/ with the version and the date of the release.
+fill() {
+  local date=(env LC_ALL=C date -u -d "@$SOURCE_DATE_EPOCH")
+  sed "s/@VERSION@/$version/; s/@DAY@/$("${date[@]}" +%F)/; s/@TIME@/$("${date[@]}" -R)/" "$here/Linux/$1"
+}
+
 # lay_out PROCESSOR ROOT: the files of a deb or an rpm.
 lay_out() {
   local name
@@ -117,14 +131,22 @@ lay_out() {
     install -D -m 0644 "$here/Linux/completion.fish" "$2/usr/share/fish/vendor_completions.d/$name.fish"
   done
   install -D -m 0644 -t "$2/usr/share/praetor/consul.d" "$here"/consul.d/*.example
+  install -m 0644 "$here/10-hardening.conf" "$2/usr/share/praetor/"
   copy_documents "linux-$1" "$2/usr/share/praetor"
+  copy_manual "$2/usr/share/doc/praetor"
+  fill changelog | gzip -9n >"$2/usr/share/doc/praetor/changelog.gz"
+  mkdir -p "$2/usr/share/man/man1"
+  fill praetor.1 | gzip -9n >"$2/usr/share/man/man1/praetor.1.gz"
+  ln -s praetor.1.gz "$2/usr/share/man/man1/consul.1.gz"
 }
 
 make_archive() {
   local root=$work/archive-$1/praetor
   install -D -m 0755 "${binary[$1]}" "$root/praetor"
   ln -s praetor "$root/consul"
-  install -m 0644 "$here/consul.service" "$root/"
+  install -m 0644 "$here"/{consul.service,10-hardening.conf} "$root/"
+  fill praetor.1 >"$root/praetor.1"
+  copy_manual "$root/doc"
   install -D -m 0644 -t "$root/consul.d" "$here"/consul.d/*
   copy_documents "linux-$1" "$root"
   tar -C "$root/.." --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
@@ -135,12 +157,12 @@ make_deb() {
   local root=$work/deb-$1 size
   lay_out "$1" "$root"
   install -D -m 0644 "$work/linux-$1/NOTICES.txt" "$root/usr/share/doc/praetor/copyright"
+  install -D -m 0644 "$here/Linux/lintian-overrides" "$root/usr/share/lintian/overrides/praetor"
   size=$(du -sk --apparent-size "$root" | cut -f 1)
   install -D -m 0755 -t "$root/DEBIAN" "$here"/Linux/{preinst,postinst,prerm,postrm}
   sed -i "/inserts user.sh here/r $here/Linux/user.sh" "$root/DEBIAN/postinst"
   echo /etc/consul.d/consul.hcl >"$root/DEBIAN/conffiles"
-  sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/" \
-    "$here/Linux/control" >"$root/DEBIAN/control"
+  fill control | sed "s/@ARCHITECTURE@/${deb_name[$1]}/; s/@GLIBC@/$(glibc_of "$1")/; s/@SIZE@/$size/" >"$root/DEBIAN/control"
   (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$folder/praetor_${version}_${deb_name[$1]}.deb" >/dev/null
 }
@@ -173,6 +195,7 @@ make_windows() {
   cp "$root/praetor.exe" "$root/consul.exe"
   rm "$root"/*.pdb
   copy_documents win-x64 "$root"
+  copy_manual "$root/doc"
   (cd "$root/.." && zip -qrX "$folder/praetor_${version}_windows_x64.zip" praetor)
 }
 

@@ -78,6 +78,8 @@ tells_of_lost_consul() {
   names_the_variable
 }
 
+# It is slow, and only .ci/release installs it.
+[ -z "${PRAETOR_DEBIAN_ROOT:-}" ] || check "lintian finds no error" lintian --fail-on error root/tmp/praetor.deb
 package_life
 check "so is the configuration" cmp changed.hcl root/etc/consul.d/consul.hcl
 check "the package is purged" in_root dpkg --purge praetor

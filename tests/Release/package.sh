@@ -51,8 +51,23 @@ files_are_in_place() {
   belongs_to_consul /opt/consul 750
   belongs_to_consul /etc/consul.d 750
   belongs_to_consul /etc/consul.d/consul.hcl 640
+  test -s root/usr/share/praetor/10-hardening.conf
   test -s root/usr/share/praetor/monitoring/alerts.yml
   jq -e .panels root/usr/share/praetor/monitoring/dashboard.json
+}
+
+manual_is_in_place() {
+  local page link
+  zgrep '^.TH PRAETOR 1 [0-9]' root/usr/share/man/man1/consul.1.gz
+  cd root/usr/share/doc/praetor || return
+  zgrep '^praetor ([0-9]' changelog.gz
+  test -s Guides/install.md
+  grep -roP --include='*.md' '\]\(\K[\w./-]+\.(md|png)' . | while IFS=: read -r page link; do ls "${page%/*}/$link"; done
+}
+
+# init has replaced this file on many hosts. If the package's own changed, dpkg would stop there to ask which one to keep.
+conffile_is_frozen() {
+  sha256sum --check <<<'506300e85c407332dd52f21628d88a1eb033d536636a27310ebee74b494c6f2f  root/etc/consul.d/consul.hcl'
 }
 
 # Bash runs the program that `complete -C` names, with the line in COMP_LINE.
@@ -107,6 +122,8 @@ package_life() {
   check "user, directories and monitoring files are in place" files_are_in_place
   check "without a Consul, none is kept" test ! -e root/usr/local/lib/consul
   check "the notices are in place" has_native_notices root/usr/share/praetor/NOTICES.txt
+  check "so are man page, changelog, guides and all that they link to" manual_is_in_place
+  check "consul.hcl is that of release 0.2.0, byte for byte" conffile_is_frozen
   check "bash completes commands" completes
   server_config >>root/etc/consul.d/consul.hcl
   cp root/etc/consul.d/consul.hcl changed.hcl

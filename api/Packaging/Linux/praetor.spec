@@ -14,6 +14,8 @@ Version: %{praetor_version}
 Release: 1
 Summary: Service discovery, keys and a service mesh, in the place of Consul
 License: %{licence}
+Group: System Environment/Daemons
+Packager: The Praetor authors <praetor@maintainers.invalid>
 # OpenSSL is loaded at run time, where rpm's search for dependencies does not see it.
 AutoReqProv: no
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libssl.so.3()(64bit), /bin/kill
@@ -65,5 +67,11 @@ fi
 /usr/share/bash-completion/completions/*
 /usr/share/fish/vendor_completions.d/*
 /usr/share/praetor
+%doc /usr/share/doc/praetor
+%doc /usr/share/man/man1/*
 %dir %attr(0750, consul, consul) /etc/consul.d
 %config(noreplace) %attr(0640, consul, consul) /etc/consul.d/consul.hcl
+
+%changelog
+* %(LC_ALL=C date -u -d "@${SOURCE_DATE_EPOCH:-$(date +%%s)}" '+%%a %%b %%d %%Y') %{packager} - %{version}-%{release}
+- See /usr/share/doc/praetor/Guides/upgrades.md.
