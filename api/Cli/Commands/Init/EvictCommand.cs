@@ -83,7 +83,7 @@ internal sealed class EvictCommand : ChangeCommand
 
     private static IEnumerable<string> Limits(string node, string services, bool isServer)
     {
-        yield return $"{node} is shut out. Keep it blocked, because this cannot be undone or prevented:";
+        yield return $"{node} is shut out. Keep it blocked. These risks remain:";
         yield return isServer
             ? "  It has all data, all other tokens and the key of the mesh's CA. Replace those, and the credentials for backups."
             : "  It keeps what it has read. What it has written stays.";

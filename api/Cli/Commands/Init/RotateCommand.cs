@@ -50,7 +50,7 @@ internal sealed class RotateCommand : ChangeCommand
             else
                 await Rotations.AddGossipKeyAsync(change);
             if (!change.StaysUnfinished)
-                change.Notes.Add($"Done. Keep a new copy of {change.Shown}: older ones cannot restore the cluster.");
+                change.Notes.Add($"Done. Back up the directory {change.Shown} again.");
         }, cancellation);
     }
 }

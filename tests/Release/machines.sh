@@ -1,0 +1,167 @@
+# shellcheck shell=bash
+# Machines for the guides that need several, and a reader who types those pages. Each has its own network, host name, /etc/consul.d and
+# /opt/consul. Functions stand in for ssh and systemd.
+# shellcheck disable=SC2029,SC2032,SC2033  # ssh is a function here, and its shell knows the other functions
+api=$(realpath "$(dirname "$0")/../../api")
+unit=$api/Packaging/consul.service
+# shellcheck source-path=SCRIPTDIR
+source "$(dirname "$0")/../Neighbours/common.sh"
+
+servers=(s1 s2 s3)
+export top=$PWD unit
+
+# ssh [-o OPTION]... HOST WORD...
+ssh() {
+  while [ "$1" = -o ]; do shift 2; done
+  local host=$1
+  shift
+  nsenter --target "$(<"$top/$host.machine")" --net --mount --uts \
+    env -u CONSUL_HTTP_ADDR -u CONSUL_CACERT -u CONSUL_HTTP_TOKEN_FILE bash -c "$*"
+}
+
+# scp [-rp] FILE... HOST:DIRECTORY. Like the real one, it writes into a file that exists, and makes root the owner of a new one.
+scp() {
+  local to=${*: -1} options=()
+  [ "$1" != -rp ] || { options=(-r --preserve=mode); shift; }
+  cp "${options[@]}" "${@:1:$#-1}" "$top/${to%%:*}${to#*:}"
+}
+
+# Runs what the unit says, as its user.
+systemctl() {
+  local pid=$top/$HOSTNAME.pid
+  setting() { sed -n "s/^$1=//p" "$unit"; }
+  case $* in
+    'enable --now --no-block consul' | 'start --no-block consul')
+      setpriv --reuid "$(setting User)" --regid "$(setting Group)" --clear-groups sh -c "exec $(setting ExecStart)" \
+        >>"$top/$HOSTNAME.log" 2>&1 </dev/null &
+      echo $! >"$pid"
+      ;;
+    'reload consul') MAINPID=$(<"$pid") sh -c "$(setting ExecReload)" ;;
+    'stop consul' | 'disable --now consul') ! kill "$(<"$pid")" 2>/dev/null || tail -f -s 0.1 --pid "$(<"$pid")" /dev/null ;;
+    'restart consul') systemctl stop consul && systemctl start --no-block consul ;;
+    'restart dnsmasq') dnsmasq --conf-dir=/etc/dnsmasq.d --no-resolv --pid-file ;;
+    *) return 1 ;;
+  esac
+}
+export -f ssh scp systemctl
+unset -f praetor
+
+# What the package installs. Overlays keep it inside the namespaces of this script.
+install_package() {
+  local directory
+  mkdir layers
+  mount -t tmpfs tmpfs layers
+  for directory in /etc /opt /usr/bin; do
+    mkdir -p "layers$directory/upper" "layers$directory/work"
+    mount -t overlay overlay -o "lowerdir=$directory,upperdir=$top/layers$directory/upper,workdir=$top/layers$directory/work" "$directory"
+  done
+  id consul || useradd --system --no-log-init --home-dir /opt/consul consul
+  install -m 755 "$PRAETOR_BINARY" /usr/bin/praetor
+  ln -sf praetor /usr/bin/consul
+  rm -f /usr/bin/ssh
+  printf '#!/bin/bash\n%s\nssh "$@"\n' "$(declare -f ssh)" >/usr/bin/ssh
+  chmod +x /usr/bin/ssh
+  mkdir -p /etc/consul.d /opt/consul /etc/dnsmasq.d
+  printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 s1' '10.0.0.2 s2' '10.0.0.3 s3' '10.0.0.4 s4' '10.0.0.5 s5' '10.0.0.11 c1' \
+    '10.0.0.12 c2' '10.0.0.100 store' >hosts
+  mount --bind hosts /etc/hosts
+  echo 'nameserver 127.0.0.1' >resolv.conf
+  cp --remove-destination resolv.conf /etc/ || mount --bind resolv.conf /etc/resolv.conf
+  ip link add lan type bridge
+  ip address add 10.0.0.100/24 dev lan
+  ip link set lan up
+}
+
+# Leaves the directories of a machine as the package does. Only the backups differ from the page: the test cannot wait for an hour.
+empty_machine() {
+  install -d -o consul -g consul -m 750 "$1/etc/consul.d" "$1/opt/consul"
+  find "$1/etc/consul.d" "$1/opt/consul" -mindepth 1 -delete
+  cp "$api/Packaging/consul.d/consul.hcl" "$1/etc/consul.d"
+  [[ $1 == c* ]] || echo 'snapshot_agent { snapshot { interval = "5s" } }' >"$1/etc/consul.d/often.hcl"
+}
+
+add_machine() {
+  empty_machine "$1"
+  unshare --net --mount --uts sh -c "mount --bind $1/etc/consul.d /etc/consul.d && mount --bind $1/opt/consul /opt/consul &&
+    hostname $1 && echo \$\$ >$1.machine && exec sleep infinity" &
+  eventually test -s "$1.machine"
+  ip link add "$1" type veth peer name eth0 netns "$(<"$1.machine")"
+  ip link set "$1" master lan up
+  ssh "$1" "ip link set lo up && ip link set eth0 up && ip address add $(awk -v h="$1" '$2 == h { print $1 }' hosts)/24 dev eth0"
+}
+
+add_machines() {
+  local host
+  for host in "${servers[@]}" s4 s5 c1 c2; do add_machine "$host"; done
+  mkdir site
+  echo 'hello from api' >site/index.html
+  ssh c1 "python3 -m http.server 8080 -b 127.0.0.1 -d $top/site >/dev/null 2>&1 &"
+}
+
+# The Nth command of a page goes to steps/PAGE/SECTION/N, and what it shows to N.shown. A section is called by its first word.
+split_page() {
+  awk -v page="steps/$1/" '
+    /^##? / { section = page ($1 == "#" ? "Symptom" : $2); system("mkdir -p " section) }
+    !/^    / { next }
+    /^    \$ / { step = sprintf("%s/%02d", section, ++count); printf "" >(step ".shown") }
+    /^    [$>] / { print substr($0, 7) >step; next }
+    { print substr($0, 5) >(step ".shown") }' "$api/Guides/$1.md"
+}
+
+# Without what differs from run to run: ids, times, counts of a snapshot, and which server leads.
+comparable() {
+  sed -E -e '/^$/d' -e 's/^(Snapshot from).*/\1/' -e 's/[0-9a-f-]{36}|[0-9]{19}|[0-9]{4}-[0-9]{2}-[0-9]{2}/X/' -e 's/ +/ /g' \
+    -e 's/(leader|follower) (true|false) .*/\2/' -e 's/(Missing: )(s3 .*), (s2 .*)\./\1\3, \2./' "$1" | sort
+}
+
+# A line "..." stands for any others. A command that should fail ends with "# exit code N".
+does_as_shown() {
+  local code=0 wanted
+  wanted=$(sed -n 's/.*# exit code //p' "$1")
+  bash -eo pipefail "$1" >step.out 2>&1 </dev/null || code=$?
+  cat step.out
+  [ "$code" = "${wanted:-0}" ] || return 1
+  if grep -qxF ... "$1.shown"; then
+    ! comm -23 <(comparable "$1.shown") <(comparable step.out) | grep -vxF ...
+  else
+    diff <(comparable "$1.shown") <(comparable step.out)
+  fi
+}
+
+# follow PAGE SECTION...: reads are repeated until their answer is there. Everything else runs once.
+follow() {
+  local page=$1 section step text
+  [ -d "steps/$page" ] || split_page "$page"
+  for section in "${@:2}"; do
+    for step in "steps/$page/$section"/??; do
+      text="\$ $(head -n 1 "$step")"
+      # shellcheck source=/dev/null
+      case $(<"$step") in
+        'export '*) source "$step" ;;
+        'praetor members' | 'praetor doctor'* | 'praetor catalog '* | *list-peers | 'ssh c2 curl '* | 'ssh c1 dig '*)
+          check "$text" eventually does_as_shown "$step"
+          ;;
+        *) check "$text" does_as_shown "$step" ;;
+      esac
+    done
+  done
+}
+
+# at HOST METHOD PATH [BODY]: asks the agent of that machine, with the management token or $secret.
+at() {
+  ssh "$1" "curl -sSf -m 20 -H 'X-Consul-Token: ${secret-$(<cluster/management.token)}' -X $2 ${4:+-d \"$4\"} '127.0.0.1:8500/v1/$3'"
+}
+
+is() { [ "$("${@:2}")" = "$1" ]; }
+fails() { ! "$@"; }
+call() { ssh c2 curl -sS -m 20 http://127.0.0.1:9191/; }
+resolves() { is 10.0.0.11 ssh "$1" dig +short +time=2 +tries=1 @127.0.0.1 -p 8600 "$2"; }
+has_synced() { at s1 GET "catalog/node/$1" | jq -e '.Node.TaggedAddresses.lan'; }
+no_findings() { is 'No findings.' praetor doctor || praetor doctor; }
+has_ended() { ! kill -0 "$(<"$1.pid")"; }
+
+set_up_production() {
+  check "the package is installed" install_package
+  check "the machines share a network" add_machines
+  follow production Write Copy Start A
+}
