@@ -29,4 +29,11 @@
       <method signature="System.IO.Stream GetDecompressedStream(System.IO.Stream)" body="remove" />
     </type>
   </assembly>
+  <!-- XmlTree refuses a DTD before it is parsed. That parser needs the types of XML Schema, which every agent would unpack. -->
+  <assembly fullname="System.Private.Xml">
+    <type fullname="System.Xml.XmlTextReaderImpl">
+      <method signature="System.Void ParseDtd()" body="remove" />
+      <method signature="System.Void ParseDtdFromParserContext()" body="remove" />
+    </type>
+  </assembly>
 </linker>
