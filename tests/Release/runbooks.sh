@@ -133,6 +133,7 @@ servers() {
 
 lost_disk() {
   check "s2 is lost" lose s2
+  check "s3 cannot be removed now, before gossip knows of the loss" fails praetor init -remove-server s3
   follow runbooks/lost-disk Symptom Replace Check
 }
 
@@ -185,7 +186,25 @@ stolen_host() {
   check "without the firewall, its key and token are of no use" stays_out
 }
 
+# Each run gets a second more before it is killed.
+evicts_between_kills() {
+  local seconds
+  for seconds in {1..60}; do timeout -s KILL "$seconds" praetor evict s3 && return; done
+}
+
+stolen_server() {
+  local old
+  old=$(<cluster/management.token)
+  check "s3 is cut off" ssh s3 ip link set eth0 down
+  check "it has failed" eventually praetor members -status=failed
+  check "it is evicted by a command that is killed again and again" evicts_between_kills
+  secret=$old check "its management token is deleted" fails at s1 GET acl/token/self
+  check "its certificate is refused" fails openssl verify -CAfile s1/etc/consul.d/tls/ca.pem s3/etc/consul.d/tls/server.pem
+  check "a restarted server joins" restart s2
+  check "so does a client" restart c1
+}
+
 set_up_production
 check "a key and a token are stored" store_data
-[ $# -gt 0 ] || set -- servers lost_disk lost_majority rotate restore port_53 stolen_host
+[ $# -gt 0 ] || set -- servers lost_disk lost_majority rotate restore port_53 stolen_host stolen_server
 for story in "$@"; do "$story"; done

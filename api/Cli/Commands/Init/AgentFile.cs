@@ -19,8 +19,8 @@ internal static partial class AgentFile
     /// <summary>Returns <c>acl.initial_tokens</c>.</summary>
     public static List<InitialToken> Tokens(string text) =>
     [
-        .. TokenBlock().Matches(text).Select(static block => new InitialToken(block.Groups["name"].Value, block.Groups["secret"].Value,
-            block.Groups["rules"].Success ? LineStart().Replace(block.Groups["rules"].Value, "") : null)),
+        .. TokenBlock().Matches(Checked(text)).Select(static block => new InitialToken(block.Groups["name"].Value,
+            block.Groups["secret"].Value, block.Groups["rules"].Success ? LineStart().Replace(block.Groups["rules"].Value, "") : null)),
     ];
 
     /// <summary>Brings all that depends on the servers up to date. Only a server's file gets their tokens.</summary>
@@ -32,7 +32,7 @@ internal static partial class AgentFile
         if (!isServer)
             return text;
         text = Set(Set(text, "bootstrap_expect", $"{servers.Count}"), "min_quorum", $"{servers.Count}");
-        return TokenBlock().Replace(text, block => block.Groups["name"].Value switch
+        return TokenBlock().Replace(Checked(text), block => block.Groups["name"].Value switch
         {
             NewCluster.ClientsToken => string.Concat(servers.Select(static server => NewCluster.Block(server.Token)))
                 + NewCluster.Block(new(NewCluster.ClientsToken, block.Groups["secret"].Value,
@@ -48,6 +48,13 @@ internal static partial class AgentFile
         List<string> lines = [.. rules.TrimEnd().Split('\n').Where(line => !removed.Exists(gone => RuleOf(gone) == line.Trim()))];
         return string.Join('\n', lines.Concat(servers.Select(RuleOf).Except(lines.Select(static line => line.Trim())))) + "\n";
     }
+
+    /// <summary>A block that is overlooked would keep its secret, or be written twice.</summary>
+    private static string Checked(string text) =>
+        text.Split('\n').Count(static line => line.TrimStart().StartsWith("initial_tokens", StringComparison.Ordinal))
+            == TokenBlock().Count(text)
+            ? text
+            : throw new FormatException("A block initial_tokens in a server's file is not as init wrote it. Move comments out of it.");
 
     private static Group? Find(string text, string key) =>
         Assignment().Matches(text).FirstOrDefault(line => line.Groups["key"].Value == key)?.Groups["value"];

@@ -26,6 +26,9 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
 
     public Journal Journal { get; } = new(directory, api);
 
+    /// <summary>The words that continue it.</summary>
+    public required string Command { get; init; }
+
     /// <summary>Null if the operator copies the files.</summary>
     public required RemoteFiles? Remote { get; init; }
 
@@ -42,9 +45,6 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
     /// <summary>Lines for the end.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>True if the steps are only the first part of the command.</summary>
-    public bool StaysUnfinished { get; set; }
-
     public void Add(string text, Func<Task> run) => _steps.Add(new(text, run));
 
     public void Add(string text, Action run) => Add(text, () =>
@@ -56,8 +56,10 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
     /// <summary>Finds a server, and a management token: after a restore, a retired one may be the only one.</summary>
     public async Task<List<ListedMember>> ConnectAsync(string avoided = "", bool takesRetired = false)
     {
+        if (Journal.Command is { Length: > 0 } begun && begun != Command)
+            throw new IOException($"Another change has begun. Finish it first: {io.ProgramName} {begun} -dir={shown}");
         await api.ConnectAsync(avoided);
-        foreach (string token in (string[])[api.Token, .. takesRetired ? directory.Retired : []])
+        foreach (string token in (string[])[api.Token, .. takesRetired || Journal.Command.Length > 0 ? directory.Retired : []])
         {
             if (await api.FindAsync("/v1/operator/autopilot/configuration", token) is null)
                 continue;
@@ -69,7 +71,7 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
             + $"token into that file. After a restore, run {io.ProgramName} init -sync.");
     }
 
-    public async Task RunAsync(string command, bool isDryRun)
+    public async Task RunAsync(bool isDryRun)
     {
         if (isDryRun)
         {
@@ -79,14 +81,14 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
         }
 
         if (_isConnected)
-            await Journal.BeginAsync(command);
+            await Journal.BeginAsync(Command);
         foreach (Step step in _steps)
         {
             io.Out.WriteLine($"==> {step.Text}");
             await step.Run();
         }
 
-        if (_isConnected && !StaysUnfinished)
+        if (_isConnected)
             await Journal.EndAsync();
         Notes.ForEach(note => io.Out.WriteLine(note));
         if (Missed.Count > 0)

@@ -47,37 +47,24 @@ internal abstract class ChangeCommand : CliCommand
         {
             if (directory.Servers.Count == 0)
                 return io.Fail($"There is no server in {Path.Join(shown, Servers)}. Name the directory that init has created, with -dir.");
-            using FileStream held = Hold(directory.PathOf("lock"));
+            using FileStream held = directory.Hold();
+            // This reads the files of all agents, so that damage stops a change before it begins.
+            _ = directory.Token(NewCluster.ClientsToken);
             change = new Change(io, Word(shown), directory, new ClusterApi(directory, io.Time, cancellation), cancellation)
             {
+                Command = command,
                 Remote = _ssh.Get(call.Flags) is not ("none" or "") and var ssh ? new RemoteFiles(ssh, io.Time) : null,
                 Skipped = [.. _skip.Get(call.Flags).Split(',', StringSplitOptions.TrimEntries)],
                 Timeout = _timeout.Get(call.Flags),
             };
-            if (change.Journal.Command is { Length: > 0 } begun && begun != command)
-                throw new IOException("Another change has begun in this directory.");
             await plan(change);
-            await change.RunAsync(command, _dryRun.Get(call.Flags));
+            await change.RunAsync(_dryRun.Get(call.Flags));
             return ExitCode.Success;
         }
         catch (Exception failure) when (failure
             is IOException or UnauthorizedAccessException or FormatException or CryptographicException or JsonException)
         {
-            return io.Fail(failure.Message + (change?.Journal.Command is { Length: > 0 } begun
-                ? $"\nTo go on where it stopped, run: {io.ProgramName} {begun} -dir={Word(shown)}"
-                : ""));
-        }
-    }
-
-    private static FileStream Hold(string path)
-    {
-        try
-        {
-            return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-        }
-        catch (IOException taken) when (File.Exists(path))
-        {
-            throw new IOException("Another command is using this directory. Wait for its end.", taken);
+            return io.Fail(failure.Message + (change?.Journal.Command == command ? "\nTo go on, run the same command again." : ""));
         }
     }
 }

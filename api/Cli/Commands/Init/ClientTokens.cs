@@ -13,7 +13,12 @@ internal static class ClientTokens
             throw new FormatException($"\"{wrong}\" is no node name. Use up to 100 letters, digits, - and dots.");
         if (directory.Servers.Find(server => nodes.Any(server.Is)) is { } taken)
             throw new FormatException($"{taken.Node} is a server, and has its own token already.");
-        Rotations.NeedReports(change, (await change.ConnectAsync()).Where(member => nodes.Contains(member.Name)));
+        List<ListedMember> members = await change.ConnectAsync();
+        HashSet<string> known = new(members.Select(static member => member.Name), StringComparer.OrdinalIgnoreCase);
+        nodes = [.. nodes.Select(node => known.TryGetValue(node, out string? spelled) ? spelled : node)];
+        if (!known.IsSupersetOf(nodes))
+            change.Notes.Add($"Not members yet: {string.Join(", ", nodes.Except(known))}");
+        Rotations.NeedReports(change, members.Where(member => nodes.Contains(member.Name)));
         Dictionary<string, string> secrets = [];
         change.Add($"Make files, token and policy for {string.Join(", ", nodes)}", async () =>
         {

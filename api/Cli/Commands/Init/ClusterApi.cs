@@ -11,6 +11,8 @@ namespace Praetor.Api.Cli.Commands.Init;
 /// <summary>A member of the LAN pool that has not left. Secrets is its <see cref="SecretsTag"/>.</summary>
 internal sealed record ListedMember(string Name, string Address, bool IsAlive, string Secrets)
 {
+    public bool IsServer { get; init; }
+
     public bool Uses(string secret) => SecretsTag.Has(Secrets, secret);
 }
 
@@ -33,18 +35,24 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
         List<string> errors = [];
         foreach (KnownAgent server in directory.Servers.Where(server => !server.Is(avoided)))
         {
-            ApiAnswer leader = await SendAsync(server, HttpMethod.Get, "/v1/status/leader", null, "", s_greeting);
-            if (leader.Error is null && !leader.Body.AsSpan().StartsWith("\"\""u8))
+            if (await ProblemOfAsync(server) is not { } problem)
             {
                 _server = server;
                 return;
             }
 
-            errors.Add($"\n  {server.Host}: {leader.Error ?? "no leader"}");
+            errors.Add($"\n  {server.Host}: {problem}");
         }
 
         throw new IOException($"No server of the directory answers with a leader:{string.Concat(errors)}\n"
             + "Start the servers, or open port 8501. If their certificates are unknown, -dir names the directory of another cluster.");
+    }
+
+    /// <summary>Returns null if a server answers now, and knows a leader.</summary>
+    public async Task<string?> ProblemOfAsync(KnownAgent server)
+    {
+        ApiAnswer leader = await SendAsync(server, HttpMethod.Get, "/v1/status/leader", null, "", s_greeting);
+        return leader.Error ?? (leader.Body.AsSpan().StartsWith("\"\""u8) ? "no leader" : null);
     }
 
     public Task<ApiAnswer> SendAsync(HttpMethod method, string target, byte[]? body = null, string? token = null, KnownAgent? to = null) =>
@@ -71,8 +79,11 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
         List<ListedMember> members = [];
         foreach (JsonElement each in (await GetAsync("/v1/agent/members")).Elements())
         {
-            if (each.Number("Status") is (Alive or Failed) and var status)
-                members.Add(new(each.Text("Name"), each.Text("Addr"), status == Alive, each.Field("Tags").Text(SecretsTag.Name)));
+            if (each.Number("Status") is not (Alive or Failed))
+                continue;
+            JsonElement tags = each.Field("Tags");
+            var member = new ListedMember(each.Text("Name"), each.Text("Addr"), each.Number("Status") == Alive, tags.Text(SecretsTag.Name));
+            members.Add(member with { IsServer = tags.Text("role") == "consul" });
         }
 
         return members;

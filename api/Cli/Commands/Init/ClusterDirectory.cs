@@ -38,7 +38,10 @@ internal sealed class ClusterDirectory(string path)
 
     /// <summary>All tokens that the cluster should have.</summary>
     public List<InitialToken> Tokens =>
-        [.. Agents.Select(static agent => agent.Token).UnionBy(AgentFile.Tokens(TextIn(Servers[0].Folder)), static token => token.Name)];
+    [
+        .. Agents.Select(static agent => agent.Token).Concat(Servers.SelectMany(static server => AgentFile.Tokens(TextIn(server.Folder))))
+            .DistinctBy(static token => token.Name),
+    ];
 
     /// <summary>Secrets of deleted tokens, which a restore can bring back.</summary>
     public string[] Retired => Read(RetiredTokens).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -52,6 +55,19 @@ internal sealed class ClusterDirectory(string path)
 
     /// <summary>Returns a file without the space around it; empty if it does not exist.</summary>
     public string Read(string name) => File.Exists(PathOf(name)) ? File.ReadAllText(PathOf(name)).Trim() : "";
+
+    /// <summary>Keeps other commands out until the result is disposed.</summary>
+    public FileStream Hold()
+    {
+        try
+        {
+            return new FileStream(PathOf("lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException taken) when (File.Exists(PathOf("lock")))
+        {
+            throw new IOException("Another command is using this directory. Wait for its end.", taken);
+        }
+    }
 
     public InitialToken Token(string name) => Tokens.Find(token => token.Name == name)
         ?? throw new IOException($"{FileIn(Servers[0].Folder)} lacks the block initial_tokens named {name}, as init wrote it.");
@@ -92,6 +108,7 @@ internal sealed class ClusterDirectory(string path)
         string place = PathOf(agent.IsServer ? ClusterFiles.Removed : Unfinished, Path.GetFileName(agent.Folder));
         Delete(place);
         Move(agent.Folder, place);
+        DurableFile.Discard(Path.Join(place, KeyPair));
     }
 
     /// <summary>Returns a new certificate and key for a server.</summary>

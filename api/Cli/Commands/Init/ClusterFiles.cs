@@ -12,6 +12,7 @@ internal static class ClusterFiles
 {
     public const string Authority = "consul-agent-ca.pem";
     public const string AuthorityKey = "consul-agent-ca-key.pem";
+    public const string NextAuthority = "next-ca.pem";
     public const string ManagementToken = "management.token";
     public const string MetricsToken = "metrics.token";
     public const string Servers = "servers";

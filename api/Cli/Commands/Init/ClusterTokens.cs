@@ -31,6 +31,13 @@ internal static class ClusterTokens
         await api.WriteAsync(HttpMethod.Put, "/v1/acl/token", fields);
     }
 
+    public static async Task DeleteWithPolicyAsync(this ClusterApi api, InitialToken token)
+    {
+        await api.DeleteAsync([token.Secret]);
+        if (await api.PolicyAsync(token.Name) is { } policy)
+            await api.WriteAsync(HttpMethod.Delete, $"/v1/acl/policy/{policy["ID"]}");
+    }
+
     public static async Task DeleteAsync(this ClusterApi api, IEnumerable<string> secrets)
     {
         foreach (string secret in secrets)

@@ -30,7 +30,8 @@ internal sealed class EvictCommand : ChangeCommand
         ListedMember? member = members.Find(each => each.Name.Equals(node, StringComparison.OrdinalIgnoreCase));
         if (agent is null && member is null && listed.ValueKind == JsonValueKind.Null && change.Journal.Command.Length == 0)
             throw new IOException($"There is no node {node}. If it has left, block its host, and run rotate tokens, then rotate gossip.");
-        if (members.Find(each => each.IsAlive && each.Address == member?.Address) is { } alive)
+        string?[] addresses = [member?.Address, agent?.Address];
+        if (members.Find(each => each.IsAlive && addresses.Contains(each.Address)) is { } alive)
         {
             throw new IOException($"{alive.Name} is still alive, and would receive the new gossip key. Block {alive.Address} for all "
                 + "machines, and run this again when the command members shows it as failed.");
@@ -52,7 +53,10 @@ internal sealed class EvictCommand : ChangeCommand
             await ServerChanges.AddRemovalAsync(change, agent);
             ServerChanges.AddUpdates(change);
             // With its certificate, it could read new tokens.
-            await Rotations.AddAuthorityAsync(change, onlyPrepares: false);
+            if (await Rotations.IsFederatedAsync(change))
+                change.Notes.Add("Its server certificate stays valid, because other datacenters share the CA. Replace the CA by hand.");
+            else
+                await Rotations.AddAuthorityAsync(change, onlyPrepares: false);
         }
 
         Rotations.AddTokens(change, isForAll: agent is { IsServer: true });
@@ -77,8 +81,10 @@ internal sealed class EvictCommand : ChangeCommand
 
         change.Directory.Retire(secrets);
         await change.Api.DeleteAsync(secrets);
-        if (agent is { IsServer: false })
-            change.Directory.Remove(agent);
+        if (agent is not { IsServer: false })
+            return;
+        await change.Api.DeleteWithPolicyAsync(agent.Token);
+        change.Directory.Remove(agent);
     }
 
     private static IEnumerable<string> Limits(string node, string services, bool isServer)

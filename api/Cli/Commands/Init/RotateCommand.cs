@@ -40,7 +40,7 @@ internal sealed class RotateCommand : ChangeCommand
         if (call.TooMany(0) is { } surplus)
             return Task.FromResult(call.Io.Fail(surplus));
         bool hasOption = _option?.Get(call.Flags) == true;
-        return ChangeAsync(call, _secret == "tokens" && hasOption ? "rotate tokens -all" : $"rotate {_secret}", async change =>
+        return ChangeAsync(call, $"rotate {_secret}{(!hasOption ? "" : _secret == "ca" ? " -prepare" : " -all")}", async change =>
         {
             Rotations.NeedReports(change, await change.ConnectAsync());
             if (_secret == "tokens")
@@ -49,8 +49,7 @@ internal sealed class RotateCommand : ChangeCommand
                 await Rotations.AddAuthorityAsync(change, onlyPrepares: hasOption);
             else
                 await Rotations.AddGossipKeyAsync(change);
-            if (!change.StaysUnfinished)
-                change.Notes.Add($"Done. Back up the directory {change.Shown} again.");
+            change.Notes.Add($"Done. Back up the directory {change.Shown} again.");
         }, cancellation);
     }
 }

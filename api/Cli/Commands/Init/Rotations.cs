@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Praetor.Api.Cli.Commands.Tls;
 using Praetor.Api.Client;
+using Praetor.Api.Hosting.Gossip;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -65,6 +66,8 @@ internal static class Rotations
                 successors[old] = change.Journal.Kept($"new-{token.Name}", NewCluster.NewSecret);
                 await api.CreateAsync(new(token.Name, successors[old], token.Rules), old);
             }
+
+            directory.Retire(successors.Keys);
         });
         change.Add("Write the tokens into all files, and wait until the members use them", () =>
         {
@@ -74,16 +77,18 @@ internal static class Rotations
                     Write(directory.PathOf(file), next + "\n");
             }
 
-            api.Token = directory.Read(ManagementToken);
-            HashSet<string> old = [.. successors.Keys.Select(Hosting.Gossip.SecretsTag.MarkOf)];
+            api.Token = isForAll ? directory.Read(ManagementToken) : api.Token;
+            HashSet<string> old = [.. successors.Keys.Select(SecretsTag.MarkOf)];
             return change.SpreadAsync(
                 (_, _, text) => string.Join('"', text.Split('"').Select(part => successors.GetValueOrDefault(part, part))),
                 member => member.Secrets.Length > 0 && !old.Overlaps(member.Secrets.Split(',')));
         });
-        change.Add("Delete the old tokens", () =>
+        change.Add("Delete the old tokens", async () =>
         {
-            directory.Retire(successors.Keys);
-            return api.DeleteAsync(successors.Keys);
+            await api.DeleteAsync(successors.Keys);
+            HashSet<string> dead = [.. directory.Retired.Select(SecretsTag.MarkOf)];
+            foreach (ListedMember member in (await api.MembersAsync()).Where(member => dead.Overlaps(member.Secrets.Split(','))))
+                change.Missed.TryAdd(member.Name, "has missed an earlier rotation");
         });
         if (isForAll)
             change.Notes.Add($"Give Prometheus the new {change.Shown}/{MetricsToken}.");
@@ -94,28 +99,35 @@ internal static class Rotations
         if (await IsFederatedAsync(change))
             throw new IOException("Other datacenters trust this CA, and would lose contact. Replace it by hand: see the runbook Rotate.");
         (ClusterDirectory directory, TimeProvider time) = (change.Directory, change.Io.Time);
+        foreach (ListedMember member in (await change.Api.MembersAsync()).Where(static member => member.IsAlive && member.IsServer))
+        {
+            if (change.IsAway(member) || !directory.Servers.Exists(server => server.Node == member.Name && server.Is(member.Address)))
+            {
+                throw new IOException($"The server {member.Name} would lose contact with the others: it is skipped, or {change.Shown} "
+                    + $"does not have it at {member.Address}. Correct that, or stop the server.");
+            }
+        }
+
         (string old, string next, string key) = ("", "", "");
         change.Add("Make a new CA, and wait until all members trust both", () =>
         {
             old = change.Journal.Kept("old-ca", () => FirstIn(directory.Read(Authority)));
-            using var made = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            made.ImportFromPem(key = change.Journal.Kept("new-ca-key", made.ExportECPrivateKeyPem));
-            using X509Certificate2 root = AgentAuthority.CreateRoot(made, "", [], time, AgentAuthority.DefaultDays);
-            next = change.Journal.Kept("new-ca", root.ExportCertificatePem);
+            string both = change.Journal.Kept("new-ca", () => directory.Read(NextAuthority) is [_, ..] made ? made : NewAuthority(time));
+            (next, key) = (FirstIn(both), Without(both, FirstIn(both)));
+            Write(directory.PathOf(NextAuthority), both);
             Write(directory.PathOf(Authority), $"{old}\n{next}\n");
             return change.SpreadAsync((_, file, text) => file == Trusted ? $"{Without(text, next)}{next}\n" : text,
                 member => member.Uses(next));
         });
         change.Notes.Add($"Give {change.Shown}/{Authority} to Prometheus and other callers of port 8501."
             + (onlyPrepares ? $" Then run: {change.Io.ProgramName} rotate ca -dir={change.Shown}" : ""));
-        change.StaysUnfinished = onlyPrepares;
         if (onlyPrepares)
             return;
         change.Add("Give the servers certificates of the new CA", async () =>
         {
             using X509Certificate2 root = X509Certificate2.CreateFromPem(next, key), former = X509Certificate2.CreateFromPem(old);
             Dictionary<string, string> pairs = directory.Servers.ToDictionary(static server => server.Node,
-                server => change.Journal.Kept($"pair-{server.Node}", () => Renewed(root, Path.Join(server.Folder, KeyPair), time)));
+                server => Renewed(root, Path.Join(server.Folder, KeyPair), time));
             await change.SpreadAsync((agent, file, text) => file == KeyPair && agent is { IsServer: true } ? pairs[agent.Node] : text,
                 member => member.Uses(next) && !member.Uses(former.Subject));
         });
@@ -123,13 +135,21 @@ internal static class Rotations
         {
             await change.SpreadAsync((_, file, text) => file == Trusted ? $"{Without(Without(text, old), next)}{next}\n" : text,
                 member => member.Uses(next) && !member.Uses(old));
-            Write(directory.PathOf(AuthorityKey), key + "\n");
+            Write(directory.PathOf(AuthorityKey), key);
             Write(directory.PathOf(Authority), next + "\n");
+            File.Delete(directory.PathOf(NextAuthority));
         });
     }
 
-    private static async Task<bool> IsFederatedAsync(Change change) =>
+    public static async Task<bool> IsFederatedAsync(Change change) =>
         (await change.Api.GetAsync("/v1/catalog/datacenters")).GetArrayLength() > 1;
+
+    private static string NewAuthority(TimeProvider time)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 root = AgentAuthority.CreateRoot(key, "", [], time, AgentAuthority.DefaultDays);
+        return $"{root.ExportCertificatePem()}\n{key.ExportECPrivateKeyPem()}\n";
+    }
 
     private static string FirstIn(string bundle)
     {

@@ -31,12 +31,14 @@ internal static class ServerChanges
     {
         (KnownAgent old, string? host) = Split(change, pair);
         List<ListedMember> members = await change.ConnectAsync(avoided: old.Node);
-        if (members.Exists(member => member.Name == old.Node && member.IsAlive) && change.Journal.Command.Length == 0)
+        bool isAlive = members.Exists(member => member.Name == old.Node && member.IsAlive);
+        if (isAlive && change.Journal.Command.Length == 0)
             throw new IOException($"{old.Node} is alive. To replace a running server, use -add-server, and then -remove-server.");
         if (host is null || old.Is(host))
         {
             NeedPresent(change, old);
-            change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
+            if (!isAlive)
+                change.Add($"Remove the lost {old.Node} from Raft and gossip", () => ForgetAsync(change, old.Node));
             change.Add($"Renew the certificate of {old.Node}", () =>
                 Write(Path.Join(old.Folder, KeyPair), change.Directory.KeyPairOf(NewServer.Of(old), change.Io.Time)));
             change.Notes.Add(StartNote(change, NewServer.Of(old)));
@@ -110,19 +112,25 @@ internal static class ServerChanges
 
     public static async Task AddRemovalAsync(Change change, KnownAgent old)
     {
-        JsonElement health = await change.Api.GetAsync("/v1/operator/autopilot/state");
-        JsonMember[] others = [.. health.Field("Servers").Members()
-            .Where(server => server.Value.Text("Name") != old.Node && server.Value.Text("Status") is "voter" or "leader")];
-        if (others.Count(static server => server.Value.Text("NodeStatus") == "alive") <= others.Length / 2)
+        (int voters, int alive) = (0, 0);
+        foreach (JsonElement peer in (await change.Api.GetAsync(Peers)).Field("Servers").Elements())
+        {
+            if (!peer.IsSet("Voter") || peer.Text("Node") == old.Node)
+                continue;
+            voters++;
+            // Gossip learns of a failure only after some seconds.
+            KnownAgent? voter = change.Directory.Servers.Find(server => server.Node == peer.Text("Node"));
+            alive += voter is not null && await change.Api.ProblemOfAsync(voter) is null ? 1 : 0;
+        }
+
+        if (alive <= voters / 2)
             throw new IOException($"Without {old.Node}, no majority of the voters is alive. Start or remove the failed servers first.");
         change.Add($"Remove {old.Node} from Raft and gossip, with its token and policy", async () =>
         {
             if (change.Directory.Servers.Find(server => server.Node == old.Node) is { } present)
                 change.Directory.Remove(present);
             await ForgetAsync(change, old.Node);
-            await change.Api.DeleteAsync([old.Token.Secret]);
-            if (await change.Api.PolicyAsync(old.Token.Name) is { } policy)
-                await change.Api.WriteAsync(HttpMethod.Delete, $"/v1/acl/policy/{policy["ID"]}");
+            await change.Api.DeleteWithPolicyAsync(old.Token);
         });
     }
 

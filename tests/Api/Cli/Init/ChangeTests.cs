@@ -25,7 +25,6 @@ public sealed class ChangeTests
     public async Task Removing_an_added_server_leaves_the_files_as_init_wrote_them_and_its_token_dead()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
-        await cluster.UntilAsync("/v1/operator/autopilot/state", static state => state.Contains("\"alive\"", StringComparison.Ordinal));
         string before = ClusterDirectory.TextIn(cluster.Files.Servers[0].Folder), joined = cluster.AtClient("retry_join");
         await cluster.ChangeAsync($"init -add-server={cluster.Address(2)}");
         string token = cluster.Files.Servers[1].Token.Secret;
@@ -54,7 +53,7 @@ public sealed class ChangeTests
         cluster.Copy("cluster", "copy", static text => text);
         await cluster.RefusalAsync("rotate tokens", "false");
 
-        Assert.EndsWith("run: consul rotate tokens -dir=cluster\n", await cluster.RefusalAsync("rotate gossip"), StringComparison.Ordinal);
+        Assert.EndsWith("consul rotate tokens -dir=cluster\n", await cluster.RefusalAsync("rotate gossip"), StringComparison.Ordinal);
         Assert.Contains("has begun in another copy", await cluster.RefusalAsync("rotate tokens -dir=copy"), StringComparison.Ordinal);
     }
 
@@ -76,6 +75,10 @@ public sealed class ChangeTests
 
         Assert.Contains("directory of another cluster", await cluster.RefusalAsync("rotate ca -dir=other"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_token_block_that_cannot_be_read_is_not_overlooked() => Assert.Throws<FormatException>(static () =>
+        AgentFile.Tokens(NewCluster.Block(NewCluster.AgentToken("a", "s")).Replace("\"s\"", "\"s\" # note", StringComparison.Ordinal)));
 
     [Theory]
     [InlineData("a;b")]

@@ -54,11 +54,33 @@ public sealed class RotationTests
     }
 
     [Fact]
-    public async Task A_member_that_is_left_out_is_named()
+    public async Task A_prepared_CA_outlasts_other_changes()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+        await cluster.ChangeAsync("rotate ca -prepare");
+        string both = cluster.Files.Read(ClusterFiles.Authority);
+
+        await cluster.ChangeAsync($"init -add-server={cluster.Address(2)}");
+        await cluster.ChangeAsync("rotate ca");
+
+        Assert.EndsWith($"\n{cluster.Files.Read(ClusterFiles.Authority)}", both, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_live_server_cannot_be_left_with_the_old_CA()
+    {
+        await using InitCluster cluster = await InitCluster.StartAsync();
+
+        Assert.Contains("would lose contact", await cluster.RefusalAsync($"rotate ca -skip={cluster.Files.Servers[0].Node}"));
+    }
+
+    [Fact]
+    public async Task A_member_that_is_left_out_is_named_by_this_rotation_and_the_next()
     {
         await using InitCluster cluster = await InitCluster.StartAsync();
 
         Assert.Contains("Not reached:\n  c1: skipped", await cluster.ChangeAsync("rotate tokens -skip=c1"), StringComparison.Ordinal);
+        Assert.Contains("c1: has missed an earlier rotation", await cluster.ChangeAsync("rotate tokens"), StringComparison.Ordinal);
     }
 
     [Fact]
