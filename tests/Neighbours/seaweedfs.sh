@@ -123,7 +123,8 @@ in_parts() {
     head -c 500000 /dev/urandom >value
     curl -sSf -T value "http://127.0.0.1:8500/v1/kv/large/$n"
   done
-  save large "$relayed"
+  for _ in 1 2; do save large "$relayed"; done
+  has large consul- 1
   praetor kv delete -recurse large
   praetor snapshot restore s3://backups/large/
   api GET 'kv/large/40?raw' | cmp - value
