@@ -51,6 +51,7 @@ public sealed record AgentConfig(ConfigReader Keys, PortSettings Ports, AddressS
     public string EncryptKey { get; } = Keys.Text("encrypt");
     public bool EncryptVerifyIncoming { get; init; } = Keys.Flag("encrypt_verify_incoming", true);
     public bool EncryptVerifyOutgoing { get; init; } = Keys.Flag("encrypt_verify_outgoing", true);
+    public bool EncryptVerifyChanges { get; } = Keys.Flag("encrypt_verify_changes");
     /// <summary>How long a blocking query without a wait time may take.</summary>
     public TimeSpan DefaultQueryTime { get; } = Keys.Duration("default_query_time", TimeSpan.FromSeconds(300));
     public TimeSpan MaxQueryTime { get; } = Keys.Duration("max_query_time", TimeSpan.FromSeconds(600));

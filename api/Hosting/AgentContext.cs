@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Http.Fairness;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core.Mesh.Plans;
@@ -54,6 +55,12 @@ internal sealed class AgentContext(AgentSetup setup)
 
     /// <summary>The certificates of services and proxies, for the metrics.</summary>
     public LeafGauges Leaves { get; } = new();
+
+    /// <summary>The nodes that get no certificate from this server because of their clock.</summary>
+    public Sightings StoppedByClock { get; } = new(setup.Time);
+
+    /// <summary>Those that get none because of their token.</summary>
+    public Sightings StoppedByToken { get; } = new(setup.Time);
 
     /// <summary>The reports of proxies, which a leader keeps.</summary>
     public LiveProxyEndpoints LiveProxies => field ??= new(Config.DefaultIntention);

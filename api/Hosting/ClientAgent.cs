@@ -39,6 +39,7 @@ internal sealed class ClientAgent : IDatacenter
         _context = context;
         GossipPools pools = Pools = GossipPools.OfClient(context);
         Calls = NodeCalls.Open(context, NodeCalls.IdentityOf(context.Config, static () => ""), certificates);
+        KeyChangeCalls.SetUp(context, pools, certificates.Rpc, Calls, callee: null);
         int seed = context.Config.NodeId.GetHashCode(StringComparison.Ordinal);
         _servers = new ServerRouter(pools.Servers, Calls, context.Config.Raft.RpcHoldTimeout, seed, context.Time, context.Meter)
         {

@@ -20,8 +20,9 @@ internal static partial class HostLog
     [LoggerMessage(105, LogLevel.Warning, "{Warning}")]
     public static partial void ConfigWarning(ILogger logger, string warning);
 
-    [LoggerMessage(106, LogLevel.Warning, "{Pool} keyring doesn't include key provided with -encrypt, using keyring")]
-    public static partial void KeyringDiffers(ILogger logger, string pool);
+    [LoggerMessage(106, LogLevel.Warning, "{Pool} keyring doesn't include key provided with -encrypt, using keyring. The stored keys "
+        + "are in use. To use the configured key instead, stop the agent and delete their file: file={File}")]
+    public static partial void KeyringDiffers(ILogger logger, string pool, string file);
 
     [LoggerMessage(107, LogLevel.Information, "Raft data found, disabling bootstrap mode")]
     public static partial void AlreadyBootstrapped(ILogger logger);

@@ -53,7 +53,7 @@ internal static class StateEndpoints
         new OperatorEndpoints(() => pools.LanMembers).Map(routes);
         AutopilotEndpoints.Map(routes);
         new CoordinateEndpoints(!config.DisableCoordinates, pools.WanCoordinates).Map(routes);
-        new KeyringEndpoints([.. pools.All.Select(KeyringOf)], config.Datacenter).Map(routes);
+        new KeyringEndpoints([.. pools.All.Select(pool => KeyringOf(pool, config.NodeId))], config.Datacenter).Map(routes);
         if (config.Mesh.ConnectEnabled)
         {
             AuthorityEndpoints.Map(routes);
@@ -74,6 +74,6 @@ internal static class StateEndpoints
         return routes;
     }
 
-    private static KeyringPool KeyringOf(GossipService pool) =>
-        new(pool.Loop.Kind == PoolKind.Wan, (action, key, cancelled) => KeyRingOperation.RunAsync(pool.Loop, action, key, cancelled));
+    private static KeyringPool KeyringOf(GossipService pool, string ownId) => new(pool.Loop.Kind == PoolKind.Wan,
+        (action, key, request) => KeyRingOperation.RunAsync(pool.Loop, action, key, ownId, request.Caller.AccessorId, request.Aborted));
 }

@@ -18,6 +18,8 @@ internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher se
 
     private readonly EndPointCache _endPoints = new(socket.AddressFamily);
 
+    public Action<IPAddress>? Undecryptable { get; set; }
+
     /// <summary>Sends a datagram; false if it was dropped.</summary>
     public bool TrySend(IPEndPoint to, ReadOnlySpan<byte> packet)
     {
@@ -100,6 +102,8 @@ internal sealed class DatagramSocket(Socket socket, string pool, PacketCipher se
     /// <summary>Logs the 1st, 2nd, 4th, 8th ... drop of each kind, so that a flood of packets cannot flood the log.</summary>
     private void Drop(PacketDrop drop, SocketAddress from)
     {
+        if (drop == PacketDrop.Undecryptable)
+            Undecryptable?.Invoke(_endPoints.EndPointOf(from).Address);
         long count = drops.Count(drop);
         if (BitOperations.IsPow2(count))
             GossipLog.PacketDropped(log, pool, _endPoints.EndPointOf(from), drop, count);

@@ -55,6 +55,9 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
     /// <summary>Counters of dropped datagrams and exchanges.</summary>
     public Drops<PacketDrop> Drops { get; }
 
+    /// <summary>Receives the sender of each message that no installed key decrypts. Must not block.</summary>
+    public Action<IPAddress>? Undecryptable { get => _datagrams.Undecryptable; set => _datagrams.Undecryptable = value; }
+
     /// <summary>Completes when the port is disposed; never faults.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
 
@@ -219,6 +222,8 @@ public sealed class GossipPort : IPackets, IAsyncDisposable
         }
         catch (ExchangeRefusedException refused)
         {
+            if (refused.Drop == PacketDrop.Undecryptable && from is not null)
+                Undecryptable?.Invoke(from.Address);
             if (Drops.CountToTell(refused.Drop, out string more))
                 GossipLog.ExchangeRefused(_log, _pool, from, refused.Message + more);
             return (ExchangeContent.Error, FrameInput.BodyOf(refused.Message), isSealed);

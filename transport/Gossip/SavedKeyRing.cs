@@ -34,6 +34,13 @@ public sealed class SavedKeyRing(KeyRing ring, string path) : IKeyRing
             return ring.Remove(key) ?? Save();
     }
 
+    /// <summary>Writes the keys as they are. Returns null or the error.</summary>
+    public string? Store()
+    {
+        lock (_gate)
+            return Save();
+    }
+
     private string? Save()
     {
         try

@@ -19,6 +19,7 @@ public sealed class TlsContext
     private TlsMaterial _files;
     private ReceivedTls? _received;
     private TlsMaterial _material;
+    private bool _ignoresDates;
 
     private TlsContext(TlsMaterial material) => _material = _files = material;
 
@@ -65,6 +66,9 @@ public sealed class TlsContext
     /// <summary>Returns a copy that verifies servers in the same way, and presents no certificate.</summary>
     public TlsContext WithoutCertificate() => new(Volatile.Read(ref _material).WithoutCertificate());
 
+    /// <summary>The same, but it accepts any server whose certificate is out of date. Nothing secret may be sent with it.</summary>
+    public TlsContext ForClockReport() => new(Volatile.Read(ref _material).WithoutCertificate()) { _ignoresDates = true };
+
     /// <summary>Options for one connection to a listener whose callers have no roles, such as HTTPS.</summary>
     /// <param name="judged">
     /// Receives the fault of the caller's certificate, or null, during the handshake. The handshake succeeds either way, so that the
@@ -105,7 +109,8 @@ public sealed class TlsContext
             CertificateChainPolicy = OfflineTrust.Policy([]),
             AllowRenegotiation = false,
             RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
-                material.FaultAsOperators(certificate, chain, TlsMaterial.ServerPurpose) is { } fault ? throw fault.ToException()
+                material.FaultAsOperators(certificate, chain, TlsMaterial.ServerPurpose) is { } fault
+                    && !(_ignoresDates && fault.Alert == TlsAlert.CertificateExpired) ? throw fault.ToException()
                 : material.Settings.VerifyServerHostname && !IsServer(certificate, hostname)
                     ? throw CertificateFault.OtherName(certificate, hostname).ToException()
                     : true,

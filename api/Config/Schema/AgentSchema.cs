@@ -45,7 +45,7 @@ internal static partial class AgentSchema
 
     private static IEnumerable<ConfigField> Cluster() =>
     [
-        .. Bools("bootstrap", "encrypt_verify_incoming", "encrypt_verify_outgoing", "disable_keyring_file"),
+        .. Bools("bootstrap", "encrypt_verify_incoming", "encrypt_verify_outgoing", "encrypt_verify_changes", "disable_keyring_file"),
         .. Ints("bootstrap_expect", "retry_max", "retry_max_wan"),
         .. Strings("retry_interval", "retry_interval_wan", "primary_gateways_interval", "reconnect_timeout", "reconnect_timeout_wan",
             "advertise_reconnect_timeout", "encrypt"),

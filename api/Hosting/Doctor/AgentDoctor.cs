@@ -15,7 +15,10 @@ internal static class AgentDoctor
         string id = context.Config.NodeId;
         return new DoctorEndpoint(() => new Examination(id, () => datacenter.Pools.LanMembers, CallAsync, rights => facts.For(rights, null),
             new PortProbes(context.Config.NodeName, NodeCalls.OptionsOf(context.Config).SourceAddress, gauges, context.Time),
-            gauges, context.Time));
+            gauges, context.Time)
+        {
+            Symptoms = reporter is null ? new OwnSymptoms(context, datacenter).OfClientAsync : null,
+        });
 
         ValueTask<ReadOnlyMemory<byte>> CallAsync(ServerAddress to, byte[] token, CancellationToken cancellation) =>
             reporter is not null && to.Id == id

@@ -30,7 +30,7 @@ internal sealed class OwnFacts(
         string[] idle = [.. warnings.Where(static each => each.Kind != WarningKind.Advice).Select(static each => each.Text)
             .Concat(UnsupportedSettings.Warnings(current))];
         // No restart gives those an effect.
-        string[] pending = [.. reload.PendingKeys.Where(key => !warnings.Exists(each => each.Voids(key)))];
+        string[] pending = [.. reload.PendingKeys.Where(key => !IsOnlyForStart(key) && !warnings.Exists(each => each.Voids(key)))];
         string[] notes = [.. IdleKeys.Notes(current)];
         return new AgentFacts
         {
@@ -52,6 +52,12 @@ internal sealed class OwnFacts(
             PendingKeys = mayRead || pending.Length == 0 ? pending : [NotShown],
         };
     }
+
+    /// <summary>Keys with which an agent finds or forms its cluster. Once it has, a restart would change nothing.</summary>
+    private bool IsOnlyForStart(string key) => key == "encrypt"
+        ? pools.Lan.Keys.Count > 0
+        : (key is "retry_join" or "bootstrap_expect" or "autopilot.min_quorum" or "acl.initial_tokens")
+            && (context.Config.Server || pools.Servers.All.Count > 0);
 
     /// <summary>Of the trusted CAs, the last to end among those that have signed the agent's certificate, or else among all.</summary>
     private static X509Certificate2? AuthorityOf(TlsContext tls)

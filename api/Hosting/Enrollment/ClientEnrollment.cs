@@ -14,7 +14,7 @@ namespace Praetor.Api.Hosting.Enrollment;
 /// <summary>The client agent's side of auto_encrypt and auto_config (datacenters 7). Used by the start, then only by the renewal.</summary>
 internal sealed class ClientEnrollment : IEnrolledAgent
 {
-    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)) { Jitter = (1, 1.25) };
+    private static readonly Backoff s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)) { Jitter = (1, 1.25) };
 
     private readonly AgentContext _context;
     private readonly AgentCertificates _certificates;
@@ -51,7 +51,13 @@ internal sealed class ClientEnrollment : IEnrolledAgent
         // The first retry follows at once. The servers of a move start when the operator says so, who then waits for this host.
         Backoff backoff = context.Setup.Move is null ? s_backoff : s_backoff with { Longest = TimeSpan.FromSeconds(4) };
         for (int retries = 0; !await enrollment.TryEnrollAsync(cancellation).ConfigureAwait(false); retries++)
+        {
+            // In a move, Consul serves meanwhile.
+            if (context.Setup.Move is not { IsSwitched: false })
+                EnrollmentLog.PortsClosed(enrollment._log);
             await Task.Delay(backoff.After(retries, Random.Shared.NextDouble()), context.Time, cancellation).ConfigureAwait(false);
+        }
+
         if (!settings.AutoConfig)
             return enrollment;
         // The new file is one of the sources.

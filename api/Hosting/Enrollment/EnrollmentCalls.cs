@@ -1,10 +1,12 @@
 using System.Net;
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Integrations.CloudCredentials;
 using Praetor.Api.Integrations.CloudJoin;
+using Praetor.Core;
 using Praetor.Core.Ports;
 using Praetor.Runtime.Enrollment;
 using Praetor.Runtime.Gossip;
@@ -47,11 +49,25 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
                 catch (Exception failure) when (failure is ServerCallException or ServerErrorException or InvalidDataException or CryptographicException or ArgumentException)
                 {
                     EnrollmentLog.CallFailed(log, _settings.AutoConfig ? "AutoConfig.InitialConfiguration" : "AutoEncrypt.Sign", server, failure.Message);
+                    if (failure.Message.Contains(CertificateFault.NotValidNow, StringComparison.Ordinal))
+                        await ReportClockAsync(newcomer, server, cancellation).ConfigureAwait(false);
                 }
             }
         }
 
         throw new IOException(_settings.AutoConfig ? "No server successfully responded to the auto-config request" : "No servers successfully responded to the auto-encrypt request");
+    }
+
+    /// <summary>The agent is no member yet and has no API, so the doctor has no other way to learn of it. Only its name is sent.</summary>
+    private async Task ReportClockAsync(NodeIdentity newcomer, string server, CancellationToken cancellation)
+    {
+        var client = new RpcClient(newcomer, NodeCalls.OptionsOf(context.Config), tls.ForClockReport(), context.Time, log);
+        await using (client.ConfigureAwait(false))
+        {
+            byte[] name = Encoding.UTF8.GetBytes(names.Node);
+            Task sent = client.CallAsync(new("", server), ServerMethod.ReportClock, name, context.CallTimeout, cancellation).AsTask();
+            await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private async Task<EnrollmentAnswer> CallAsync(RpcClient client, string server, EnrollmentRequest request, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Config;
 using Praetor.Api.Config.Schema;
@@ -27,11 +28,16 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
     private readonly IntroTokens? _intros = context.Config.Enrollment is { AllowsAutoConfig: true } given ? new IntroTokens(given.Method, given.Assertions, context.Time) : null;
     private int _running;
 
-    /// <summary>Starts to answer both methods.</summary>
+    /// <summary>Starts to answer the methods.</summary>
     public void Serve(ServerRpcHandler callee)
     {
         callee.Serve(ServerMethod.AutoEncrypt, (request, cancellation) => AnswerAsync(EncryptAsync, request, cancellation));
         callee.Serve(ServerMethod.AutoConfig, (request, cancellation) => AnswerAsync(ConfigureAsync, request, cancellation));
+        callee.Serve(ServerMethod.ReportClock, (node, _) =>
+        {
+            context.StoppedByClock.Note(Encoding.UTF8.GetString(node.Span));
+            return new(ReadOnlyMemory<byte>.Empty);
+        });
     }
 
     /// <summary>Refusals go to the caller and not to the log, which strangers could flood.</summary>
@@ -62,8 +68,16 @@ internal sealed class ServerEnrollment(AgentContext context, TlsContext tls, IDa
             throw new ServerErrorException("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint");
         if (request.Datacenter != context.Config.Datacenter)
             throw new ServerErrorException($"mismatched datacenter (client_dc='{request.Datacenter}' server_dc='{context.Config.Datacenter}'); check client has same datacenter set as servers");
-        Caller caller = await datacenter.Callers.CallerAsync(request.Secret, cancellation).ConfigureAwait(false);
-        return await signing.SignAsync(request, caller, cancellation).ConfigureAwait(false);
+        try
+        {
+            Caller caller = await datacenter.Callers.CallerAsync(request.Secret, cancellation).ConfigureAwait(false);
+            return await signing.SignAsync(request, caller, cancellation).ConfigureAwait(false);
+        }
+        catch (PermissionDeniedException)
+        {
+            context.StoppedByToken.Note(request.Node);
+            throw;
+        }
     }
 
     private async Task<EnrollmentAnswer> ConfigureAsync(EnrollmentRequest request, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Server;
 using Praetor.Api.Http.Coordinates;
 using Praetor.Api.Integrations.CloudJoin;
@@ -40,7 +41,8 @@ internal sealed class GossipPools
         _clusterId = clusterId;
         Lan = lan;
         Wan = wan;
-        LanServers = context.Setup.Move?.WithServers(() => Lan.Loop.Servers, isWan: false) ?? (() => Lan.Loop.Servers);
+        Func<IReadOnlyList<Member>> known = () => Verified?.Members() ?? Lan.Loop.Servers;
+        LanServers = context.Setup.Move?.WithServers(known, isWan: false) ?? known;
         WanServers = context.Setup.Move?.WithServers(() => WanMembers, isWan: true) ?? (() => WanMembers);
         Servers = new ServerDirectory(LanServers);
         KeyValuePair<string, object?> datacenter = KeyValuePair.Create<string, object?>("datacenter", context.Config.Datacenter);
@@ -62,7 +64,10 @@ internal sealed class GossipPools
     /// <summary>Returns the servers of the LAN pool and, during a move, those that have not joined it yet.</summary>
     public Func<IReadOnlyList<Member>> LanServers { get; }
 
-    /// <summary>The same for the WAN pool.</summary>
+    /// <summary>Keeps unverified members out of <see cref="LanServers"/>; null on a client agent.</summary>
+    public VerifiedServers? Verified { get; set; }
+
+    /// <summary>As <see cref="LanServers"/>, for the WAN pool.</summary>
     public Func<IReadOnlyList<Member>> WanServers { get; }
 
     /// <summary>The servers of <see cref="LanServers"/>.</summary>
@@ -119,6 +124,8 @@ internal sealed class GossipPools
         {
             (Member lan, _) = _context.Config.Server ? ServerOf(_context.Config, _clusterId) : (ClientOf(_context.Config), null);
             var tags = new SortedList<string, string>(lan.Tags.ToDictionary(), StringComparer.Ordinal);
+            if (_secrets.Length > 0 && !_context.Config.Server)
+                OwnMember.WithIfRoom(tags, ClientSecrets.Tag, ClientSecrets.TagOf(_context.Tokens));
             Lan.Loop.SetTags(_secrets.Length > 0 ? OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets) : tags);
         }
     }

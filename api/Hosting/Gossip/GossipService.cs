@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Praetor.Api.Config;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Core.Codec;
 using Praetor.Core.Gossip;
 using Praetor.Core.Ports;
@@ -16,6 +17,8 @@ internal sealed class GossipService : IAsyncDisposable
     private readonly ILogger _log;
     private readonly KeyRing _ring = new();
     private readonly MemberSnapshotFile? _known;
+    private readonly SavedKeyRing? _saved;
+    private bool _isUntried;
     private GossipPort? _port;
     private IPackets? _detour;
     private Action? _started;
@@ -35,8 +38,9 @@ internal sealed class GossipService : IAsyncDisposable
             AllowedNetworks = kind == PoolKind.Lan ? config.Cluster.AllowedLan : config.Cluster.AllowedWan,
             FirstIncarnation = Math.Max(1, time.GetUtcNow().ToUnixTimeMilliseconds()),
         };
-        IKeyRing saved = KeyRingPath(config, kind) is { } keys ? new SavedKeyRing(_ring, keys) : _ring;
-        Loop = new GossipLoop(identity, ProfileOf(config, kind), saved, Environment.TickCount, time, _log, meters);
+        _saved = KeyRingPath(config, kind) is { } keys ? new SavedKeyRing(_ring, keys) : null;
+        Undecryptable = new Sightings(time);
+        Loop = new GossipLoop(identity, ProfileOf(config, kind), (IKeyRing?)_saved ?? _ring, Environment.TickCount, time, _log, meters);
         if (config.DevMode || config.DataDirectory.Length == 0)
             return;
         string path = Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.snapshot" : "remote.snapshot");
@@ -46,6 +50,12 @@ internal sealed class GossipService : IAsyncDisposable
 
     /// <summary>The pool.</summary>
     public GossipLoop Loop { get; }
+
+    /// <summary>Its keys as base64. Secret.</summary>
+    public IReadOnlyList<string> Keys => _ring.Keys;
+
+    /// <summary>The addresses from which gossip under another key arrives.</summary>
+    public Sightings Undecryptable { get; }
 
     /// <summary>Its port.</summary>
     public GossipPort Port => _port ?? throw new InvalidOperationException("the pool has no port yet");
@@ -58,7 +68,7 @@ internal sealed class GossipService : IAsyncDisposable
     public void Bind(IPEndPoint bind)
     {
         (AgentConfig config, string pool) = (_context.Config, NameOf(Loop.Kind));
-        LoadKeyRing(config, Loop.Kind, _ring, _log);
+        LoadKeyRing(config);
         if (!_ring.IsEnabled && Loop.Kind == PoolKind.Lan && !config.DevMode)
             HostLog.NotEncrypted(_log, config.Ports.SerfLan);
         var seal = new PacketCipher(pool, _ring)
@@ -69,6 +79,7 @@ internal sealed class GossipService : IAsyncDisposable
         try
         {
             _port = GossipPort.Bind(pool, bind, seal, new GossipOptions(), _context.Time, _log);
+            _port.Undecryptable = from => Undecryptable.Note(from.ToString());
         }
         catch (IOException cause)
         {
@@ -79,7 +90,7 @@ internal sealed class GossipService : IAsyncDisposable
     /// <summary>Starts the pool.</summary>
     public void Start(IPoolListener listener)
     {
-        Loop.Start(_detour ?? Port, new Listener(listener, _known));
+        Loop.Start(_detour ?? Port, new Listener(listener, this));
         Port.Start(Loop);
         _started?.Invoke();
     }
@@ -103,6 +114,10 @@ internal sealed class GossipService : IAsyncDisposable
         if (_known is not null)
             await _known.DisposeAsync().ConfigureAwait(false);
     }
+
+    /// <summary>True if the pool has keys, and the configured one is not among them.</summary>
+    public bool Lacks(AgentConfig config) =>
+        _ring.IsEnabled && KeyRing.TryParse(config.EncryptKey, out _) is { } key && !Keys.Contains(Convert.ToBase64String(key));
 
     private static GossipProfile ProfileOf(AgentConfig config, PoolKind kind)
     {
@@ -140,24 +155,26 @@ internal sealed class GossipService : IAsyncDisposable
             : Path.Join(config.DataDirectory, "serf", kind == PoolKind.Lan ? "local.keyring" : "remote.keyring");
 
     /// <summary>Keys on disk override the configured key, because they may have been rotated since (gossip-raft 3.4).</summary>
-    private static void LoadKeyRing(AgentConfig config, PoolKind kind, KeyRing ring, ILogger log)
+    private void LoadKeyRing(AgentConfig config)
     {
-        string? path = KeyRingPath(config, kind);
+        string? path = KeyRingPath(config, Loop.Kind);
         if (KeyRefusal(config) is { } refusal)
             throw new AgentStartException(refusal);
         byte[]? configured = config.EncryptKey.Length > 0 ? KeyRing.TryParse(config.EncryptKey, out _) : null;
         try
         {
-            if (path is not null && KeyRingFile.TryLoad(path, ring))
+            if (path is not null && KeyRingFile.TryLoad(path, _ring))
             {
-                if (configured is not null && !ring.Keys.Contains(Convert.ToBase64String(configured)))
-                    HostLog.KeyringDiffers(log, kind == PoolKind.Lan ? "LAN" : "WAN");
+                if (Lacks(config))
+                    HostLog.KeyringDiffers(_log, Loop.Kind == PoolKind.Lan ? "LAN" : "WAN", path);
             }
             else if (configured is not null)
             {
-                ring.Install(configured);
-                if (path is not null)
-                    KeyRingFile.Save(path, ring);
+                _ring.Install(configured);
+                // A server that bootstraps alone is its whole cluster.
+                _isUntried = !config.Bootstrap;
+                if (path is not null && !_isUntried)
+                    KeyRingFile.Save(path, _ring);
             }
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or IOException or UnauthorizedAccessException)
@@ -166,12 +183,23 @@ internal sealed class GossipService : IAsyncDisposable
         }
     }
 
-    /// <summary>Updates the file of known members, and then calls the given listener.</summary>
-    private sealed class Listener(IPoolListener next, MemberSnapshotFile? known) : IPoolListener
+    /// <summary>A stored key overrides a corrected configuration, so it is stored only once another member has accepted it.</summary>
+    private void UpdateFiles(Member changed)
+    {
+        _known?.OnChange();
+        if (!_isUntried || changed.Name == Loop.Name)
+            return;
+        _isUntried = false;
+        if (_saved?.Store() is { } failure)
+            HostLog.ConfigWarning(_log, failure);
+    }
+
+    /// <summary>Updates the pool's files, and then calls the given listener.</summary>
+    private sealed class Listener(IPoolListener next, GossipService pool) : IPoolListener
     {
         public ValueTask OnMemberAsync(MemberChange change)
         {
-            known?.OnChange();
+            pool.UpdateFiles(change.Member);
             return next.OnMemberAsync(change);
         }
 

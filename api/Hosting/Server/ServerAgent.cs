@@ -2,6 +2,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Forwarding;
 using Praetor.Api.Dns.Lookups;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Enrollment;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Hosting.GrpcPorts;
@@ -124,6 +125,10 @@ internal sealed class ServerAgent : IDatacenter
             certificates.Rpc.AgentAuthority = () => server.Root.CertificateAuthority;
         var port = new ServerPort(context, identity, callee, certificates);
         pools = GossipPools.OfServer(context, server.ClusterId);
+        pools.Verified = new VerifiedServers(server, context.Config.NodeName, () => pools.Lan.Loop.Servers,
+            () => certificates.Rpc.Settings.IsOutgoing, calls, context.Time, context.LogOf("agent.server"), context.Stopping);
+        callee.Serve(ServerMethod.Identify, (_, _) => new(pools.Verified.Identify()));
+        KeyChangeCalls.SetUp(context, pools, certificates.Rpc, calls, callee);
         var agent = new ServerAgent(context, server, tokens, directory, calls, callee, pools);
         new ServerEnrollment(context, certificates.Rpc, agent, new AgentSigning(server, agent._duties.Authority.Issuer, context.Time)).Serve(callee);
         agent._bind = () =>
@@ -182,6 +187,8 @@ internal sealed class ServerAgent : IDatacenter
 
     public bool OnMember(MemberChange change)
     {
+        // A follower verifies at once, too, so that it has no new proofs to wait for when it leads.
+        _ = Pools.LanServers();
         _duties.Leader.OnMember(change);
         _federation.OnMember(change);
         return false;
@@ -222,7 +229,10 @@ internal sealed class ServerAgent : IDatacenter
 
     public ServerReporter ServeDoctor(Func<Authorizer, TimeSpan?, AgentFacts> own)
     {
-        var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time);
+        var reporter = new ServerReporter(_server, _tokens.Callers, _callee.Syncs, () => _duties.Backups.Status, own, _context.Time)
+        {
+            Symptoms = rights => new OwnSymptoms(_context, this).OfServerAsync(_server, rights),
+        };
         _callee.Serve(ServerMethod.Doctor, reporter.AnswerAsync);
         return reporter;
     }

@@ -48,6 +48,7 @@ internal sealed class ServerDuties
             Term = () => server.ReadyTerm,
             Self = config.NodeName,
             HasLeft = pools.Lan.Loop.HasLeft,
+            Verified = pools.Verified,
             Meter = context.Meter,
             Registered = () => MemberReconciliation.NeedingMembers(server.Root.Catalog, context.Time.GetUtcNow()),
             Servers = new ServerSetDuties(server, config.NodeId, config.NodeName, _log),

@@ -22,6 +22,7 @@ internal static class ProcessText
             Write(text, "process_open_fds", "gauge", Directory.EnumerateFileSystemEntries(Handles).Count());
         Write(text, "process_resident_memory_bytes", "gauge", process.WorkingSet64);
         Write(text, "process_start_time_seconds", "gauge", (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
+        Write(text, "process_time_seconds", "gauge", TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0);
         Write(text, "process_virtual_memory_bytes", "gauge", process.VirtualMemorySize64);
     }
 

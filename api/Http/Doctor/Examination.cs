@@ -27,6 +27,9 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     /// <summary>Far more than a cluster has. It bounds the calls where gossip remembers many failed servers.</summary>
     private const int MaxAskedServers = 32;
 
+    /// <summary>Returns the faults that a client agent sees. Those of a server are in its report.</summary>
+    public Func<Authorizer, Task<List<Symptom>>>? Symptoms { get; init; }
+
     /// <summary>Lets the ports be tried while the servers are asked.</summary>
     public void BeginProbes() => ports.ClosedAsync(Present()).Detach("port probes");
 
@@ -58,14 +61,16 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
     public async Task<List<SeenAgent>> CompleteAsync(List<SeenAgent> servers, Authorizer rights)
     {
         List<Member> present = Present();
-        List<Member> closed = await ports.ClosedAsync(present).ConfigureAwait(false);
+        Task<List<Member>> probes = ports.ClosedAsync(present);
+        List<Symptom> symptoms = Symptoms is null ? [] : await Symptoms(rights).ConfigureAwait(false);
+        List<Member> closed = await probes.ConfigureAwait(false);
         List<SeenAgent> all = [];
         foreach (Member member in present)
         {
             SeenAgent seen = servers.Find(server => server.Name == member.Name)
                 ?? Seen(member) with { IsHidden = !rights.NodeRead(member.Name) };
             if (seen.Id == ownId && !seen.IsServer && own(rights) is { } facts)
-                seen = seen with { Facts = facts, Asked = facts.Now, Answered = facts.Now };
+                seen = seen with { Facts = facts with { Symptoms = symptoms }, Asked = facts.Now, Answered = facts.Now };
             bool isClosed = closed.Exists(each => each.Name == member.Name && each.Addr == member.Addr);
             all.Add(isClosed ? seen with { ClosedPort = member.Port } : seen);
         }

@@ -23,6 +23,9 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
     /// <summary>A secondary datacenter may have to ask the primary. The answer must still come before the asking agent gives up.</summary>
     private static readonly TimeSpan s_tokenPatience = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns the faults that the server sees, as far as some rights may know them.</summary>
+    public required Func<Authorizer, Task<List<Symptom>>> Symptoms { get; init; }
+
     /// <summary>Answers the call, whose request is the token.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
@@ -31,6 +34,7 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
         cancellation.ThrowIfCancellationRequested();
         if (verdict.IsAdmitted)
             server.CheckSnapshot();
+        List<Symptom> symptoms = verdict.IsAdmitted ? await Symptoms(verdict.Caller!.Authorizer).ConfigureAwait(false) : [];
         ConsensusStatus status = server.Status;
         string[] unheard = [.. status.Servers.Select(static peer => peer.Id)
             .Where(id => id != status.ServerId && !server.HasHeardFrom(id, TimeSpan.FromSeconds(Thresholds.UnheardSeconds)))];
@@ -40,7 +44,8 @@ internal sealed class ServerReporter(ServerRuntime server, ICallerResolver? call
             Damage = verdict.IsAdmitted ? server.Damage : DiskDamage.None,
             AwaitsFinish = verdict.IsAdmitted && server.Root.Move?.Phase == MovePhase.Switched,
             Refusal = verdict.Denial?.Message ?? "",
-            Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) : null,
+            Facts = verdict.IsAdmitted ? FactsFor(verdict.Caller!.Authorizer) with { Symptoms = symptoms } : null,
+            MinQuorum = verdict.IsAdmitted ? (int)Math.Min(server.Root.Autopilot?.MinQuorum ?? 0, int.MaxValue) : 0,
         }.Encode();
     }
 

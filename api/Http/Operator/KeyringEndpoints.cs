@@ -13,7 +13,7 @@ namespace Praetor.Api.Http.Operator;
 /// <summary>A pool whose keys are looked after: its name in errors, and how to run an operation on it.</summary>
 /// <param name="IsWan">The WAN pool.</param>
 /// <param name="RunAsync">Runs an operation on all members.</param>
-public sealed record KeyringPool(bool IsWan, Func<KeyRingAction, ReadOnlyMemory<byte>, CancellationToken, Task<KeyRingReport>> RunAsync);
+public sealed record KeyringPool(bool IsWan, Func<KeyRingAction, byte[], ApiRequest, Task<KeyRingReport>> RunAsync);
 
 /// <summary>Keys of the gossip pools: <c>/v1/operator/keyring</c> (http-core 10.1). Thread-safe.</summary>
 /// <param name="pools">The pools of the server that is asked, the WAN one first.</param>
@@ -73,7 +73,7 @@ public sealed class KeyringEndpoints(IReadOnlyList<KeyringPool> pools, string da
         KeyRingAction action = request.Method switch { "GET" => KeyRingAction.List, "POST" => KeyRingAction.Install, "PUT" => KeyRingAction.Use, _ => KeyRingAction.Remove };
         var parts = new List<KeyringPart>();
         foreach (KeyringPool pool in asked)
-            parts.Add(new KeyringPart(datacenter, pool.IsWan, await pool.RunAsync(action, key, request.Aborted).ConfigureAwait(false)));
+            parts.Add(new KeyringPart(datacenter, pool.IsWan, await pool.RunAsync(action, key, request).ConfigureAwait(false)));
         return parts;
     }
 

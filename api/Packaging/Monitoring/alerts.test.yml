@@ -7,6 +7,13 @@ tests:
     input_series:
       - series: consul_server_isLeader{job="praetor", instance="s1"}
         values: 1x19 0x40
+      - series: consul_server_hasLeader{job="praetor", instance="s1"}
+        values: 1x19 0x40
+      # Only a follower of this job is scraped.
+      - series: consul_server_isLeader{job="praetor-dc2", instance="s1"}
+        values: 0+0x60
+      - series: consul_server_hasLeader{job="praetor-dc2", instance="s1"}
+        values: 1x60
     promql_expr_test:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorNoLeader"})', exp_samples: []}
       - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorNoLeader", alertstate="firing"})', exp_samples: [{value: 1}]}
@@ -95,6 +102,21 @@ tests:
     promql_expr_test:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorMembersFailed"})', exp_samples: []}
       - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorMembersFailed", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: PraetorClockSkew
+    interval: 1m
+    input_series:
+      - series: process_time_seconds{job="praetor", instance="behind"}
+        values: 0+60x19 1190+60x40
+      - series: scrape_duration_seconds{job="praetor", instance="behind"}
+        values: 0.1x60
+      - series: process_time_seconds{job="praetor", instance="slow"}
+        values: 5+60x60
+      - series: scrape_duration_seconds{job="praetor", instance="slow"}
+        values: 6x60
+    promql_expr_test:
+      - {eval_time: 19m, expr: 'count(ALERTS{alertname="PraetorClockSkew"})', exp_samples: []}
+      - {eval_time: 40m, expr: 'count(ALERTS{alertname="PraetorClockSkew", alertstate="firing"})', exp_samples: [{value: 1}]}
 
   - name: PraetorWritesRefused
     interval: 1m

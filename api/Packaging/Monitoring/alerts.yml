@@ -7,7 +7,7 @@ groups:
   - name: praetor-quorum
     rules:
       - alert: PraetorNoLeader
-        expr: max by (job) (consul_server_isLeader) == 0
+        expr: max by (job) (consul_server_isLeader) == 0 unless max by (job) (consul_server_hasLeader) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -15,7 +15,7 @@ groups:
             {{ $labels.job }} has no leader. Writes fail, and only stale reads are answered.
           remedy: >-
             Start the missing servers; the log of a running one names them ("no leader for"). If all run, check port 8300 between them. If
-            a majority is gone for good, read raft/peers.info in the data directory.
+            a majority is gone for good, follow runbooks/lost-majority.md.
 
       - alert: PraetorNoFailureTolerance
         expr: consul_autopilot_failure_tolerance == 0 and on (job, instance) consul_raft_peers > 1
@@ -44,7 +44,7 @@ groups:
           summary: >-
             {{ $labels.job }} keeps electing new leaders.
           remedy: >-
-            Unless servers are being restarted, look for slow syncs, a lack of CPU and lost packets on them. Raising
+            Unless servers are being restarted, look for slow fsyncs, a lack of CPU and lost packets on them. Raising
             performance.raft_multiplier makes them more patient.
 
       - alert: PraetorSlowCommits
@@ -55,7 +55,7 @@ groups:
           summary: >-
             One write in ten takes more than {{ $value | humanize }} ms on {{ $labels.instance }}.
           remedy: >-
-            If syncs are slow too, it is the disk. Otherwise check the network between the servers, and find the busiest client with
+            If fsyncs are slow too, it is the disk. Otherwise check the network between the servers, and find the busiest client with
             "praetor top".
 
       - alert: PraetorSlowSyncs
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            One sync in ten takes more than {{ $value | humanize }} ms on {{ $labels.instance }}.
+            One fsync in ten takes more than {{ $value | humanize }} ms on {{ $labels.instance }}.
           remedy: >-
             Stop whatever else uses the disk of data_dir, or move to a faster one. If this server leads, "praetor operator raft
             transfer-leader" helps at once.
@@ -114,6 +114,18 @@ groups:
             List them with "praetor members -status=failed". Start them, or open port 8301 for TCP and UDP. Remove one that is gone for
             good with "praetor force-leave NAME".
 
+      - alert: PraetorClockSkew
+        expr: |
+          abs(process_time_seconds{job=~"(praetor|consul).*"} - timestamp(process_time_seconds))
+            > on (job, instance) 2 + scrape_duration_seconds
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}.
+          remedy: >-
+            Run NTP on both. With a skew of a minute, new certificates are refused as not yet valid.
+
       - alert: PraetorWritesRefused
         expr: |
           max_over_time(consul_state_write_refused[10m])
@@ -154,7 +166,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The duty "{{ $labels.duty }}" has failed on {{ $labels.instance }}, and was started again.
+            The background task "{{ $labels.duty }}" has failed on {{ $labels.instance }}, and was started again.
           remedy: >-
             Read the [ERROR] line in its log. If the failure repeats, restart the agent and report that line.
 
@@ -166,7 +178,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The TLS {{ $labels.kind }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.
+            The TLS {{ $labels.kind }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           remedy: >-
             Its log names the file. Replace it and run "praetor reload". All agents must trust a new CA before any shows a certificate of
             it.
@@ -177,7 +189,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            The TLS {{ $labels.kind }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}. Then its connections fail.
+            The TLS {{ $labels.kind }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Then its connections fail.
           remedy: >-
             Its log names the file. Replace it today ("praetor tls cert renew" for a cluster from init), and run "praetor reload".
 
@@ -187,7 +199,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            The certificate that {{ $labels.instance }} got from the servers ends in {{ $value | humanizeDuration }}.
+            The certificate that {{ $labels.instance }} got from the servers expires in {{ $value | humanizeDuration }}.
           remedy: >-
             Its log says why the renewal fails. Check its agent token, and that it reaches a server on port 8300.
 
@@ -197,7 +209,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The root certificate of the mesh of {{ $labels.job }} ends in {{ $value | humanizeDuration }}.
+            The root certificate of the mesh of {{ $labels.job }} expires in {{ $value | humanizeDuration }}.
           remedy: >-
             Rotate it: give "praetor connect ca set-config" a new key or root. Services follow without a restart.
 
@@ -207,9 +219,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            The certificate that signs for the mesh of {{ $labels.job }} ends in {{ $value | humanizeDuration }}.
+            The certificate that signs for the mesh of {{ $labels.job }} expires in {{ $value | humanizeDuration }}.
           remedy: >-
-            The log of the leader says why it is not renewed. Check the way to Vault or to the primary datacenter. If the root itself
+            The log of the leader says why it is not renewed. Check the route to Vault or to the primary datacenter. If the root itself
             signs, rotate it.
 
       - alert: PraetorMeshCertificateNotRenewed

@@ -100,6 +100,9 @@ public sealed record AgentFacts
     /// <summary>A sentence for each kind of harmless settings without effect. It travels at the end of a server's report.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
+    /// <summary>The faults that it sees. They travel after the notes.</summary>
+    public IReadOnlyList<Symptom> Symptoms { get; init; } = [];
+
     internal void Write(FieldWriter writer)
     {
         writer.Int(Now.UtcTicks);

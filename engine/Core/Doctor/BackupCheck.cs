@@ -26,14 +26,14 @@ internal static class BackupCheck
             string age = isLate ? $"There has been no good backup for {Words.Duration(facts.BackupAgeMs)}. " : "";
             string error = facts.BackupError.Length > 0 ? $"The last backup failed: {facts.BackupError.TrimEnd('.')}." : "";
             found.Add(isLate, Topics.Backups, facts.MakesBackups ? [speaker] : [], (age + error).TrimEnd(),
-                "Backups need a leader, and a directory that exists, has room, and may be written. "
+                "Backups need a leader, and a directory or bucket that exists, has free space, and is writable. "
                 + "The log of the leader or of `snapshot agent` has the details.");
         }
 
         if (facts.Unrestored.Length > 0)
         {
             found.Add(true, Topics.Backups, [speaker], $"A restore is due: {facts.Unrestored.TrimEnd('.')}.",
-                "Run `praetor snapshot restore` with that archive before programs write new data.");
+                "Run `praetor snapshot restore` with that snapshot before programs write new data (runbooks/restore.md).");
         }
     }
 }

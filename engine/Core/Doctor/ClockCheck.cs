@@ -18,7 +18,7 @@ internal static class ClockCheck
                 continue;
             found.Add(skew >= Thresholds.SkewCriticalMs, Topics.Clock, [agent],
                 $"The clock is {Words.Duration(skew)} {(ahead > 0 ? "ahead of" : "behind")} that of {middle.Name}.",
-                "Run NTP on all machines. Certificates and tokens begin and end by these clocks.");
+                "Run NTP on all machines. Certificates and tokens expire by these clocks.");
         }
     }
 

@@ -8,6 +8,7 @@ public static class Diagnosis
     public static List<Finding> Of(IReadOnlyList<SeenAgent> agents)
     {
         var found = new FindingList();
+        agents = SymptomChecks.WithoutUnverified(agents, found);
         var quorum = new Quorum(agents);
         quorum.Check(found);
         MemberChecks.Check(agents, quorum, found);
@@ -19,6 +20,8 @@ public static class Diagnosis
             ResourceChecks.Check(agent, facts, found);
             SettingChecks.Check(agent, facts, found);
             Expiries.CheckCertificates(agent, facts, found);
+            foreach (Symptom symptom in facts.Symptoms)
+                SymptomChecks.Check(symptom, found);
         }
 
         // The state is the same on all servers.
@@ -40,7 +43,7 @@ public static class Diagnosis
         var found = new FindingList();
         new Quorum([.. agents.Select(static agent => agent with { IsHidden = true })]).Check(found);
         found.Warn(Topics.Acl, [], "No server can check the token now, so only the quorum was examined.",
-            "Bring back the servers, or in a secondary datacenter the way to the primary, and ask again.");
+            "Bring back the servers, or in a secondary datacenter the connection to the primary, and ask again.");
         return found.WorstFirst();
     }
 }

@@ -42,8 +42,9 @@ public static class Expiries
         string which = facts.TokenNames.Count == 0 ? ". A token with acl:read shows which"
             : $": {string.Join(", ", facts.TokenNames)}{(facts.TokenNames.Count < facts.EndingTokens ? ", and more" : "")}";
         found.Warn(Topics.Tokens, [],
-            $"{Words.Count(facts.EndingTokens, "token ends", "tokens end")} within {Words.Number(Thresholds.TokenDays)} days{which}.",
-            "An end cannot be moved. Create a new token for each, hand it to its users, and delete the old one.");
+            $"{Words.Count(facts.EndingTokens, "token expires", "tokens expire")} "
+            + $"within {Words.Number(Thresholds.TokenDays)} days{which}.",
+            "A token cannot be extended. Create a new token for each, hand it to its users, and delete the old one.");
     }
 
     internal static void CheckCertificates(SeenAgent agent, AgentFacts facts, FindingList found)
@@ -66,7 +67,7 @@ public static class Expiries
                 _ => $"The certificate of tls.{certificate.Interface}",
             };
             found.Add(isCritical, Topics.Certificates, certificate.Use == CertificateUse.MeshRoot ? [] : [agent],
-                $"{subject} {(left > TimeSpan.Zero ? "ends" : "has ended")} at {Words.Minute(certificate.End)}.",
+                $"{subject} {(left > TimeSpan.Zero ? "expires" : "expired")} at {Words.Minute(certificate.End)}.",
                 RemedyOf(certificate.Use));
         }
     }
@@ -74,7 +75,8 @@ public static class Expiries
     private static string RemedyOf(CertificateUse use) => use switch
     {
         CertificateUse.MeshRoot => "Rotate the root with `praetor connect ca set-config` in the primary datacenter.",
-        CertificateUse.Authority => "Add a new CA to ca_file on all agents and reload them. Then replace their certificates.",
+        CertificateUse.Authority => "In a cluster from `init`, run `praetor rotate ca` (runbooks/rotate.md). "
+            + "Otherwise add a new CA to ca_file on all agents, reload them, and then replace their certificates.",
         CertificateUse.Renewed => "The agent's log has the cause. Renewal needs a leader, and an agent token with node:write.",
         _ => "Replace cert_file and key_file, and run `praetor reload` there. For the files of `init`: `praetor tls cert renew`.",
     };

@@ -10,7 +10,7 @@ internal static class MemberChecks
         if (others.FindAll(static agent => agent.HasFailed) is { Count: > 0 } failed)
         {
             found.Warn(Topics.Members, failed, $"{Words.Count(failed.Count, "agent has", "agents have")} failed in gossip.",
-                "Start them, or open their gossip port (8301) for TCP and UDP. "
+                "Start them, and read their logs. If they run, open their gossip port (8301) for TCP and UDP. "
                 + "Remove those that are gone with `praetor force-leave NAME`.");
         }
 

@@ -8,12 +8,12 @@ internal sealed class Quorum
     /// <summary>Any missing server may have the newest log, also if no other reports a loss.</summary>
     private const string StartMissing = "Start the missing servers with their data directories: they may have the only copy of the last "
         + "writes. If they are lost for good, stop the others, list those in raft/peers.json of their data directories, "
-        + "and start them again; or restore a backup into a new cluster.";
+        + "and start them again (runbooks/lost-majority.md); or restore a snapshot into a new cluster (runbooks/restore.md).";
 
     private static readonly FaultText[] s_faults =
     [
         new(ServerFaults.Recovering, "Lost data, and not yet caught up by the leader",
-            "This ends by itself while the other servers run, so restart none of them. Find out what happened to the disk."),
+            "It recovers by itself while the other servers run, so restart none of them. Find out what happened to the disk."),
         new(ServerFaults.NotAdvancing, "Running, but not storing or applying the log",
             "Wait if it is loading a large snapshot. Otherwise check its disk, and read its log and that of the leader."),
         new(ServerFaults.SnapshotsFail, "Unable to write snapshots, so that the log grows",
@@ -107,6 +107,9 @@ internal sealed class Quorum
 
     private int Expected()
     {
+        // The tags keep the bootstrap_expect of each start.
+        if (Newest?.Report is { MinQuorum: > 0 } report)
+            return report.MinQuorum;
         int most = 0;
         foreach (SeenAgent server in _servers)
             most = Math.Max(most, server.Expect);
@@ -174,7 +177,8 @@ internal sealed class Quorum
         {
             found.Add(spare <= 0, Topics.Quorum, _missing,
                 $"Of {Words.Number(_voters.Count)} voters, missing: {Labels(_missing)}. {outlook}",
-                "Start the missing servers. Remove one that is lost for good with `praetor force-leave NAME`, and add a new one.");
+                "Start the missing servers. Replace one that is lost for good: `praetor init -replace-server` (runbooks/lost-disk.md), "
+                + "or `praetor force-leave NAME` and a new server.");
         }
 
         if (cutOff.Count > 0)
@@ -198,8 +202,9 @@ internal sealed class Quorum
         {
             found.Warn(Topics.Quorum, [],
                 $"The cluster has only {Words.Count(peers, "server", "servers")}"
-                + $"{(peers < Expected() ? $" of the {Words.Number(Expected())} that it began with" : "")}. {outlook}",
-                "Add servers until there are three or five. If the cluster is meant to be smaller, lower bootstrap_expect.");
+                + $"{(peers < Expected() ? $" of the {Words.Number(Expected())} expected" : "")}. {outlook}",
+                "Add servers until there are three or five: `praetor init -add-server` (runbooks/servers.md). If the cluster is meant to "
+                + "be smaller, run `praetor operator autopilot set-config -min-quorum=N`.");
         }
     }
 }

@@ -19,7 +19,7 @@ internal static class ResourceChecks
         if (facts.SyncMs >= Thresholds.SyncWarningMs)
         {
             found.Add(facts.SyncMs >= Thresholds.SyncCriticalMs, Topics.Sync, [agent],
-                $"Half of the syncs of the log take {Words.Number(facts.SyncMs)} ms or more. Writes wait for them.",
+                $"Half of the fsyncs of the Raft log take {Words.Number(facts.SyncMs)} ms or more. Writes wait for them.",
                 "Put data_dir on a faster disk, or move other work off this one.");
         }
 
@@ -27,7 +27,7 @@ internal static class ResourceChecks
         {
             found.Add(facts.HeapBytes >= facts.HeapLimitBytes, Topics.Memory, [agent],
                 $"{Words.Size(facts.HeapBytes)} of memory are in use. At {Words.Size(facts.HeapLimitBytes)} "
-                + (agent.IsServer ? "the server takes no more data." : "the agent ends."),
+                + (agent.IsServer ? "the server takes no more data." : "the agent exits."),
                 agent.IsServer ? "Give the servers more memory, or delete data." : "Give the agent more memory, or lower views.max_bytes.");
         }
     }
@@ -35,7 +35,7 @@ internal static class ResourceChecks
     private static void CheckDamage(SeenAgent server, FindingList found)
     {
         Warn(DiskDamage.LostData, "found that a part of its Raft log or its vote was gone",
-            "It heals by itself. Unless you emptied the directory, check the disk, and never start a server from an earlier copy.");
+            "It will recover. Unless you emptied the directory, check the disk, and never start a server from an earlier copy.");
         Warn(DiskDamage.DroppedWrite, "dropped a damaged last write. It is the only voter, so an acknowledged write may be lost",
             "Repeat the last writes before its start, and check the disk. Three servers survive this without a loss.");
         Warn(DiskDamage.Snapshot, "could not read one of its snapshots", "It replaces the snapshot by itself. Check the disk.");

@@ -27,6 +27,9 @@ public sealed record ServerReport(
     /// <summary>A move from Consul has switched, and is not finished. False unless it has accepted the token.</summary>
     public bool AwaitsFinish { get; init; }
 
+    /// <summary>Autopilot's MinQuorum; 0 if it is not set, or the token was not accepted.</summary>
+    public int MinQuorum { get; init; }
+
     /// <summary>Encodes it for another agent.</summary>
     public byte[] Encode() => FieldWriter.ToBytes(writer =>
     {
@@ -51,6 +54,13 @@ public sealed record ServerReport(
         writer.Byte((byte)Damage);
         writer.Bool(AwaitsFinish);
         writer.TextList(Facts?.Notes ?? []);
+        writer.List(Facts?.Symptoms ?? [], static (to, symptom) =>
+        {
+            to.Byte((byte)symptom.Kind);
+            to.Text(symptom.Node);
+            to.Text(symptom.Detail);
+        });
+        writer.Int(MinQuorum);
     });
 
     /// <summary>Reads what <see cref="Encode"/> wrote. Later releases may append fields.</summary>
@@ -66,10 +76,14 @@ public sealed record ServerReport(
             Damage = reader.AtEnd ? DiskDamage.None : (DiskDamage)reader.Byte(),
             AwaitsFinish = !reader.AtEnd && reader.Bool(),
         };
-        return reader.AtEnd || report.Facts is null
-            ? report
-            : report with { Facts = report.Facts with { Notes = reader.TextList() ?? [] } };
+        return reader.AtEnd || report.Facts is null ? report : report with
+        {
+            Facts = report.Facts with { Notes = reader.TextList() ?? [], Symptoms = reader.AtEnd ? [] : reader.List(3, ReadSymptom) ?? [] },
+            MinQuorum = reader.AtEnd ? 0 : reader.Int32(),
+        };
     }
+
+    private static Symptom ReadSymptom(ref FieldReader reader) => new((SymptomKind)reader.Byte(), reader.Text(), reader.Text());
 
     private static FaultReport ReadFaults(ref FieldReader reader) => new(reader.Text(), (ServerFaults)reader.Byte());
 

@@ -35,7 +35,8 @@ public static class CallerRights
     /// <summary>True if a caller with this role may use the method in this form.</summary>
     public static bool Allow(CallerRole role, MethodForm form, ServerMethod method) => method switch
     {
-        _ when role == CallerRole.Newcomer => form == MethodForm.Call && method is ServerMethod.AutoEncrypt or ServerMethod.AutoConfig,
+        _ when role == CallerRole.Newcomer => form == MethodForm.Call
+            && method is ServerMethod.AutoEncrypt or ServerMethod.AutoConfig or ServerMethod.ReportClock,
 
         // Leaders of other datacenters, with their replication token.
         ServerMethod.CopyKeys => form is MethodForm.Call or MethodForm.Stream,
@@ -46,6 +47,7 @@ public static class CallerRights
             or ServerMethod.RunQuery or ServerMethod.Replicate or ServerMethod.Authority => form == MethodForm.Call,
         ServerMethod.Views or ServerMethod.Doctor or ServerMethod.Leader => form == MethodForm.Call,
         ServerMethod.MoveReport or ServerMethod.MoveControl => form == MethodForm.Call,
+        ServerMethod.Identify or ServerMethod.ConfirmKeyChange => form == MethodForm.Call,
         ServerMethod.HttpStream => form == MethodForm.Stream,
 
         // The gossip key protects these, as it does on the gossip port.
@@ -70,7 +72,8 @@ public static class CallerRights
     {
         ServerMethod.Raft or ServerMethod.Propose or ServerMethod.ProposeTraced or ServerMethod.Write or ServerMethod.WithToken or ServerMethod.Http => null,
         ServerMethod.ReadNode or ServerMethod.ResolveToken or ServerMethod.WanPacket or ServerMethod.Doctor => 4 * 1024,
-        ServerMethod.Leader => 64,
+        ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange => 64,
+        ServerMethod.ReportClock => 1024,
         ServerMethod.AutoEncrypt or ServerMethod.AutoConfig => 64 * 1024,
         ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl => 128 * 1024,
         _ => 1024 * 1024,

@@ -113,6 +113,15 @@ public enum ServerMethod : byte
 
     /// <summary>A request about the move, with its token, for the leader.</summary>
     MoveControl = 62,
+
+    /// <summary>Returns the name, id and address under which the server is a member of its LAN pool.</summary>
+    Identify = 63,
+
+    /// <summary>Sends the hash of a change of the key ring. Fails unless the server is running that change.</summary>
+    ConfirmKeyChange = 64,
+
+    /// <summary>Sends the name of a client agent by whose clock the server's certificate is not valid.</summary>
+    ReportClock = 65,
 }
 
 /// <summary>Address of another server.</summary>

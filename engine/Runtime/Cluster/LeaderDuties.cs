@@ -46,6 +46,9 @@ public sealed record LeaderDutyDependencies
     /// <summary>Updates the Raft configuration. Null if it is fixed.</summary>
     public IServerSetDuties? Servers { get; init; }
 
+    /// <summary>Tells which members are servers. Null if all claims count.</summary>
+    public VerifiedServers? Verified { get; init; }
+
     /// <summary>Records the duration of each pass and each member. Optional.</summary>
     public Meter? Meter { get; init; }
 }
@@ -98,6 +101,7 @@ public sealed class LeaderDuties : IAsyncDisposable
         _memberPasses = parts.Meter?.CreateHistogram<double>("leader.reconcileMember", "ms");
         _time = time;
         _logger = logger;
+        parts.Verified?.Proven = () => _wake.Writer.TryWrite(true);
         _timer = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _retry = time.CreateTimer(_ => Trigger(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -214,6 +218,7 @@ public sealed class LeaderDuties : IAsyncDisposable
                 return true;
             return member.Status switch
             {
+                MemberStatus.Alive when !await AdmitAsync(member, held.View).ConfigureAwait(false) => true,
                 MemberStatus.Alive => await RegisterAsync(member, MemberReconciliation.Replaced(member, held.View), AgentLog.MemberReplaced).ConfigureAwait(false)
                     && await RegisterAsync(member, MemberReconciliation.Alive(member, held.View), AgentLog.MemberAlive).ConfigureAwait(false)
                     && (_parts.Servers is null || await _parts.Servers.EnsureAsync(member, _stopping.Token).ConfigureAwait(false)),
@@ -228,6 +233,22 @@ public sealed class LeaderDuties : IAsyncDisposable
             AgentLog.ReconcileFailed(_logger, FailedWrite.LevelOf(failure), member.Name, failure.Message);
             return false;
         }
+    }
+
+    /// <summary>False for an unverified server. A client agent that has taken a server's name does not inherit its service.</summary>
+    private async Task<bool> AdmitAsync(Member member, NodeView? held)
+    {
+        if (_parts.Verified is not { IsEnabled: true } servers)
+            return true;
+        if (member.Tags.GetValueOrDefault("role") == "consul")
+            return servers.IsVerified(member);
+        if (held is null || !held.Services.Any(static service => service.Id == ServiceRecord.OfServers))
+            return true;
+        var request = new DeregisterRequest(member.Name, ServiceRecord.OfServers, "");
+        if (await _parts.Catalog.DeregisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is not { } refusal)
+            return true;
+        Refused(member, refusal.Text);
+        return false;
     }
 
     private async Task<bool> RegisterAsync(Member member, RegisterRequest? request, Action<ILogger, string> tell)

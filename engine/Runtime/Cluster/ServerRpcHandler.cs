@@ -114,7 +114,8 @@ public sealed class ServerRpcHandler(ServerRuntime server, StateCallers? tokens 
         ServerMethod.MoveReport or ServerMethod.MoveServerReport or ServerMethod.MoveControl =>
             ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.SyncTime => new(DiskTimes.Encode(Syncs, Commits, server.IsCandidate)),
-        ServerMethod.Backups or ServerMethod.Leader => ForwardAsync(_served[(byte)method], request, cancellation),
+        ServerMethod.Backups or ServerMethod.Leader or ServerMethod.Identify or ServerMethod.ConfirmKeyChange or ServerMethod.ReportClock =>
+            ForwardAsync(_served[(byte)method], request, cancellation),
         ServerMethod.Replicate or ServerMethod.CopyKeys => ForwardElsewhereAsync(_served[(byte)method], request, cancellation),
         ServerMethod.RunQuery or ServerMethod.Authority or ServerMethod.ReportGateways or ServerMethod.PeeringStreams or ServerMethod.AutoEncrypt or ServerMethod.AutoConfig =>
             ForwardAsync(_served[(byte)method], request, cancellation),

@@ -77,4 +77,8 @@ internal static partial class ServerSetLog
 
     [LoggerMessage(Level = LogLevel.Information, Message = "removing server by ID: server={Name} id={Id}")]
     public static partial void Removed(ILogger log, string name, string id);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "a member claims to be a server, but cannot be verified: "
+        + "member={Name} address={Address} error={Error}")]
+    public static partial void Unverified(ILogger log, string name, string address, string error);
 }

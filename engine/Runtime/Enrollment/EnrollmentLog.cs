@@ -40,4 +40,9 @@ public static partial class EnrollmentLog
     /// <summary>The servers have lost the authority that issued the certificate.</summary>
     [LoggerMessage(EventId = 7408, Level = LogLevel.Warning, Message = "the servers refuse this agent's certificate, asking for a new one")]
     public static partial void Refused(ILogger log);
+
+    /// <summary>The start waits for the first certificate.</summary>
+    [LoggerMessage(EventId = 7409, Level = LogLevel.Warning,
+        Message = "the DNS and HTTP ports stay closed until a server has issued this agent's certificate; retrying")]
+    public static partial void PortsClosed(ILogger log);
 }

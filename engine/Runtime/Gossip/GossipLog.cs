@@ -43,4 +43,10 @@ internal static partial class GossipLog
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The saved list of members is not readable and is ignored: {Reason}")]
     public static partial void NotLoaded(ILogger log, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "keyring changed: operation={Operation} from={From} keys={Keys}")]
+    public static partial void KeyRingChanged(ILogger log, string operation, string from, int keys);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "keyring change refused: operation={Operation} from={From} error={Error}")]
+    public static partial void KeyChangeRefused(ILogger log, string operation, string from, string error);
 }

@@ -63,6 +63,7 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     {
         _pool = new GossipPool(identity, profile, new Random(seed));
         _keyRing = keyRing;
+        KeyExchange = new KeyRingExchange(keyRing, time, log);
         _time = time;
         _log = log;
         _notes = new PoolLog(log);
@@ -148,8 +149,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> OnExchangeAsync(IPEndPoint from, ReadOnlyMemory<byte> request, bool isSealed, CancellationToken cancellation)
     {
-        if (PoolExchange.KindOf(request.Span, out ReadOnlySpan<byte> body) == ExchangeKind.KeyRing)
-            return ValueTask.FromResult<ReadOnlyMemory<byte>>(KeyRingExchange.Answer(_keyRing, body, isSealed));
+        if (PoolExchange.KindOf(request.Span, out _) == ExchangeKind.KeyRing)
+            return KeyExchange.AnswerAsync(from.Address.ToString(), request, isSealed, cancellation);
         _meters?.Accepted(Kind);
         lock (_gate)
         {
@@ -238,27 +239,12 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <summary>The key that encrypts gossip, as base64; empty without one. Secret.</summary>
     public string PrimaryKey => _keyRing?.Keys is [string primary, ..] ? primary : "";
 
-    /// <summary>Executes an operation on this node's key ring.</summary>
-    /// <exception cref="PacketExchangeException">The operation was refused; the text is for the operator.</exception>
-    internal byte[] OwnKeyRing(ReadOnlySpan<byte> request)
-    {
-        PoolExchange.KindOf(request, out ReadOnlySpan<byte> body);
-        return KeyRingExchange.Answer(_keyRing, body, isSealed: true);
-    }
+    /// <summary>Executes the operations on this node's key ring.</summary>
+    public KeyRingExchange KeyExchange { get; }
 
     /// <summary>Executes an operation on the key ring of another member.</summary>
-    internal async Task<string?> AskKeyRingAsync(IPEndPoint to, ReadOnlyMemory<byte> request, Action<ReadOnlyMemory<byte>> take, CancellationToken cancellation)
-    {
-        try
-        {
-            take(await _packets.ExchangeAsync(to, request, TimeSpan.FromMilliseconds(Profile.StreamTimeoutMs), isSecret: true, cancellation).ConfigureAwait(false));
-            return null;
-        }
-        catch (PacketExchangeException failed)
-        {
-            return failed.Message;
-        }
-    }
+    internal ValueTask<ReadOnlyMemory<byte>> AskKeyRingAsync(IPEndPoint to, ReadOnlyMemory<byte> request, CancellationToken cancellation) =>
+        _packets.ExchangeAsync(to, request, TimeSpan.FromMilliseconds(Profile.StreamTimeoutMs), isSecret: true, cancellation);
 
     private long NowUs => (long)_time.GetElapsedTime(_start).TotalMicroseconds;
 

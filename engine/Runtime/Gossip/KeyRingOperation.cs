@@ -19,36 +19,38 @@ public sealed record KeyRingReport(int Members, IReadOnlyDictionary<string, int>
 /// <summary>A key ring operation on all alive members of a pool, including this one (gossip-raft 3.4).</summary>
 public static class KeyRingOperation
 {
-    /// <summary>Sends the operation to all members at once and waits for all answers.</summary>
-    public static async Task<KeyRingReport> RunAsync(GossipLoop pool, KeyRingAction action, ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    /// <summary>Sends the operation to all members at once and waits for all answers. The caller has checked the token.</summary>
+    public static async Task<KeyRingReport> RunAsync(
+        GossipLoop pool, KeyRingAction action, ReadOnlyMemory<byte> key, string serverId, string accessorId, CancellationToken cancellation)
     {
-        byte[] request = KeyRingExchange.Request(action, key.Span);
+        byte[] request = KeyRingExchange.Request(action, key, serverId);
         Member[] members = [.. pool.Members.Where(static member => member.Status is MemberStatus.Alive or MemberStatus.Leaving)];
         var report = new Answers();
-        await Task.WhenAll(members.Select(member => AskAsync(pool, member, request, report, cancellation))).ConfigureAwait(false);
-        return new KeyRingReport(members.Length, report.Keys, report.PrimaryKeys, report.Messages);
-    }
-
-    private static async Task AskAsync(GossipLoop pool, Member member, byte[] request, Answers report, CancellationToken cancellation)
-    {
-        string? failure = member.Name == pool.Name
-            ? Own(pool, request, report)
-            : await pool.AskKeyRingAsync(new IPEndPoint(GoAddress.Parse(member.Addr), member.Port), request, report.Take, cancellation)
-                .ConfigureAwait(false);
-        if (failure is not null)
-            report.Failed(member.Name, failure);
-    }
-
-    private static string? Own(GossipLoop pool, byte[] request, Answers report)
-    {
+        pool.KeyExchange.SetRunning(request, true);
         try
         {
-            report.Take(pool.OwnKeyRing(request));
-            return null;
+            await Task.WhenAll(members.Select(AskAsync)).ConfigureAwait(false);
         }
-        catch (PacketExchangeException refused)
+        finally
         {
-            return refused.Message;
+            pool.KeyExchange.SetRunning(request, false);
+        }
+
+        return new KeyRingReport(members.Length, report.Keys, report.PrimaryKeys, report.Messages);
+
+        async Task AskAsync(Member member)
+        {
+            try
+            {
+                ValueTask<ReadOnlyMemory<byte>> answer = member.Name == pool.Name
+                    ? pool.KeyExchange.AnswerAsync(accessorId.Length > 0 ? $"accessor:{accessorId}" : "api", request, true, cancellation)
+                    : pool.AskKeyRingAsync(new IPEndPoint(GoAddress.Parse(member.Addr), member.Port), request, cancellation);
+                report.Take(await answer.ConfigureAwait(false));
+            }
+            catch (PacketExchangeException refused)
+            {
+                report.Failed(member.Name, refused.Message);
+            }
         }
     }
 

@@ -33,6 +33,8 @@ internal sealed class ServerGauges : IDisposable
         meter.CreateObservableGauge("raft.last_index", () => _server.Status.LastLogIndex);
         meter.CreateObservableGauge("raft.peers", () => (long)_server.Status.Servers.Count);
         meter.CreateObservableGauge("server.isLeader", () => _server.IsReadyLeader ? 1L : 0L);
+        meter.CreateObservableGauge("server.hasLeader", () => _server.LeaderId is { } id && (_server.IsReadyLeader
+            || id != _server.Status.ServerId) ? 1L : 0L);
         meter.CreateObservableGauge("rpc.queries_blocking", () => (long)_server.Watches.Count);
         meter.CreateObservableGauge("session_ttl.active",
             () => _server.IsReadyLeader ? (long)_server.Root.Sessions.All().Count(static session => session.TtlNs > 0) : 0L);

@@ -132,6 +132,7 @@ public sealed class ReferenceTests
         new("encrypt", ConfigType.String, static c => c.EncryptKey, "", "\"pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=\""),
         new("encrypt_verify_incoming", ConfigType.Bool, static c => c.EncryptVerifyIncoming, "true", "false"),
         new("encrypt_verify_outgoing", ConfigType.Bool, static c => c.EncryptVerifyOutgoing, "true", "false"),
+        new("encrypt_verify_changes", ConfigType.Bool, static c => c.EncryptVerifyChanges, "false", "true"),
         new("disable_keyring_file", ConfigType.Bool, static c => c.Cluster.DisableKeyringFile, "false", "true"),
         new("gossip_lan.gossip_nodes", ConfigType.Int, static c => c.Cluster.Lan.GossipNodes, "3", "9"),
         new("gossip_lan.gossip_interval", ConfigType.String, static c => c.Cluster.Lan.GossipInterval, "200ms", "\"1s\""),

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Microsoft.Extensions.Logging.Abstractions;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Host;
 using Praetor.Tests.Storage;
@@ -17,6 +18,11 @@ internal sealed class ExaminedCluster : IAsyncDisposable
     private readonly Dictionary<string, HostedAgent> _agents = [];
 
     public Dictionary<string, SetGauges> Gauges { get; } = s_names.ToDictionary(static name => name, static _ => new SetGauges());
+
+    public LogLines Log { get; } = new(LogLevel.Information);
+
+    /// <summary>Ends the starts that still wait.</summary>
+    public CancellationTokenSource Starts { get; } = new();
 
     public string Root => File.ReadAllText(PathOf("cluster/management.token")).Trim();
 
@@ -46,12 +52,31 @@ internal sealed class ExaminedCluster : IAsyncDisposable
             .Replace("/etc/consul.d", files, StringComparison.Ordinal).Replace("/opt/consul", PathOf(name), StringComparison.Ordinal);
         string own = $$"""
             node_name = "{{name}}" bind_addr = "{{address}}" client_addr = "{{address}}" retry_interval = "200ms"
+            encrypt_verify_changes = true
             gossip_lan { suspicion_mult = 1000 gossip_interval = "50ms" } performance { raft_multiplier = 2 }
             """;
         string backups = $$"""snapshot_agent { snapshot { interval = "1s" } local_storage { path = "{{PathOf(name)}}.backups" } }""";
-        _agents[name] = await HostedAgent.StartAsync(Gauges[name], TimeProvider.System, NullLoggerFactory.Instance, name, address, isServer,
-            [written, own, isServer ? backups : "", more], PathOf($"{name}.hcl")).WaitAsync(TimeSpan.FromMinutes(2));
+        string[] paths = [PathOf($"{name}.init.hcl"), PathOf($"{name}.hcl")];
+        await File.WriteAllTextAsync(paths[0], written);
+        _agents[name] = await HostedAgent.StartAsync(Gauges[name], TimeProvider.System, Log, name, address, isServer,
+            [own, isServer ? backups : "", more], paths, Starts.Token).WaitAsync(TimeSpan.FromMinutes(2));
     }
+
+    /// <summary>Starts one more agent, which has the gossip key and nothing else of init.</summary>
+    public async Task<HostedAgent> AddAsync(string name, string settings, string? address = null)
+    {
+        address ??= $"{_network}.{_agents.Count + 1}";
+        string own = $"""
+            node_name = "{name}" bind_addr = "{address}" client_addr = "{address}" data_dir = "{PathOf($"added-{name}")}"
+            encrypt = "{SettingOf("encrypt")}" retry_interval = "200ms" retry_interval_wan = "200ms" leave_on_terminate = false
+            """;
+        return _agents[$"added-{name}"] = await HostedAgent.StartAsync(new SetGauges(), TimeProvider.System, Log, name, address, false,
+            [own, "gossip_lan { suspicion_mult = 1000 }", settings], [], Starts.Token);
+    }
+
+    /// <summary>A value in the file that init has written for client agents.</summary>
+    public string SettingOf(string key) =>
+        Regex.Match(File.ReadAllText(PathOf("cluster/clients/consul.hcl")), $"\\b{key} *= \"(.*)\"").Groups[1].Value;
 
     public string AddressOf(string name) => $"{_network}.{Array.IndexOf(s_names, name) + 1}";
 
@@ -87,7 +112,7 @@ internal sealed class ExaminedCluster : IAsyncDisposable
         for (DateTime end = DateTime.UtcNow.AddSeconds(60); ; await Task.Delay(100))
         {
             (int exit, string output, string error) = await this[asked].RunAsync("doctor", $"-token={token ?? Root}");
-            if (exit == code && Array.Exists([output, error], text => System.Text.RegularExpressions.Regex.IsMatch(text, pattern)))
+            if (exit == code && Array.Exists([output, error], text => Regex.IsMatch(text, pattern)))
                 return output + error;
             Assert.True(DateTime.UtcNow < end, $"Expected {code} and {pattern}, but got {exit}:\n{output}{error}");
         }
@@ -97,6 +122,7 @@ internal sealed class ExaminedCluster : IAsyncDisposable
     {
         foreach (HostedAgent agent in _agents.Values)
             await agent.DisposeAsync();
+        Starts.Dispose();
         _directory.Dispose();
     }
 }

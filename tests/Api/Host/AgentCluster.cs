@@ -163,11 +163,11 @@ internal sealed class HostedAgent : IAsyncDisposable
     /// <summary>The same with a log.</summary>
     public static Task<HostedAgent> StartAsync(TimeProvider time, ILoggerFactory log, string name, string address, bool isServer,
         IReadOnlyList<string> settings, params IReadOnlyList<string> files) =>
-        StartAsync(new DoctorGauges(), time, log, name, address, isServer, settings, files);
+        StartAsync(new DoctorGauges(), time, log, name, address, isServer, settings, files, TestContext.Current.CancellationToken);
 
     /// <summary>The same with what its doctor measures.</summary>
     public static async Task<HostedAgent> StartAsync(DoctorGauges gauges, TimeProvider time, ILoggerFactory log, string name,
-        string address, bool isServer, IReadOnlyList<string> settings, params IReadOnlyList<string> files)
+        string address, bool isServer, IReadOnlyList<string> settings, IReadOnlyList<string> files, CancellationToken cancellation)
     {
         var input = new ConfigInput { Paths = files, Fragments = [AnyHeap, .. settings] };
         ConfigLoad load = ConfigLoader.Load(input, HostFacts.OfThisMachine());
@@ -178,7 +178,7 @@ internal sealed class HostedAgent : IAsyncDisposable
             ConfigPaths = files,
             Gauges = gauges,
         };
-        return new HostedAgent(name, address, isServer, await AgentHost.StartAsync(setup, TestContext.Current.CancellationToken));
+        return new HostedAgent(name, address, isServer, await AgentHost.StartAsync(setup, cancellation));
     }
 
     /// <summary>One request; a lost connection is status 0.</summary>

@@ -59,6 +59,10 @@ public sealed class DiagnosisTests
             "critical quorum s3 s4 s5: certificate: s3 (s3:8300). Missing: s4 (s4:8300), s5"),
         ["autopilot has removed a server"] = (Reporting(report => report with { Peers = [.. report.Peers.Take(4)] }),
             "warning quorum : only 4 servers of the 5"),
+        ["five were shrunk to three"] = (Reporting(report => report with { Peers = [.. report.Peers.Take(3)], MinQuorum = 3 }), ""),
+        ["five are fewer than min_quorum"] = (Reporting(report => report with { MinQuorum = 7 }), "warning quorum : 5 servers of the 7"),
+        ["a new server cannot verify the leader"] = (Facts("s5", s_well with { Symptoms = [new(SymptomKind.Unverified, "s1")] }), ""),
+        ["a later release has more symptoms"] = (Facts("s1", s_well with { Symptoms = [new((SymptomKind)200, "s1")] }), ""),
         ["only this agent cannot reach the leader"] = (Only("s1", Silent), "warning ports s1: s1:8300 does not answer this agent: refused"),
         ["gossip ports are closed"] = (Only("s2 c2", static agent => agent with { ClosedPort = 8301 }), "warning ports s2 c2: port 8301"),
         ["an agent has failed"] = (Only("c2", static agent => agent with { HasFailed = true, Release = "old" }),
@@ -87,9 +91,9 @@ public sealed class DiagnosisTests
         ["syncs are slow"] = (Facts("s2", s_well with { SyncMs = 1500 }), "critical sync s2: 1500 ms"),
         ["memory is full"] = (Facts("s2", s_well with { HeapBytes = 1000 }), "critical memory s2: takes no more data"),
         ["a certificate has a month"] = (Ending(CertificateUse.File, 31 * 24), ""),
-        ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: ends at 2027-01-21 00:00 UTC"),
-        ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https ends"),
-        ["the root has ended"] = (Ending(CertificateUse.MeshRoot, -1), "critical certificates : of the mesh has ended"),
+        ["a certificate has weeks"] = (Ending(CertificateUse.File, 20 * 24), "warning certificates s1 s2: expires at 2027-01-21 00:00"),
+        ["the CA has days"] = (Ending(CertificateUse.Authority, 48), "critical certificates s1 s2: The CA of tls.https expires"),
+        ["the root has ended"] = (Ending(CertificateUse.MeshRoot, -1), "critical certificates : of the mesh expired"),
         ["a renewal is due"] = (Ending(CertificateUse.Renewed, 7), ""),
         ["a renewal is overdue"] = (Ending(CertificateUse.Renewed, 2), "warning certificates s1 s2: was not renewed"),
         ["nothing is encrypted"] = (Facts("s3", s_well with { EncryptsGossip = false, VerifiesRpc = false }),
@@ -146,6 +150,7 @@ public sealed class DiagnosisTests
     public void A_report_survives_the_wire_and_fields_of_later_releases()
     {
         ServerReport report = Healthy().First().Report! with { Facts = Ending(CertificateUse.File, 1)(Healthy().First())!.Facts };
+        report = report with { MinQuorum = 5, Facts = report.Facts! with { Symptoms = [new(SymptomKind.DeadToken, "c1", "dns")] } };
 
         Assert.Equivalent(report, ServerReport.Decode([.. report.Encode(), 1, 2, 3]), strict: true);
     }

@@ -7,10 +7,10 @@ public sealed class CallerRightsTests : IDisposable
 {
     private const string Nothing = "";
     private const string OfClients = "Write ReadNode Http Dns WithToken ResolveToken RunQuery Replicate Authority CopyKeys"
-        + " ReportGateways WanPacket WanExchange Views Doctor Leader MoveReport MoveControl, HttpStream CopyKeys";
+        + " ReportGateways WanPacket WanExchange Views Doctor Leader MoveReport MoveControl Identify ConfirmKeyChange, HttpStream CopyKeys";
     private const string OfServers = "Propose ReadIndex Configuration RemoveServer TransferLeadership Birth Write ReadNode Http Dns"
         + " RenewSession WithToken ResolveToken RunQuery Replicate Authority PeeringStreams CopyKeys ReportGateways SyncTime WanPacket"
-        + " WanExchange ProposeTraced Views Doctor Backups Leader MoveReport MoveServerReport MoveControl,"
+        + " WanExchange ProposeTraced Views Doctor Backups Leader MoveReport MoveServerReport MoveControl Identify ConfirmKeyChange,"
         + " Snapshot HttpStream CopyKeys, Raft";
 
     private readonly TlsFiles _files = new();

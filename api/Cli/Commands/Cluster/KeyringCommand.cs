@@ -30,7 +30,7 @@ internal sealed class KeyringCommand : ClientCommand
         _list = Declare(new BoolFlag("list", "Lists the keys of all members."));
         _listPrimary = Declare(new BoolFlag("list-primary", "Lists the primary keys: those that encrypt messages."));
         _relayFactor = Declare(new IntFlag("relay-factor", "Accepted for compatibility, 0 to 5; members answer directly."));
-        _localOnly = Declare(new BoolFlag("local-only", "Asks the own datacenter's LAN pool only; with -list."));
+        _localOnly = Declare(new BoolFlag("local-only", "Asks the local datacenter's LAN pool only; with -list."));
     }
 
     /// <inheritdoc/>

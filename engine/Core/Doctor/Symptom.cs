@@ -1,0 +1,32 @@
+namespace Praetor.Core.Doctor;
+
+/// <summary>The kinds of <see cref="Symptom"/>. Wire format: existing values never change, and unknown ones are ignored.</summary>
+public enum SymptomKind : byte
+{
+    /// <summary>A token of the node does not exist. The detail is its name in acl.tokens.</summary>
+    DeadToken = 0,
+
+    /// <summary>The node's configured gossip key is not in the keyring.</summary>
+    StaleKey = 1,
+
+    /// <summary>The node cannot decrypt gossip. The detail is the sender.</summary>
+    Undecryptable = 2,
+
+    /// <summary>By the node's clock, the certificates of the servers are not valid.</summary>
+    StoppedByClock = 3,
+
+    /// <summary>The node gets no certificate for its token.</summary>
+    StoppedByToken = 4,
+
+    /// <summary>The node has not proven that it is a server. The detail is its address and the error.</summary>
+    Unverified = 5,
+
+    /// <summary>The catalog has a wrong address of the server, which is the detail.</summary>
+    Redirected = 6,
+}
+
+/// <summary>A fault that an agent sees at itself or at another node.</summary>
+/// <param name="Kind">The fault.</param>
+/// <param name="Node">The node; empty if the caller may not know it.</param>
+/// <param name="Detail">Depends on the kind. Never a secret.</param>
+public sealed record Symptom(SymptomKind Kind, string Node, string Detail = "");

@@ -1,0 +1,62 @@
+namespace Praetor.Core.Doctor;
+
+/// <summary>Findings about secrets that no longer work, and about hosts that pass for servers.</summary>
+internal static class SymptomChecks
+{
+    private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
+    private const string RenewToken = "In a cluster from `init`, run `praetor rotate tokens` if it was revoked, or `praetor init -sync` "
+        + "to create it again (runbooks/rotate.md). Otherwise put a valid token into acl.tokens.";
+
+    /// <summary>Reports the members that cannot be verified, and returns the others: nothing else that the first say counts.</summary>
+    public static List<SeenAgent> WithoutUnverified(IReadOnlyList<SeenAgent> agents, FindingList found)
+    {
+        List<SeenAgent> others = [.. agents];
+        // A new server with a wrong CA can verify nobody, so only the leader speaks.
+        foreach (Symptom symptom in new Quorum(agents).Newest?.Facts?.Symptoms ?? [])
+        {
+            if (symptom.Kind != SymptomKind.Unverified)
+                continue;
+            others.RemoveAll(agent => agent.Name == symptom.Node);
+            found.Add(true, Topics.Members, [new(symptom.Node, "")],
+                $"A member claims to be a server, but cannot be verified at {symptom.Detail.TrimEnd('.')}.",
+                $"If it is yours, check its certificate and its server port (runbooks/servers.md). If not, {Stolen}");
+        }
+
+        return others;
+    }
+
+    public static void Check(Symptom symptom, FindingList found)
+    {
+        SeenAgent[] node = symptom.Node.Length > 0 ? [new(symptom.Node, "")] : [];
+        switch (symptom.Kind)
+        {
+            case SymptomKind.DeadToken:
+                found.Add(true, Topics.Tokens, node, $"The {symptom.Detail} token does not exist, or has expired.", RenewToken);
+                break;
+            case SymptomKind.StoppedByToken:
+                found.Warn(Topics.Tokens, node, "Client agents cannot start: their token does not exist, or lacks node:write.", RenewToken);
+                break;
+            case SymptomKind.StoppedByClock:
+                found.Warn(Topics.Clock, node,
+                    "Client agents cannot start: by their clocks, the servers' certificates have expired or are not yet valid.",
+                    "Set the clocks of these hosts, and run NTP. Their logs show when the certificates are valid.");
+                break;
+            case SymptomKind.StaleKey:
+                found.Warn(Topics.Encryption, node,
+                    "The configured gossip key is not in the keyring: with an empty data directory, the agent could not join.",
+                    "Set encrypt to the key of `praetor keyring -list-primary`; in a cluster from `init`, run `praetor rotate gossip` "
+                    + "(runbooks/rotate.md). If the agent has never joined, restart it.");
+                break;
+            case SymptomKind.Undecryptable:
+                found.Warn(Topics.Encryption, node, $"Gossip from {symptom.Detail} cannot be decrypted: that host uses another key.",
+                    "If it belongs here, correct its encrypt, delete serf/*.keyring in its data directory, and restart it. If the servers "
+                    + "were rebuilt with an old key, see runbooks/restore.md. Block an evicted host in the firewall.");
+                break;
+            case SymptomKind.Redirected:
+                found.Add(true, Topics.Members, node, $"The catalog and DNS give a wrong address for this server: {symptom.Detail}.",
+                    "Anti-entropy corrects it within minutes. Only the server's own token should have node:write on it, as "
+                    + $"`praetor init -add-server` arranges. If you did not change it, {Stolen}");
+                break;
+        }
+    }
+}
