@@ -33,7 +33,7 @@ public sealed class AccessTests(Chromium chromium, AccessTests.Staff agent) : IC
         await person.SeeAsync("What changes for the 1 token with this policy:");
         Assert.Matches("may no longer\\s+write key old/\\.\\.\\.\\s+ben", await person.TextAsync());
         Assert.Empty(await person.FindingsAsync());
-        await person.ClickAsync("Go on editing");
+        await person.ClickAsync("Continue editing");
         Assert.Contains("write", await agent.GetAsync($"acl/policy/{agent.Cleaners}"), StringComparison.Ordinal);
         await person.ClickAsync("Save");
         await person.SeeAsync("What changes");

@@ -64,7 +64,7 @@ public sealed class DatacenterTests(Chromium chromium, DatacenterTests.Sites sit
         await person.ClickAsync("Write");
         await person.SeeAsync("written in the primary datacenter dc1");
         await person.ClickAsync("Write");
-        await person.SeeAsync("The entry is in force");
+        await person.SeeAsync("The entry is saved");
         Assert.Contains("grpc", await sites[1].GetAsync("config/service-defaults/db"), StringComparison.Ordinal);
     });
 

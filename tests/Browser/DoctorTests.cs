@@ -118,8 +118,8 @@ public sealed class DoctorTests(Chromium chromium, DevAgent agent) : IClassFixtu
             {
                 await person.WaitAsync(async () => await secured.StatusOfAsync("/v1/agent/connect/ca/leaf/web") == HttpStatusCode.OK, "CA");
                 await person.OpenAsync("dc1/operator");
-                await person.SeeRowAsync("The TLS certificate of n1 ends in 200 d, on 2");
-                await person.SeeRowAsync("The root certificate of the mesh ends in");
+                await person.SeeRowAsync("The TLS certificate of n1 expires in 200 d, on 2");
+                await person.SeeRowAsync("The root certificate of the mesh expires in");
             });
         }
         finally

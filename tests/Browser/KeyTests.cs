@@ -197,7 +197,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
             await person.ClickAsync("More");
             await person.ClickAsync("Move or copy this folder");
             await person.FillAsync("New name", "moved/here");
-            await person.ClickAsync("Go on");
+            await person.ClickAsync("Continue");
             await person.SeeAsync("300 keys moved to moved/here/. Held by sessions, and therefore still here: move/held");
         });
         Assert.Equal(["move/held"], (await agent.GetAsync("kv/move/?keys")).Split('"').Where(static (_, i) => i % 2 == 1));
@@ -216,7 +216,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         await person.ClickAsync("More");
         await person.ClickAsync("Move or copy this folder");
         await person.FillAsync("New name", "cut/to");
-        await person.ClickAsync("Go on");
+        await person.ClickAsync("Continue");
         await person.SeeAsync("42 keys moved, then it stopped");
         string[] names = [.. (await agent.GetAsync("kv/cut/?keys")).Split('"').Where(static (_, i) => i % 2 == 1).Select(static key => key.Split('/')[^1])];
         Assert.Equal((100, 100), (names.Length, names.Distinct().Count()));
@@ -234,7 +234,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         Assert.Contains("3304740253564472344", await agent.GetAsync("kv/windows"), StringComparison.Ordinal);
         await person.FindAsync("button", "Copy as command");
         await person.ClickAsync("Undo");
-        await person.SeeAsync("The value before is back");
+        await person.SeeAsync("The previous value is restored");
         Assert.Equal("a\r\nb\r\n", await agent.GetAsync("kv/windows?raw"));
     });
 
@@ -293,7 +293,7 @@ public sealed class KeyTests(Chromium chromium, DevAgent agent) : IClassFixture<
         await person.ClickAsync("Move or copy");
         await person.SeeAsync("Keys with a lease or a lock are left out");
         await person.FillAsync("New name", "team");
-        await person.ClickAsync("Go on");
+        await person.ClickAsync("Continue");
         await person.SeeAsync("1 key moved to team/. Left out for their leases: crew/anna");
         Assert.Contains("1h0m0s", await agent.GetAsync("kv/crew/anna"), StringComparison.Ordinal);
     });

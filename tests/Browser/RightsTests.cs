@@ -16,9 +16,10 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
     public Task A_token_for_one_folder_works_there_and_is_told_why_not_elsewhere() => chromium.WalkAsync(agent.Ui, async person =>
     {
         await person.OpenAsync("");
+        await person.SeeAsync("Sign in to see all services and nodes");
         await person.SignInAsync(TeamOne);
         await person.SeeAsync("team one");
-        await person.SeeAsync("Nothing fails that your token may read");
+        await person.SeeAsync("No failures among the services and nodes that your token can read");
         Assert.Null(await person.Page.QuerySelectorAsync("main .status.critical"));
         foreach (string item in new[] { "Services", "Nodes", "Locks", "Events", "Operator", "Agent", "API", "Access", "Key/Value" })
         {
@@ -28,7 +29,7 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
 
         await person.ClickAsync("New key");
         await person.FillAsync("Name", "team1/x");
-        await person.ClickAsync("Go on");
+        await person.ClickAsync("Continue");
         await person.FillAsync("Value of team1/x", "ours");
         await person.ClickAsync("Save");
         await person.SeeAsync("Create this key?");
@@ -149,9 +150,9 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         await person.OpenAsync("dc1/services");
         await agent.PutAsync("acl/token", $$"""{"SecretID": "{{secret}}", "ExpirationTTL": "61s"}""");
         await person.SignInAsync(secret);
-        await person.SeeAsync("ends in");
+        await person.SeeAsync("expires in");
         // No token lives less than a minute, and one wait does not last that long.
-        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("/ends in [1-3]?\\d s|has ended/.test(document.body.innerText)"), "half of its time");
+        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("/expires in [1-3]?\\d s|has expired/.test(document.body.innerText)"), "half of its time");
         await person.SeeAsync("does not exist any longer");
     });
 

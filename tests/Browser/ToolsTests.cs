@@ -104,9 +104,9 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
         await person.SeeAsync("older than its TTL");
         await person.PressAsync("x");
         await person.ClickAsync("1 selected");
-        await person.ClickAsync("1 selectedEnd sessions");
+        await person.ClickAsync("1 selectedDestroy sessions");
         await person.FillAsync("Type", "1 session");
-        await person.ClickAsync("End 1 session");
+        await person.ClickAsync("Destroy 1 session");
         await person.SeeNoLongerAsync("idler");
     });
 
@@ -225,7 +225,7 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
         await person.ClickAsync("Write");
         await person.SeeAsync("Write this entry?");
         await person.ClickAsync("Write");
-        await person.SeeAsync("The entry is in force.");
+        await person.SeeAsync("The entry is saved.");
         await person.SeeAsync("\"MaxInboundConnections\": 7");
     });
 
@@ -265,7 +265,7 @@ public sealed class ToolsTests(Chromium chromium, AccessTests.Staff agent) : ICl
         await person.ClickAsync("Why?");
         await person.ClickAsync("Add to a policy");
         await person.ChooseAsync("Policy", policy);
-        await person.ClickAsync("Go on");
+        await person.ClickAsync("Continue");
         await person.ClickAsync("Save");
         await person.SeeRowAsync("may now read key app/color");
         await person.ClickAsync("Save");

@@ -33,7 +33,7 @@ internal sealed class AgentCommand : CliCommand
         Runs an agent until it is interrupted. Every machine of a cluster runs one,
         most of them as clients, a few as servers.
 
-        For a first look, an agent of its own that keeps everything in memory:
+        For a first look, a single agent that keeps everything in memory:
 
             $ consul agent -dev
         """;

@@ -24,7 +24,7 @@ internal sealed partial class AgentFlags
         Text("client", "client_addr", "Addresses to bind for clients: DNS, HTTP and HTTPS. The default is 127.0.0.1.");
         Text("data-dir", "data_dir", "Directory that keeps the agent's state. Needed by every agent without -dev.");
         Text("datacenter", "datacenter", "Datacenter of the agent. The default is dc1.");
-        Text("default-query-time", "default_query_time", "How long a blocking query waits when it does not say. The default is 300s.");
+        Text("default-query-time", "default_query_time", "How long a blocking query without ?wait waits. The default is 300s.");
         Text("domain", "domain", "Domain that DNS answers for. The default is consul.");
         Text("encrypt", "encrypt", "Key that encrypts gossip, base64.");
         Text("log-file", "log_file", "File that gets a copy of the log.");
@@ -32,7 +32,7 @@ internal sealed partial class AgentFlags
         Text("log-rotate-duration", "log_rotate_duration", "Age after which the log file is rotated.");
         Text("max-query-time", "max_query_time", "Longest wait a blocking query may ask for. The default is 600s.");
         Text("node", "node_name", "Name of this node, unique in the cluster. The default is the name of the host.");
-        Text("node-id", "node_id", "Id of this node (a UUID), for all time. By default it is kept in the data directory.");
+        Text("node-id", "node_id", "Permanent id of this node (a UUID). By default it is kept in the data directory.");
         Text("pid-file", "pid_file", "File that gets the process id.");
         Text("retry-interval", "retry_interval", "Longest pause between attempts to join. The default is 30s.");
         Text("retry-interval-wan", "retry_interval_wan", "Longest pause between attempts to join over the WAN. The default is 30s.");
@@ -40,7 +40,7 @@ internal sealed partial class AgentFlags
         Text("serf-lan-bind", "serf_lan", "Address to bind for gossip in the LAN.");
         Text("serf-wan-bind", "serf_wan", "Address to bind for gossip over the WAN.");
         Text("ui-content-path", "ui_config.content_path", "Path under which the web UI is served.");
-        Text("ui-dir", "ui_config.dir", "Directory that holds a web UI of one's own.");
+        Text("ui-dir", "ui_config.dir", "Directory that holds a custom web UI.");
     }
 
     private void DeclareSwitches()
@@ -84,7 +84,7 @@ internal sealed partial class AgentFlags
     {
         List("allow-write-http-from", "http_config.allow_write_http_from", "Network (CIDR) that may use the agent's write endpoints. May be given several times.");
         List("primary-gateway", "primary_gateways", "Mesh gateway of the primary datacenter. May be given several times.");
-        List("recursor", "recursors", "DNS server that is asked about other domains. May be given several times.");
+        List("recursor", "recursors", "Upstream DNS server for other domains. May be given several times.");
         List("retry-join", "retry_join", "Address of a node to join at start, tried until it works. May be given several times.");
         List("retry-join-wan", "retry_join_wan", "Address of a server to join over the WAN at start, tried until it works. May be given several times.");
         List("serf-lan-allowed-cidrs", "serf_lan_allowed_cidrs", "Network (CIDR) that members of the LAN may come from. May be given several times.");

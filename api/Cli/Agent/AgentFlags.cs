@@ -24,11 +24,11 @@ internal sealed partial class AgentFlags
     public AgentFlags()
     {
         DeclareKeys();
-        _dev = Add(new BoolFlag("dev", "Starts an agent for development: a server of its own that keeps everything in memory.", longError: true));
+        _dev = Add(new BoolFlag("dev", "Starts an agent for development: a single server that keeps everything in memory.", longError: true));
         _configFile = Add(new ListFlag("config-file", "Configuration file in JSON or HCL format, or a directory of such files. May be given several times."));
         _configDir = Add(new ListFlag("config-dir", "Directory of configuration files, read in the order of their names. May be given several times."));
         _configFormat = Add(new StringFlag("config-format", "Format of all configuration files, whatever their names: hcl or json.", ValueWord));
-        _hcl = Add(new ListFlag("hcl", "Fragment of configuration, laid over everything else. May be given several times."));
+        _hcl = Add(new ListFlag("hcl", "Fragment of configuration, which overrides all others. May be given several times."));
         _join = Add(new ListFlag("join", "Deprecated: use -retry-join."));
         _joinWan = Add(new ListFlag("join-wan", "Deprecated: use -retry-join-wan."));
         _nodeMeta = Add(new NodeMetaFlag("node-meta", "Metadata of this node as key:value. May be given several times."));

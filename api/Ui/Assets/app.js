@@ -95,7 +95,7 @@ function choose(name) {
 /** Warns ten minutes before the token ends. */
 function expiry() {
   const left = (Date.parse(identity?.ExpirationTime) - Date.now()) / 1000;
-  return left < 600 ? html` <b class="warn">${left > 0 ? `ends in ${span(left)}` : 'has ended'}</b>` : '';
+  return left < 600 ? html` <b class="warn">${left > 0 ? `expires in ${span(left)}` : 'has expired'}</b>` : '';
 }
 
 function drawHeader() {
@@ -107,7 +107,7 @@ function drawHeader() {
         ${[...datacenter.known, all].map(name => html`<option .selected=${name === (datacenter.isAll ? all : datacenter.name)} value=${name}>${name === all ? 'All datacenters' : name}</option>`)}</select>`
     : html`<span class="dim">${datacenter.name}</span>`}
     <button type="button" class="find" @click=${() => palette()}><span>Find <span class="long">anything</span></span><kbd>Ctrl K</kbd></button>
-    <button type="button" class=${`plain live ${display.isPaused ? 'paused' : connection().state}`} title="Pause or go on  ." @click=${() => pause()}>${liveText(connection())} <span class="dim long">${datacenter.isAll || !topic('cluster').value ? '' : `#${topic('cluster').value.index}`}</span></button>
+    <button type="button" class=${`plain live ${display.isPaused ? 'paused' : connection().state}`} title="Pause or resume  ." @click=${() => pause()}>${liveText(connection())} <span class="dim long">${datacenter.isAll || !topic('cluster').value ? '' : `#${topic('cluster').value.index}`}</span></button>
     ${facts.aclsEnabled ? html`<button type="button" class="plain" title=${identity?.Description} @click=${() => signIn(identity)}>${
       identity ? identity.Description || identity.AccessorID.slice(0, 8) : 'Sign in'}${expiry()}</button>` : ''}`,
   document.querySelector('header.top'));
@@ -227,7 +227,7 @@ bind('everywhere', {
   'Ctrl K': ['find anything', () => palette()],
   '/': ['filter the list', () => main.querySelector('input[type=search]')?.focus()],
   '[': ['fold the menu', fold],
-  '.': ['pause or go on', () => { pause(); draw(); }],
+  '.': ['pause or resume', () => { pause(); draw(); }],
   'j': ['next row', () => toRows('j')],
   'k': ['row before', () => toRows('k')],
   'x': ['select the row for actions in Ctrl K', () => toRows('x')],

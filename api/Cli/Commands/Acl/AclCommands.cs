@@ -12,7 +12,7 @@ internal static class AclCommands
     public static IEnumerable<CommandEntry> All =>
     [
         new("acl", "Interact with Consul's ACLs", Group),
-        new("acl audit", "Lists what access control should not have", () => new AuditCommand()),
+        new("acl audit", "Lists risky tokens and unused policies", () => new AuditCommand()),
         new("acl bootstrap", "Bootstrap Consul's ACL system", () => new BootstrapCommand()),
         new("acl explain", "Tells which rule allows or denies something", () => new ExplainCommand()),
         new("acl set-agent-token", "Assign tokens for the Consul Agent's usage", () => new SetAgentTokenCommand()),
@@ -43,7 +43,7 @@ internal static class AclCommands
     private static GroupCommand Group() => new("acl <subcommand> [options] [args]", """
         Says who may do what: tokens, the policies and roles that they are linked to, and logins.
 
-        Create the first token, which may do everything:
+        Create the initial management token:
 
             $ consul acl bootstrap
 

@@ -23,7 +23,7 @@ internal sealed class AclListCommand : AclObjectCommand
 
     /// <inheritdoc/>
     public override string Description => $"""
-        Prints what there is of this kind.
+        Lists all objects of this kind.
 
             $ consul acl {_kind.Word} list
         """;

@@ -16,7 +16,7 @@ internal sealed class AuditCommand : AclCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Prints tokens that may do everything, tokens that may do nothing, and policies and roles that nothing refers to.
+        Prints management tokens, tokens without permissions, and policies and roles that nothing refers to.
 
             $ consul acl audit
         """;

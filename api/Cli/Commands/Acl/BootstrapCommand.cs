@@ -10,7 +10,7 @@ internal sealed class BootstrapCommand() : AclObjectCommand(ClientFlagGroups.Ser
 
     /// <inheritdoc/>
     public override string Description => """
-        Creates the first token of a cluster, which may do everything. This works once.
+        Creates the initial management token of a cluster. This works once.
 
             $ consul acl bootstrap
 

@@ -26,12 +26,12 @@ internal sealed class GrantFlags
             return flag;
         }
 
-        string aim = prefix.Length == 0 ? $"that the {owner.Noun} gets" : $"that the {owner.Noun} gets beside those it has";
-        _policyIds = List("policy-id", $"Id of a policy {aim}, or a beginning that no other id has.");
+        string aim = prefix.Length == 0 ? $"that the {owner.Noun} gets" : $"that the {owner.Noun} gets in addition";
+        _policyIds = List("policy-id", $"Id of a policy {aim}, or a unique prefix of it.");
         _policyNames = List("policy-name", $"Name of a policy {aim}.");
         if (owner == AclKind.Token)
         {
-            _roleIds = List("role-id", $"Id of a role {aim}, or a beginning that no other id has.");
+            _roleIds = List("role-id", $"Id of a role {aim}, or a unique prefix of it.");
             _roleNames = List("role-name", $"Name of a role {aim}.");
         }
 

@@ -23,7 +23,7 @@ internal sealed class ObjectFlags
     }
 
     /// <summary>The flag for an id or a beginning of it.</summary>
-    public static StringFlag IdFlag(AclKind kind) => new("id", $"Id of the {kind.Noun}, or a beginning that no other has.");
+    public static StringFlag IdFlag(AclKind kind) => new("id", $"Id of the {kind.Noun}, or a unique prefix of it.");
 
     /// <summary>Reads the object; ends the command if it is not there.</summary>
     /// <param name="call">The command.</param>

@@ -31,7 +31,7 @@ internal sealed class DebugCommand : ClientCommand
     public DebugCommand() : base(ClientFlagGroups.Client)
     {
         _capture = Declare(new ListFlag("capture", $"What to gather: {string.Join(", ", s_targets)}. May be given several times; all unless given."));
-        _interval = Declare(new DurationFlag("interval", "How often to look at what changes.", TimeSpan.FromSeconds(30)));
+        _interval = Declare(new DurationFlag("interval", "Interval between samples.", TimeSpan.FromSeconds(30)));
         _duration = Declare(new DurationFlag("duration", "For how long to gather.", TimeSpan.FromMinutes(5)));
         _output = Declare(new StringFlag("output", "Directory or archive to write. The default is consul-debug- and the time."));
         _archive = Declare(new BoolFlag("archive", "Packs it into one file. The default value is true.", unset: true));

@@ -32,7 +32,7 @@ internal sealed class LockCommand : ClientCommand
         _name = Declare(new StringFlag("name", "Name of the session."));
         _passInput = Declare(new BoolFlag("pass-stdin", "Gives standard input to the child."));
         _shell = Declare(new BoolFlag("shell", "Runs the child in a shell. The default value is true.", unset: true));
-        _timeout = Declare(new DurationFlag("timeout", "How long to try. The default is for ever."));
+        _timeout = Declare(new DurationFlag("timeout", "How long to try. The default is no limit."));
         _try = Declare(new DurationFlag("try", "Old name of -timeout."));
         _childCode = Declare(new BoolFlag("child-exit-code", "Exits with 2 if the child failed."));
         _verbose = Declare(new BoolFlag("verbose", "Prints each step."));
@@ -43,7 +43,7 @@ internal sealed class LockCommand : ClientCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Waits until it holds a lock, runs a child, and gives the lock back when the child has ended. A child whose
+        Waits until it holds a lock, runs a child, and releases the lock when the child exits. A child whose
         lock is lost is stopped. The lock is the key PREFIX/.lock. The child finds the values for -fence and
         -fence-key of kv put in PRAETOR_FENCE and PRAETOR_FENCE_KEY.
 

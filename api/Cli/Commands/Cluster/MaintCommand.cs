@@ -17,7 +17,7 @@ internal sealed class MaintCommand : ClientCommand
     public MaintCommand() : base(ClientFlagGroups.Client)
     {
         _enable = Declare(new BoolFlag("enable", "Puts the node, or a service, into maintenance mode."));
-        _disable = Declare(new BoolFlag("disable", "Ends maintenance mode."));
+        _disable = Declare(new BoolFlag("disable", "Disables maintenance mode."));
         _reason = Declare(new StringFlag("reason", "Reason, shown in the notes of the maintenance check."));
         _service = Declare(new StringFlag("service", "ID of a service of this agent, instead of the node."));
     }

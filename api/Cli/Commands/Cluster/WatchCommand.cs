@@ -42,8 +42,8 @@ internal sealed class WatchCommand : ClientCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Waits for changes and runs a handler for each, with what is there now on its standard input. Without
-        a handler it prints what is there and ends.
+        Waits for changes and runs a handler for each, with the current result on its standard input. Without
+        a handler it prints the result and exits.
 
             $ consul watch -type=service -service=web ./web-changed
         """;

@@ -22,13 +22,13 @@ internal sealed class KvPutCommand : KvWriteCommand
     /// <summary>Declares the flags.</summary>
     public KvPutCommand()
     {
-        _acquire = Declare(new BoolFlag("acquire", "Takes the lock on the key, creating it if needed. Needs -session. The default value is false."));
+        _acquire = Declare(new BoolFlag("acquire", "Acquires the lock on the key, creating it if needed. Needs -session. The default value is false."));
         _base64 = Declare(new BoolFlag("base64", "Takes the data as base64 and stores what it decodes to. The default value is false."));
         _cas = Declare(new BoolFlag("cas", "Writes only if the key has not changed since -modify-index. The default value is false."));
         _flags = Declare(new UintFlag("flags", "Unsigned integer stored with the key, for the client's own use. The default value is 0 (no flags)."));
         _modifyIndex = Declare(new UintFlag("modify-index", "ModifyIndex the key must have for -cas; 0 means the key must not exist."));
-        _release = Declare(new BoolFlag("release", "Gives the lock on the key back. Needs -session. The default value is false."));
-        _session = Declare(new StringFlag("session", "Session that takes or gives back the lock."));
+        _release = Declare(new BoolFlag("release", "Releases the lock on the key. Needs -session. The default value is false."));
+        _session = Declare(new StringFlag("session", "Session that acquires or releases the lock."));
         _ttl = Declare(new DurationFlag("ttl", "Deletes the key unless it is written again within this time, from 1s to 168h. The default is to keep it."));
     }
 

@@ -13,11 +13,11 @@ internal static class MoveCommands
     public static IEnumerable<CommandEntry> All =>
     [
         new("move", "Moves a running Consul cluster to Praetor, in place", Group),
-        new("move finish", "Ends the move, and sets Consul's files aside", static () => new Finish()),
+        new("move finish", "Finishes the move, and sets Consul's files aside", static () => new Finish()),
         new("move rehearse", "Compares Praetor's answers with Consul's, on real reads", static () => new Rehearse()),
         new("move start", "Forms Praetor's servers, and copies Consul's state", static () => new Start()),
         new("move status", "Shows the phase, the hosts, the obstacles and the next step", static () => new Status()),
-        new("move switch", "Makes Praetor the authority", static () => new Switch()),
+        new("move switch", "Switches from Consul to Praetor", static () => new Switch()),
     ];
 
     private static GroupCommand Group() => new("move <subcommand> [options]", """
@@ -29,7 +29,7 @@ internal static class MoveCommands
             $ praetor move switch
             $ praetor move finish
 
-        Until the switch, Consul stays the authority. To see the next step:
+        Until the switch, Consul keeps serving. To see the next step:
 
             $ praetor move status
         """);
@@ -87,7 +87,7 @@ internal static class MoveCommands
 
         public override string Description => """
             Imports a snapshot, compares real reads with it, and predicts how long the
-            switch holds writes. Consul stays the authority. It needs a management token.
+            switch holds writes. Consul keeps serving. It needs a management token.
 
             The exit code is 2 if the cluster is not ready, and 1 for an error.
             """;
@@ -114,7 +114,7 @@ internal static class MoveCommands
         public override string Usage => "move switch [options]";
 
         public override string Description => """
-            Makes Praetor the authority on every host, in all federated datacenters.
+            Switches to Praetor on every host, in all federated datacenters.
             Writes are held meanwhile. If the attempt is aborted, Consul goes on.
             It needs a management token.
             """;
@@ -134,7 +134,7 @@ internal static class MoveCommands
         public override string Usage => "move finish [options]";
 
         public override string Description => """
-            Ends the move after the switch: closes the extra port, and sets Consul's
+            Finishes the move after the switch: closes the extra port, and sets Consul's
             files aside. It needs a management token.
             """;
 

@@ -5,7 +5,7 @@ internal abstract class AutopilotCommand() : ClientCommand(ClientFlagGroups.Clie
 {
     /// <summary>Help of the group operator autopilot.</summary>
     public static GroupCommand Group() => new("operator autopilot <subcommand> [options]", """
-        Looks at the autopilot, which takes care of the servers, and changes its settings.
+        Shows the state of Autopilot, and changes its settings.
 
             $ consul operator autopilot get-config
 

@@ -14,13 +14,13 @@ internal sealed class AutopilotSetConfigCommand : AutopilotCommand
     public AutopilotSetConfigCommand() => _settings =
     [
         Bool("CleanupDeadServers", "cleanup-dead-servers", "Whether servers that failed are removed."),
-        Text("LastContactThreshold", "last-contact-threshold", "A server that the leader has not heard of for longer is not healthy."),
-        Number("MaxTrailingLogs", "max-trailing-logs", "A server that is more entries behind is not healthy."),
-        Number("MinQuorum", "min-quorum", "Clean-up leaves at least so many voters."),
+        Text("LastContactThreshold", "last-contact-threshold", "Longest time without contact to the leader for a healthy server."),
+        Number("MaxTrailingLogs", "max-trailing-logs", "Most log entries that a healthy server may lag behind."),
+        Number("MinQuorum", "min-quorum", "Minimum number of voters that dead server cleanup leaves."),
         Text("ServerStabilizationTime", "server-stabilization-time", "How long a new server must be healthy before it votes."),
-        Text("RedundancyZoneTag", "redundancy-zone-tag", "Kept and not acted on."),
-        Bool("DisableUpgradeMigration", "disable-upgrade-migration", "Kept and not acted on."),
-        Text("UpgradeVersionTag", "upgrade-version-tag", "Kept and not acted on."),
+        Text("RedundancyZoneTag", "redundancy-zone-tag", "Stored, but has no effect."),
+        Bool("DisableUpgradeMigration", "disable-upgrade-migration", "Stored, but has no effect."),
+        Text("UpgradeVersionTag", "upgrade-version-tag", "Stored, but has no effect."),
     ];
 
     /// <inheritdoc/>

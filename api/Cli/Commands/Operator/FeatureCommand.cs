@@ -37,7 +37,7 @@ internal sealed class FeatureCommand : RaftCommand
     public override bool TakesFlagsAnywhere => true;
 
     public static GroupCommand Group() => new("operator feature <subcommand> [options]", """
-        Shows Consul's switches for experiments. In Praetor they are always off.
+        Shows Consul's feature gates. In Praetor they are always off.
 
             $ consul operator feature list
         """);

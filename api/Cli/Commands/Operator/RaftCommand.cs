@@ -13,7 +13,7 @@ internal abstract class RaftCommand() : ClientCommand(ClientFlagGroups.Client | 
 
     /// <summary>Help of the group operator raft.</summary>
     public static GroupCommand RaftGroup() => new("operator raft <subcommand> [options]", """
-        Looks at the servers of Raft and changes them.
+        Lists and changes Raft peers.
 
             $ consul operator raft list-peers
 

@@ -12,7 +12,7 @@ internal sealed class RaftListPeersCommand : RaftCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Prints the servers of Raft, who leads, and how far each log is.
+        Prints the Raft peers, the leader, and how far each peer trails it.
         """;
 
     /// <inheritdoc/>

@@ -22,7 +22,7 @@ internal sealed class UsageInstancesCommand : ClientCommand
 
     /// <summary>The group's help.</summary>
     public static GroupCommand Group() => new("operator usage <subcommand> [options] [args]", """
-        Tells how much of what there is.
+        Shows usage counts.
 
             $ consul operator usage instances
         """);

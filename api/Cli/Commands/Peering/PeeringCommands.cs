@@ -7,7 +7,7 @@ internal static class PeeringCommands
     public static IEnumerable<CommandEntry> All =>
     [
         new("peering", "Links this cluster with others, so that they can share services", Group),
-        new("peering delete", "Ends a peering", static () => new PeeringDeleteCommand()),
+        new("peering delete", "Deletes a peering", static () => new PeeringDeleteCommand()),
         new("peering establish", "Connects to the cluster that generated a token", static () => new PeeringEstablishCommand()),
         new("peering exported-services", "Lists the services that a peer gets", static () => new PeeringExportsCommand()),
         new("peering generate-token", "Generates the token with which another cluster connects", static () => new PeeringTokenCommand()),

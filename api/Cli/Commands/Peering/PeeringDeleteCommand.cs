@@ -9,7 +9,7 @@ internal sealed class PeeringDeleteCommand() : PeeringCommand(hasFormat: false)
     public override string Usage => "peering delete [options] -name NAME";
 
     /// <inheritdoc/>
-    public override string Description => "Ends a peering. What was imported is removed in the background, on both sides.";
+    public override string Description => "Deletes a peering. What was imported is removed in the background, on both sides.";
 
     /// <inheritdoc/>
     protected override async Task<int> RunAsync(CliCall call, ConsulClient client, string name, CancellationToken cancellation)

@@ -18,11 +18,11 @@ internal sealed class TlsCaCreateCommand : CliCommand
     /// <summary>Declares the flags.</summary>
     public TlsCaCreateCommand()
     {
-        _days = Declare(new IntFlag("days", "Days that the authority is valid. The default is 1825."));
+        _days = Declare(new IntFlag("days", "Days that the CA is valid. The default is 1825."));
         _domain = Declare(new StringFlag("domain", "Domain of the cluster; the files are called after it.", unset: "consul"));
-        _commonName = Declare(new StringFlag("common-name", "Common name of the authority."));
+        _commonName = Declare(new StringFlag("common-name", "Common name of the CA."));
         _clusterId = Declare(new StringFlag("cluster-id", "ID of the cluster, put into the certificate as a SPIFFE URI."));
-        _constraint = Declare(new BoolFlag("name-constraint", "Lets the authority sign names below the domain and localhost only."));
+        _constraint = Declare(new BoolFlag("name-constraint", "Lets the CA sign names below the domain and localhost only."));
         _constraints = Declare(new ListFlag("additional-name-constraint", "Another domain for -name-constraint. May be given several times."));
     }
 

@@ -32,8 +32,8 @@ internal sealed class TlsCertCreateCommand : CliCommand
         _server = Declare(new BoolFlag("server", "Makes a certificate for a server."));
         _client = Declare(new BoolFlag("client", "Makes a certificate for a client agent."));
         _cli = Declare(new BoolFlag("cli", "Makes a certificate for the command line."));
-        _ca = Declare(new StringFlag("ca", "File of the authority's certificate.", unset: $"{DomainPlace}-agent-ca.pem"));
-        _key = Declare(new StringFlag("key", "File of the authority's key.", unset: $"{DomainPlace}-agent-ca-key.pem"));
+        _ca = Declare(new StringFlag("ca", "File of the CA's certificate.", unset: $"{DomainPlace}-agent-ca.pem"));
+        _key = Declare(new StringFlag("key", "File of the CA's key.", unset: $"{DomainPlace}-agent-ca-key.pem"));
         _days = Declare(new IntFlag("days", "Days that the certificate is valid. The default is 365."));
         _datacenter = Declare(new StringFlag("dc", "Datacenter of the agent.", unset: "dc1"));
         _domain = Declare(new StringFlag("domain", "Domain of the cluster.", unset: "consul"));
@@ -44,7 +44,7 @@ internal sealed class TlsCertCreateCommand : CliCommand
 
     /// <summary>The group's help.</summary>
     public static GroupCommand CertGroup() => new("tls cert <subcommand> [options] [filename-prefix]", """
-        Makes certificates that a cluster's authority signs.
+        Makes certificates that a cluster's CA signs.
 
             $ consul tls cert create -server
         """);

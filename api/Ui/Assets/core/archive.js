@@ -54,7 +54,7 @@ export async function inspect(file) {
   const source = new Source(file.stream().pipeThrough(new DecompressionStream('gzip')));
   try {
     const meta = await metaOf(source);
-    if (meta?.Version !== 1) throw new Error(`Its form has version ${meta?.Version}, and only 1 is known.`);
+    if (meta?.Version !== 1) throw new Error(`Its format has version ${meta?.Version}, and only 1 is known.`);
     return { version: meta.Version, index: meta.Index, term: meta.Term, size: meta.Size, time: Number(String(meta.ID).split('-').at(-1)) || 0 };
   } catch (failure) {
     const why = failure instanceof TypeError ? 'It is not compressed with gzip, or damaged.' : failure instanceof SyntaxError ? 'Its meta.json is damaged.' : failure.message;

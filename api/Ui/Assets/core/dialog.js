@@ -28,7 +28,7 @@ export const confirm = ({ title, text, action, typed, request }) => show(title, 
   let entered = '';
   const isReady = () => !typed || entered === typed;
   return html`<div class="text">${text}</div>
-    ${typed ? html`<label>Type <b>${typed}</b> to go on<input @input=${event => { entered = event.target.value; event.target.closest('form').querySelector('.danger').disabled = !isReady(); }}></label>` : ''}
+    ${typed ? html`<label>Type <b>${typed}</b> to continue<input @input=${event => { entered = event.target.value; event.target.closest('form').querySelector('.danger').disabled = !isReady(); }}></label>` : ''}
     ${request ? command(...request) : ''}
     <footer><button type="button" autofocus @click=${() => close(false)}>Cancel</button>
     <button type="button" class="danger" ?disabled=${!isReady()} @click=${() => close(true)}>${action}</button></footer>`;

@@ -76,7 +76,7 @@ export function unread() {
   if (!facts.connectEnabled || isTroubled()) return '';
   const texts = shownDatacenters().map(dc => {
     const { error, More: more } = answers.get(dc) ?? { error: 'no answer yet' };
-    return error ? `What the proxies of ${dc} report is not known: ${error}` : more && `Proxies report ${number(more)} more troubles.`;
+    return error ? `What the proxies of ${dc} report is not known: ${error}` : more && `Proxies report ${number(more)} more problems.`;
   }).filter(Boolean);
   return texts.length ? texts.map(text => html`<p class="dim">${text}</p>`) : '';
 }

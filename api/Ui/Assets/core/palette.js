@@ -6,7 +6,7 @@ import { listed } from './keys.js';
 import { go, link, linkWith } from './router.js';
 
 const places = [['Overview', ''], ['Services', 'services'], ['Nodes', 'nodes'], ['Key/Value', 'kv'], ['Locks', 'locks'], ['Events', 'events'], ['Recent changes', 'changes'], ['Intentions', 'intentions'], ['Config entries', 'config'],
-  ['Gateways', 'gateways'], ['Peers', 'peers'], ['Access', 'acls'], ['Explain a right', 'acls/explain'], ['Prepared queries', 'queries'], ['Operator', 'operator'], ['Agent', 'agent'], ['API', 'api'], ['Settings', '../settings']];
+  ['Gateways', 'gateways'], ['Peers', 'peers'], ['Access', 'acls'], ['Explain a permission', 'acls/explain'], ['Prepared queries', 'queries'], ['Operator', 'operator'], ['Agent', 'agent'], ['API', 'api'], ['Settings', '../settings']];
 
 const kinds = {
   services: ({ name }) => link('services', name),

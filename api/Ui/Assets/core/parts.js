@@ -47,7 +47,7 @@ export function failed(failure, retry) {
 }
 
 /** Says that a list can be longer than the token sees. */
-export const hiddenNotice = resource => html`<p class="dim">Entries that your token may not read are not shown. <a href=${linkWith({ resource, access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>`;
+export const hiddenNotice = resource => html`<p class="dim">Entries that your token may not read are not shown. <a href=${linkWith({ resource, access: 'read' }, 'acls', 'explain')}>Show permissions</a></p>`;
 
 /** An empty list: why it is empty, and a command that fills it. With access control, entries can also be hidden. */
 export const empty = (why, command = '', resource = '') => html`<div class="empty"><p>${why}</p>${command ? html`<pre>${command}</pre>` : ''}
@@ -76,7 +76,7 @@ export function firstOf(items, step, draw) {
 export function shown(known, what, view) {
   if (known.error) return failed(new Error(known.error));
   if (known.isKnown) return view(known);
-  return /^(live|connecting)$/.test(connection().state) ? waiting(what, []) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page fills itself as soon as ${datacenter.name} answers.</p></div>`;
+  return /^(live|connecting)$/.test(connection().state) ? waiting(what, []) : html`<div class="empty"><h1>Nothing to show yet</h1><p>This page updates as soon as ${datacenter.name} answers.</p></div>`;
 }
 
 /** Reads something for a page. Shows it, or waits, or says what went wrong. What was read stays until there is something newer, dimmed if that takes long. */
@@ -146,7 +146,7 @@ export function columnsButton({ query, redraw }, table) {
 
 /** Lists leave out sidecars until this button is pressed. */
 export const sidecarsButton = ({ query, redraw }) => html`<button type="button" class="small" aria-pressed=${String(query.has('proxies'))}
-  title="Proxies beside the services that they belong to"
+  title="Sidecar proxies"
   @click=${() => { keep({ proxies: query.has('proxies') ? '' : '1' }); redraw(); }}>Sidecars</button>`;
 
 /** Tabs of a page; the address tells which is open. */

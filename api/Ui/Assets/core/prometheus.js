@@ -35,7 +35,7 @@ const ofConnections = (metric, chosen, by = '') => {
     ['Connections/s', 'New connections per second', sum('total'), short],
     ['Received/s', 'Bytes received per second', sum('rx_bytes_total'), value => `${short(value)}B`],
     ['Sent/s', 'Bytes sent per second', sum('tx_bytes_total'), value => `${short(value)}B`],
-    ['No route/s', 'Connections per second without a way to go', sum('no_route'), short],
+    ['No route/s', 'Connections per second without a route', sum('no_route'), short],
   ];
 };
 

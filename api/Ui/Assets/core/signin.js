@@ -37,7 +37,7 @@ export async function signIn(identity, why = '') {
     return html`${why ? html`<p class="banner bad" role="alert">${why}</p>` : ''}
       ${identity ? html`<dl class="facts"><dt>Description</dt><dd>${identity.Description || '-'}</dd><dt>Accessor</dt><dd>${identity.AccessorID}</dd>
         <dt>Policies</dt><dd>${(identity.Policies ?? []).map(policy => policy.Name).join(', ') || '-'}</dd>
-        ${identity.ExpirationTime ? html`<dt>Ends in</dt><dd title=${exact(Date.parse(identity.ExpirationTime))}>${span((Date.parse(identity.ExpirationTime) - Date.now()) / 1000)}</dd>` : ''}</dl>` : ''}
+        ${identity.ExpirationTime ? html`<dt>Expires in</dt><dd title=${exact(Date.parse(identity.ExpirationTime))}>${span((Date.parse(identity.ExpirationTime) - Date.now()) / 1000)}</dd>` : ''}</dl>` : ''}
       <label>Token<input name="secret" type="password" autocomplete="off" autofocus placeholder="secret id"></label>
       <details @toggle=${event => event.target.open && readMethods()}><summary>Log in with an auth method</summary>
         <label>Method${methods.length ? html`<select name="method">${methods.map(each => html`<option value=${each.Name}>${each.DisplayName || each.Name} (${each.Type})</option>`)}</select>` : html`<input name="method">`}</label>

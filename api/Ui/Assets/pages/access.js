@@ -26,7 +26,7 @@ const description = column('Description', 'Description', 150, 1.5), granted = co
 const ending = ({ ExpirationTime: end }) => end && html`<time title=${end}>in ${span((Date.parse(end) - Date.now()) / 1000)}</time>`;
 
 const tables = Object.fromEntries(Object.entries({
-  tokens: [shortId('Accessor'), named('Description', 'Description'), granted, column('AuthMethod', 'Login by', 80, .5), numberColumn('ExpirationTime', 'Ends', 72, ending), numberColumn('CreateTime', 'Age', 60, row => ago(Date.parse(row.CreateTime)))],
+  tokens: [shortId('Accessor'), named('Description', 'Description'), granted, column('AuthMethod', 'Login by', 80, .5), numberColumn('ExpirationTime', 'Expires', 72, ending), numberColumn('CreateTime', 'Age', 60, row => ago(Date.parse(row.CreateTime)))],
   policies: [named('Name', 'Name'), description, column('Datacenters', 'Datacenters', 90, .5, row => row.Datacenters?.join(', ') || 'all'), shortId('Id')],
   roles: [named('Name', 'Name'), granted, description, shortId('Id')],
   'auth-methods': [named('Name', 'Name'), column('Type', 'Type', 90), description],

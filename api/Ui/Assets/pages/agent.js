@@ -45,7 +45,7 @@ const metrics = ({ Gauges = [], Counters = [], Samples = [] }) => html`<div clas
 
 const titles = {
   'api.http': 'HTTP requests', 'dns.domain_query': 'DNS questions', 'rpc.queries_blocking': 'Waiting requests',
-  'raft.commitTime': 'Writes stored by most servers', 'raft.leader.lastContact': 'Answers of other servers to the leader',
+  'raft.commitTime': 'Committed writes', 'raft.leader.lastContact': 'Answers of other servers to the leader',
   'raft.leader.dispatchLog': 'Disk writes of the leader', 'raft.apply': 'Writes',
   'memberlist.health.score': 'Missed answers in gossip', 'serf.member.flap': 'Nodes that failed and came back',
   'rpc.rate_limit.exceeded': 'Requests over the limit', 'runtime.alloc_bytes': 'Memory',
@@ -77,7 +77,7 @@ function chart({ name, kind, values, worst, p99 }, step, redraw) {
     ${isLarge && p99?.some(Boolean) && html`${line(p99, { label: `p99 of ${title}`, cursor })}<p class="dim">p99, from 0 to ${ms(Math.max(...p99))}</p>`}</div>`;
 }
 
-const charts = ({ lines: all, step }, redraw) => !all.length ? html`<p class="dim">The first ten seconds are not over.</p>`
+const charts = ({ lines: all, step }, redraw) => !all.length ? html`<p class="dim">The first sample takes ten seconds.</p>`
   : html`<p class="dim">${cursor === null ? 'Now' : `At the cursor: ${span((all[0].values.length - 1 - cursor) * step)} ago`}</p><div class="charts">${all.map(each => chart(each, step, redraw))}</div>`;
 
 /** A part that the agent could not read is null. */
@@ -109,7 +109,7 @@ export const page = {
     follow(place);
   },
   view: place => html`<div class="title"><h1>Agent ${facts.node}</h1><span class="tag">${facts.server ? 'server' : 'client'} in ${facts.datacenter}</span><span class="dim">version ${facts.version}, API of Consul ${facts.apiLevel}</span><span class="gap"></span>
-      <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was read again.').then(() => readings.self.start())}>Reload configuration</button></div>
+      <button type="button" @click=${() => attempt(() => put('agent/reload'), 'The configuration was reloaded.').then(() => readings.self.start())}>Reload configuration</button></div>
     ${pending(readings.self.value?.Stats?.reload?.needs_restart)}${readings.self.failure?.status === 403 ? failed(readings.self.failure) : html`
     <section class="card"><div class="title"><h2>Log</h2><select aria-label="Level" @change=${event => { wanted.level = event.target.value; lines = []; follow(place); }}>${['error', 'warn', 'info', 'debug', 'trace'].map(level => html`<option ?selected=${level === wanted.level}>${level}</option>`)}</select>${box(place, 'log', 'Words in the log')}
       <button type="button" aria-pressed=${String(!!held)} @click=${() => { held = held ? null : lines; place.redraw(); }}>Pause</button></div>

@@ -16,7 +16,7 @@ async function create() {
   addEventListener('beforeunload', stay);
   while (!isKept) await show('The first token', (close, draw) => {
     const keep = () => { isKept = true; draw(); };
-    return html`<p>This secret may do everything. It is shown only now. Copy or save it to go on.</p><pre class="output" tabindex="0" @copy=${keep}>${secret}</pre>
+    return html`<p>This is a management token. It is shown only now. Copy or save it to continue.</p><pre class="output" tabindex="0" @copy=${keep}>${secret}</pre>
       <footer><span @click=${keep}>${copyButton(secret, 'Copy', '')}</span><button type="button" @click=${() => { download('bootstrap-token.txt', secret); keep(); }}>Save to a file</button>
       <button type="button" class="main" ?disabled=${!isKept} @click=${() => close()}>Sign in</button></footer>`;
   });
@@ -28,7 +28,7 @@ async function create() {
 export const page = {
   title: () => ({ name: 'The first token' }),
   view: ({ topic }) => html`<h1>The first token</h1>${shown(topic('cluster'), 'the cluster', ({ value }) => value.needsBootstrap
-    ? html`<p>Access control is on, and was never bootstrapped. The first token may do everything, and goes to the first caller that asks for it.</p>
+    ? html`<p>Access control is on, and was never bootstrapped. The first token is a management token, and goes to the first caller that asks for it.</p>
       <p><button type="button" class="main" @click=${create}>Create the first token</button></p>${command('PUT', 'acl/bootstrap')}`
     : html`<p>None can be created here. The primary datacenter gives it once, if access control is on. <a href=${link('acls')}>Go to Access</a></p>`)}`,
 };

@@ -43,7 +43,7 @@ function namesOf({ name, peer }, rows) {
     [`${name}.service.${datacenter.name}.${domain}`, 'the same, from any datacenter'],
     [`_${name}._tcp.service.${domain}`, 'for questions of type SRV, which tell ports, too', 'SRV'],
     ...tags.slice(0, mostTags).map(tag => [`${tag}.${name}.service.${domain}`, `those with the tag ${tag}`]),
-    ...facts.connectEnabled ? [[`${name}.connect.${domain}`, 'its endpoints in the mesh'], [`${name}.virtual.${domain}`, address ? `one address for all instances: ${address}` : 'its address in the mesh; it has none yet', 'A'], [`${name}.ingress.${domain}`, 'ingress gateways that lead to it']] : [],
+    ...facts.connectEnabled ? [[`${name}.connect.${domain}`, 'its endpoints in the mesh'], [`${name}.virtual.${domain}`, address ? `one address for all instances: ${address}` : 'its address in the mesh; it has none yet', 'A'], [`${name}.ingress.${domain}`, 'ingress gateways that route to it']] : [],
   ];
 }
 

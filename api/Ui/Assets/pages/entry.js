@@ -54,8 +54,8 @@ async function save(place) {
   if (!/^\s*\{/.test(state.text) && !await attempt(async () => state.editor.replace(written(await post('internal/ui/check?as=config-entry&convert', state.text))))) return;
   const before = state.entry ? written(state.entry) : '', target = `config?cas=${state.entry?.ModifyIndex ?? 0}`;
   if (!await show('Write this entry?', close => html`${difference(before, state.text)}${command('PUT', target, state.text)}
-    ${datacenter.name === facts.primaryDatacenter ? '' : html`<p class="banner">It is written in the primary datacenter ${facts.primaryDatacenter}, and copied to all others.</p>`}<footer><button type="button" @click=${() => close(false)}>Go on editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;
-  if (!await attempt(() => put(target, state.text), 'The entry is in force.')) return;
+    ${datacenter.name === facts.primaryDatacenter ? '' : html`<p class="banner">It is written in the primary datacenter ${facts.primaryDatacenter}, and copied to all others.</p>`}<footer><button type="button" @click=${() => close(false)}>Continue editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Write</button></footer>`, { isWide: true })) return;
+  if (!await attempt(() => put(target, state.text), 'The entry is saved.')) return;
   const { Name: name = place.values.name } = JSON.parse(state.text);
   go(link('config', place.values.kind, name));
   load(place);

@@ -44,13 +44,13 @@ const remedy = (text, deciding) => html`<p>To allow it, add to a policy${decidin
   <p><button type="button" @click=${() => addToPolicy(text, deciding?.Policy.ID)}>Add to a policy</button></p>`;
 
 const answer = ({ Allow: isAllowed, Rule: rule, Others: others, Default: standard }, { Resource: resource, Segment: segment, Access: access }) => html`<section class=${`banner ${isAllowed ? 'ok' : 'bad'}`} role="status"><p><b>${isAllowed ? 'Allowed' : 'Denied'}</b> ${rule ? html`by ${ruleText(rule)}` : `by the default (${standard}): no rule fits`}</p></section>
-  ${others?.length ? html`<p>Also looked at, but less exact:</p><ul class="list">${others.map(each => html`<li>${ruleText(each)}</li>`)}</ul>` : ''}
+  ${others?.length ? html`<p>Also looked at, but less specific:</p><ul class="list">${others.map(each => html`<li>${ruleText(each)}</li>`)}</ul>` : ''}
   ${isAllowed ? '' : remedy(ruleFor(resource, segment, access), rule)}`;
 
 const holder = ({ Kind: kind, ID: id, Name: name, Rule: rule }) => html`<tr><td>${kind}</td><td><a href=${link('acls', `${kind}s`, id)}>${name || id}</a></td><td>${rule ? ruleText(rule) : 'the default: no rule fits'}</td></tr>`;
 
 const holders = (place, { Resource: resource, Segment: segment, Access: access }) => html`<h2>Who may ${access} ${resource} ${segment ? html`<code>${segment}</code>` : ''}</h2>
-  ${state.standard === 'allow' ? html`<p class="banner">The default policy is to allow: everybody may do this whom no rule denies it, also without a token.</p>` : ''}
+  ${state.standard === 'allow' ? html`<p class="banner">The default policy is to allow: anyone may do this, even without a token, unless a rule denies it.</p>` : ''}
   ${state.holders.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Kind</th><th>Name</th><th>Because of</th></tr></thead><tbody>${state.holders.map(holder)}</tbody></table></div>` : html`<p>No role and no token may do this.</p>`}
   ${state.after ? html`<p><button type="button" @click=${() => search(place, state.holders, state.after)}>Show more</button></p>` : ''}`;
 
@@ -61,7 +61,7 @@ const again = (place, who, run) => {
 };
 
 export const page = {
-  title: () => ({ name: 'Explain a right' }),
+  title: () => ({ name: 'Explain a permission' }),
   enter: place => {
     const { query } = place;
     state = { token: query.get('token') ?? '', resource: query.get('resource') ?? 'key', access: query.get('access') ?? 'read', segment: query.get('segment') ?? '' };

@@ -108,7 +108,7 @@ export async function move(folder) {
     <label><input type="checkbox" @change=${event => { isCopy = event.target.checked; draw(); }}>Keep the old keys, too</label>
     <p class="dim">Keys with a lease${isCopy ? '' : ' or a lock'} are left out: their owners go on using the old names.</p>
     ${isPossible() ? html`${commandLine(asCommand(folder, asFolder(), isCopy))}<p class="dim">The command needs jq; before version 1.7 it rounds large flags.</p>` : ''}
-    <footer><button type="button" @click=${() => close(false)}>Cancel</button><button type="button" class="main" ?disabled=${!isPossible()} @click=${() => close(true)}>Go on</button></footer>`);
+    <footer><button type="button" @click=${() => close(false)}>Cancel</button><button type="button" class="main" ?disabled=${!isPossible()} @click=${() => close(true)}>Continue</button></footer>`);
   if (!isSure) return undefined;
   to = asFolder();
   const held = [], leased = [], progress = say('Working...', { isKept: true });

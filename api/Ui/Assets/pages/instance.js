@@ -24,7 +24,7 @@ const maintain = row => attempt(() => put(`agent/service/maintenance/${encodeURI
 async function deregister(row) {
   const isHere = isThisAgent(row.node), agent = row.checks.find(each => each.id === 'serfHealth');
   const request = isHere ? ['PUT', `agent/service/deregister/${encodeURIComponent(row.id)}`] : ['PUT', 'catalog/deregister', { Datacenter: datacenter.name, Node: row.node, ServiceID: row.id }];
-  const text = isHere ? 'It is registered at this agent and goes at once.' : !agent ? 'Its node has no agent. It leaves the catalog.' : agent.status !== 'passing' ? 'Its node does not answer. It leaves the catalog.'
+  const text = isHere ? 'It is registered at this agent and is deregistered at once.' : !agent ? 'Its node has no agent. It leaves the catalog.' : agent.status !== 'passing' ? 'Its node does not answer. It leaves the catalog.'
     : `The agent on ${row.node} is alive and will register it again within minutes. Run there: praetor services deregister -id ${row.id}`;
   if (await confirm({ title: `Deregister ${row.id} in ${datacenter.name}?`, action: 'Deregister', request, text })) await attempt(() => put(request[1], request[2]), `${row.id} is deregistered.`);
 }

@@ -70,7 +70,7 @@ async function save() {
   const isDenial = state.action === 'deny' && !state.isByRequest && !peer;
   const callers = (isDenial && await get(`internal/ui/service-topology/${encodeURIComponent(destination)}?kind=`).catch(() => false)).Downstreams?.filter(each => each.Intention.Allowed || each.Intention.HasPermissions) ?? [];
   const losing = callers.filter(each => source === '*' ? !each.Intention.HasExact : each.Name === source).map(each => each.Name);
-  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(true, 'The intention is in force.');
+  if (!losing.length || await confirm({ title: 'Deny these calls?', action: 'Deny', text: `${losing.length} of ${callers.length} current callers lose access: ${losing.join(', ')}` })) await write(true, 'The intention is saved.');
 }
 
 export const page = {
@@ -90,6 +90,6 @@ export const page = {
         <label>Description<input .value=${state.description} maxlength="512" @change=${event => { state.description = event.target.value; }}></label></section>
       ${state.isByRequest || state.entry?.Name !== names.destination ? '' : command('PUT', `config?cas=${state.entry?.ModifyIndex ?? 0}`, changed(sourceOf()))}
       <p><button type="button" class="main" @click=${save}>Save</button>
-        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that fits, or the default, then decides.', action: 'Delete' })) write(false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
+        ${state.isKnown ? html`<button type="button" class="danger" @click=${async () => { if (await confirm({ title: 'Delete this intention?', text: 'The next one that matches, or the default, then decides.', action: 'Delete' })) write(false, 'The intention is deleted.'); }}>Delete</button>` : ''}</p>`;
   },
 };

@@ -38,7 +38,7 @@ const answer = () => !verdict ? '' : verdict.failure ? failed(verdict.failure) :
   <p class=${verdict.explained.Summary ? '' : `banner ${verdict.isAllowed ? 'ok' : 'bad'}`} role="status">
   <b>${verdict.isAllowed ? 'Allowed' : 'Denied'}</b> ${verdict.rule ? html`by ${ruleText(verdict.rule)}${verdict.rule.Permissions?.length ? ': it depends on the request' : ''}` : 'by the default'}
   ${verdict.isAllowed ? '' : html`<a class="button" href=${linkWith({ source: verdict.source, destination: verdict.destination }, 'intentions', 'create')}>Allow</a>`}</p>
-  ${verdict.others.length ? html`<p class="dim">These fit, too, but come later: ${verdict.others.map(ruleText).join(', ')}</p>` : ''}`;
+  ${verdict.others.length ? html`<p class="dim">These match, too, but come later: ${verdict.others.map(ruleText).join(', ')}</p>` : ''}`;
 
 /** The address of one intention, as Consul's UI has it. */
 const toIntention = each => `${link('intentions')}/${[each.SourcePeer ? 'peer' : 'default', each.SourcePeer ?? '', each.SourceNS, each.SourceName, 'default', each.DestinationNS, each.DestinationName].filter((part, i) => i !== 1 || part).map(encodeURIComponent).join(':')}`;

@@ -39,7 +39,7 @@ const mayBreakLock = verb => !state.entry?.Session
   || confirm({ title: `${verb} a key that is held?`, action: `${verb} all the same`, text: 'A session holds this key as a lock. Writing to it breaks the lock: its holder may go on as if it still held it.' });
 
 async function begin(place, text = textOf(state.entry?.Value)) {
-  if (text === null) return say('This value is no text. Save it to a file, change that, and upload it.');
+  if (text === null) return say('This value is binary. Save it to a file, change that, and upload it.');
   if (!await mayBreakLock('Edit')) return;
   const language = languageOf(keyOf(place), text);
   Object.assign(state, { base: state.entry, first: state.entry, text, problems: [], language });
@@ -85,7 +85,7 @@ async function write(place, text) {
   await load(place);
   // Undo can be pressed on another page, and after another write.
   const back = path(keyOf(place), `cas=${state.entry?.ModifyIndex}&flags=${flagsOf(before)}${leaseOf(before)}&dc=${datacenter.name}`), old = before && textOf(before.Value);
-  say(`Saved at index ${state.entry?.ModifyIndex}.`, { request, undo: typeof old === 'string' && (() => attempt(() => put(back, old), 'The value before is back.')) });
+  say(`Saved at index ${state.entry?.ModifyIndex}.`, { request, undo: typeof old === 'string' && (() => attempt(() => put(back, old), 'The previous value is restored.')) });
   if (place.isNew) go(linkWith({ k: keyOf(place) }, 'key'));
 }
 
@@ -97,7 +97,7 @@ async function save(place) {
     ${model()?.Lease ? html`<p class="banner">Its lease of ${model().Lease} begins again. An owner that renews it will write its own value back.</p>` : ''}
     ${state.problems.map(problem => html`<p class="warn">Line ${problem.line}: ${problem.text}</p>`)}
     ${command('PUT', target(place), state.text)}
-    <footer><button type="button" ?autofocus=${isHeld} @click=${() => close(false)}>Go on editing</button><button type="button" class=${isHeld ? 'danger' : 'main'} ?autofocus=${!isHeld} @click=${() => close(true)}>${isHeld ? 'Break the lock and save' : 'Save'}</button></footer>`, { isWide: true });
+    <footer><button type="button" ?autofocus=${isHeld} @click=${() => close(false)}>Continue editing</button><button type="button" class=${isHeld ? 'danger' : 'main'} ?autofocus=${!isHeld} @click=${() => close(true)}>${isHeld ? 'Break the lock and save' : 'Save'}</button></footer>`, { isWide: true });
   if (isSure) await write(place, state.text);
 }
 
@@ -129,7 +129,7 @@ async function history(place) {
   const versions = (await answer.json()).toReversed(), now = textOf(state.entry?.Value) ?? '';
   const chosen = await show('Versions', close => html`<p class="dim">Compared with what is stored now. The last ten are kept, and deletions.</p>
     ${versions.map((version, i) => html`<details class="card" ?open=${i === 1}><summary>${version.Time ? ago(Date.parse(version.Time)) : ''} index ${version.ModifyIndex} ${version.ModifyIndex === state.entry?.ModifyIndex ? html`<span class="tag">now</span>` : ''} ${version.Deleted ? html`<b class="bad">deleted</b>` : bytes(bytesOf(version.Value).length)} ${version.By ? `by ${nameOfToken(version.By)}` : ''}</summary>
-      ${version.Deleted ? '' : textOf(version.Value) === null ? html`<p>No text.</p>` : html`${difference(now, textOf(version.Value))}${version.ModifyIndex === state.entry?.ModifyIndex ? '' : html`<button type="button" @click=${() => close(version)}>Restore this version</button>`}`}</details>`)}
+      ${version.Deleted ? '' : textOf(version.Value) === null ? html`<p>Binary data.</p>` : html`${difference(now, textOf(version.Value))}${version.ModifyIndex === state.entry?.ModifyIndex ? '' : html`<button type="button" @click=${() => close(version)}>Restore this version</button>`}`}</details>`)}
     <footer><button type="button" class="danger" @click=${() => close('purge')}>Delete with all versions</button> <button type="button" autofocus @click=${() => close()}>Close</button></footer>`, { isWide: true });
   if (chosen === 'purge') await purge(place);
   else if (chosen) await replace(place, textOf(chosen.Value));
@@ -165,13 +165,13 @@ function value(place) {
 /** What keeps a session alive. */
 const conditions = ({ TTL: ttl, NodeChecks: ofNode, ServiceChecks: ofServices }) => [ttl && `, TTL ${ttl}`, [...ofNode ?? [], ...(ofServices ?? []).map(each => each.ID)].map(id => `, check ${id}`)];
 
-const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})${conditions(state.session)}` : ''}. <a href=${linkWith({ filter: state.entry.Session }, 'locks')}>Renew or end it</a>
+const lock = () => state.entry?.Session ? html`<section class="banner">Held by session <code>${state.entry.Session}</code>${state.session ? html` on ${toNode(state.session.Node)} (${state.session.Name || 'no name'})${conditions(state.session)}` : ''}. <a href=${linkWith({ filter: state.entry.Session }, 'locks')}>Renew or destroy it</a>
   ${copyButton(`${state.entry.Key} ${state.entry.LockIndex} ${state.entry.Session}`, 'Copy key, lock index and session')}</section>` : '';
 
 const create = place => {
   state.name ??= place.values.folder ? `${place.values.folder.replace(/\/$/, '')}/` : '';
   return html`<h1>New key</h1><label>Name, with its folders<input .value=${state.name} autofocus @input=${event => { state.name = event.target.value; }}></label>
-    <p><button type="button" class="main" @click=${() => state.name && go(linkWith({ k: state.name, edit: '1' }, 'key'))}>Go on</button></p>`;
+    <p><button type="button" class="main" @click=${() => state.name && go(linkWith({ k: state.name, edit: '1' }, 'key'))}>Continue</button></p>`;
 };
 
 export const page = {
@@ -204,7 +204,7 @@ export const page = {
           <label class="button">Upload<input type="file" class="hidden" @change=${event => { const [file] = event.target.files; event.target.value = ''; if (file) replace(place, file); }}></label><button type="button" class="danger" @click=${() => remove(place)}>Delete</button>` : ''}</div>
       ${lock()}
       ${state.isReadOnly && state.entry ? html`<p class="dim">Your token may read this key, but not write it. <a href=${linkWith({ resource: 'key', access: 'write', segment: key }, 'acls', 'explain')}>Why?</a></p>` : ''}
-      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { text } = state.draft; state.draft = null; begin(place, text); }}>Go on with it</button>
+      ${state.draft && !state.editor ? html`<p class="banner">An edit of this key was not saved. <button type="button" class="small" @click=${() => { const { text } = state.draft; state.draft = null; begin(place, text); }}>Continue with it</button>
         <button type="button" class="small" @click=${() => { state.draft = null; sessionStorage.removeItem(draftKey); place.redraw(); }}>Forget it</button></p>` : ''}
       ${!state.isRead && !state.editor ? waiting(key) : state.failure ? failed(state.failure, () => load(place))
         : state.editor ? editing(place)

@@ -126,7 +126,7 @@ export const page = {
         <span class="gap"></span><a class="button main" href=${folder ? `${link('kv')}/${inPath(folder)}create` : link('kv', 'create')}>New key</a><button type="button" aria-label="More" @click=${() => more(place)}>...</button></div>
       ${found?.isDone ? found.view('keys', answer => results(folder, answer)) : level.view('keys', ({ rows, more: hasMore, hasHidden }) => !rows.length ? empty('There are no keys here.', `praetor kv put ${quote(`${folder}name`)} value`, 'key')
         : html`<div class="split"><div>${table.set(rows)}</div>${chosen ? beside({ index }) : ''}</div>${hasHidden ? hiddenNotice('key') : ''}
-          ${hasMore ? html`<p><button type="button" @click=${() => { pages++; level.start(); }}>More than ${number(rows.length)}: go on</button></p>` : ''}`)}
+          ${hasMore ? html`<p><button type="button" @click=${() => { pages++; level.start(); }}>More than ${number(rows.length)}: load more</button></p>` : ''}`)}
       ${level.failure?.status === 403 ? byName(folder) : ''}`;
   },
 };

@@ -11,22 +11,22 @@ import { actionColumn, column, numberColumn, Table } from '../core/table.js';
 
 async function end(session) {
   const path = `session/destroy/${session.id}`;
-  if (await confirm({ title: 'End this session?', action: 'End session', request: ['PUT', path], text: session.keys.length ? `These keys are ${session.behavior === 'delete' ? 'deleted' : 'released'}: ${session.keys.join(', ')}` : 'It holds no key.' }))
-    await attempt(() => put(path), 'The session has ended.');
+  if (await confirm({ title: 'Destroy this session?', action: 'Destroy session', request: ['PUT', path], text: session.keys.length ? `These keys are ${session.behavior === 'delete' ? 'deleted' : 'released'}: ${session.keys.join(', ')}` : 'It holds no key.' }))
+    await attempt(() => put(path), 'The session is destroyed.');
 }
 
 async function endAll(rows) {
   const paths = rows.map(row => address(`session/destroy/${row.id}`).href), what = count(rows.length, 'session');
   const keys = behavior => someOf(rows.flatMap(row => row.behavior === behavior ? row.keys : [])) || 'none';
   const text = html`<p>Keys that are released: ${keys('release')}. Keys that are deleted: ${keys('delete')}.</p>${commandLine(paths.map(path => asCurl('PUT', path)).join(' && '))}`;
-  if (await confirm({ title: `End ${what}?`, action: `End ${what}`, typed: what, text }))
-    await attempt(async () => { for (const path of paths) await put(path); }, `${what} ended.`, { request: null });
+  if (await confirm({ title: `Destroy ${what}?`, action: `Destroy ${what}`, typed: what, text }))
+    await attempt(async () => { for (const path of paths) await put(path); }, `${what} destroyed.`, { request: null });
 }
 
 const timeOf = ms => new Date(ms).toLocaleTimeString('en-GB', settings.isUtc ? { timeZone: 'UTC' } : {});
 
 const none = html`<span class="dim">none</span>`;
-const endButton = session => html`<button type="button" class="small danger" @click=${() => end(session)}>End</button>`;
+const endButton = session => html`<button type="button" class="small danger" @click=${() => end(session)}>Destroy</button>`;
 const renewButton = ({ id }) => html`<button type="button" class="small" @click=${() => attempt(() => put(`session/renew/${id}`), 'The session is renewed.')}>Renew</button>`;
 const delayOf = ({ session, since, delay }) => session ? span(delay / 1000) : html`<b class="warn">${since ? `free at ${timeOf(since + delay)}` : `free within ${span(delay / 1000)}`}</b>`;
 
@@ -48,9 +48,9 @@ const checksOf = ({ checks, statuses }) => checks.length
   ? checks.map((id, i) => [statuses[i], id]).sort(([a], [b]) => rank(a) - rank(b)).map(([known, id]) => html`${status(known, known || 'not known')} ${id} `) : none;
 
 const sessions = new Table({
-  label: 'Sessions', key: 'id', nameOf: row => row.id, actions: { 'End sessions': endAll },
+  label: 'Sessions', key: 'id', nameOf: row => row.id, actions: { 'Destroy sessions': endAll },
   columns: [column('keys', 'Keys held', 160, 2, row => idleMark(row) || heldKeys(row)), column('node', 'Node', 60, 1, row => toNode(row.node)), column('name', 'Name', 70, 1.4), column('ttl', 'TTL', 44, 0, row => row.ttl || none),
-    column('checks', 'Checks', 90, 2.4, checksOf), column('behavior', 'At its end', 84, 0, row => `${row.behavior} keys`),
+    column('checks', 'Checks', 90, 2.4, checksOf), column('behavior', 'Behavior', 84, 0, row => `${row.behavior} keys`),
     column('id', 'Session', 64, 0, row => html`<code title=${row.id}>${row.id.slice(0, 8)}</code>`), actionColumn(170, row => html`${row.ttl && renewButton(row)} ${copyButton(row.id, 'Copy id')} ${endButton(row)}`)],
 });
 

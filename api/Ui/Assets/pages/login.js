@@ -46,7 +46,7 @@ export class Logins {
 
   view() {
     const { method, answer, failure } = this;
-    return html`<div class="title"><h2>What a login gets</h2><span class="gap"></span><a class="button" href=${linkWith({ method: method.Name }, 'acls', 'binding-rules', 'create')}>New binding rule</a></div>
+    return html`<div class="title"><h2>What a login grants</h2><span class="gap"></span><a class="button" href=${linkWith({ method: method.Name }, 'acls', 'binding-rules', 'create')}>New binding rule</a></div>
       ${this.rules.view('binding rules', rules => rules.length ? html`<div class="scroll"><table class="plain-table"><thead><tr><th>Rule</th><th>If</th><th>Gives</th>${answer ? html`<th>This login</th>` : ''}</tr></thead>
         <tbody>${rules.map(rule => html`<tr><td><a href=${link('acls', 'binding-rules', rule.ID)}>${rule.Description || rule.ID.slice(0, 8)}</a></td><td>${rule.Selector ? html`<code>${rule.Selector}</code>` : 'always'}</td><td>${binds(rule)}</td>${answer ? html`<td>${this.outcome(rule)}</td>` : ''}</tr>`)}</tbody></table></div>`
         : html`<p class="empty">Without a binding rule nobody can log in.</p>`)}

@@ -5,7 +5,7 @@ import { palette } from '../core/palette.js';
 
 const texts = {
   scope: name => ['Not part of this edition', `Namespaces and partitions${name ? ` such as "${name}"` : ''} are features of Consul Enterprise.`],
-  datacenter: name => [`There is no datacenter ${name}`, 'Nobody here knows a datacenter of this name. Known are:'],
+  datacenter: name => [`There is no datacenter ${name}`, 'This datacenter is unknown. Known datacenters:'],
   address: () => ['Nothing is here', 'This address belongs to no page.'],
 };
 

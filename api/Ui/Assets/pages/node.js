@@ -93,7 +93,7 @@ const views = { 'health-checks': health, 'service-instances': services, 'round-t
 async function remove(name, known) {
   const isMember = known?.role !== 'external';
   const request = isMember ? ['PUT', `agent/force-leave/${encodeURIComponent(name)}`] : ['PUT', 'catalog/deregister', { Datacenter: datacenter.name, Node: name }];
-  if (await confirm({ title: `Remove ${name} from ${datacenter.name}?`, action: 'Remove', typed: name, request, text: isMember ? 'It counts as left, and its services go. An agent that is still alive joins again.' : 'The node and its services leave the catalog.' }))
+  if (await confirm({ title: `Remove ${name} from ${datacenter.name}?`, action: 'Remove', typed: name, request, text: isMember ? 'It counts as left, and its services are deregistered. An agent that is still alive joins again.' : 'The node and its services leave the catalog.' }))
     await attempt(() => put(request[1], request[2]), `${name} is removed.`);
 }
 

@@ -85,6 +85,6 @@ export const page = {
     const found = rows.filter(row => (!query.get('status') || row.status === query.get('status')) && test(row));
     return html`<div class="title"><h1>Nodes</h1>${filterBox(place, { counts, hint: 'words, role:leader', error: test.error })}<span class="gap"></span>
         ${groupChoice(place, rows)}${columnsButton(place, table)}<span class="dim" role="status">${number(found.length)} of ${number(rows.length)}</span></div>${by ? groupSizes(found) : ''}
-      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? noMatch('node') : empty('No node is to be seen.')}${hiddenRows('node')}`;
+      ${found.length ? table.set(found, query.get('sort') || table.sort || 'status') : rows.length ? noMatch('node') : empty('No node is visible.')}${hiddenRows('node')}`;
   }),
 };

@@ -87,7 +87,7 @@ async function certificateEnds(signal) {
 }
 
 const certificates = () => readings.certificates.value?.map(([whose, end]) => html`<p>${whose} ${end < Date.now()
-  ? html`<b class="bad">has ended</b>` : `ends in ${span((end - Date.now()) / 1000)},`} on ${exact(end).slice(0, 10)}.</p>`) ?? '';
+  ? html`<b class="bad">has expired</b>` : `expires in ${span((end - Date.now()) / 1000)},`} on ${exact(end).slice(0, 10)}.</p>`) ?? '';
 
 /** Zones and upgrade migrations are features of Consul Enterprise. */
 const fieldsOf = found => Object.entries(found).filter(([name]) => !/Index$|Zone|Upgrade/.test(name));
@@ -161,7 +161,7 @@ async function restore(input, now) {
   input.value = '';
   const found = file && await attempt(() => inspect(file));
   if (!found) return;
-  const text = html`<div class="stack"><p>Everything in ${datacenter.name} is replaced by the archive: keys, services, sessions, access control.</p>
+  const text = html`<div class="stack"><p>Everything in ${datacenter.name} is replaced by the snapshot: keys, services, sessions, access control.</p>
     <dl class="facts"><dt>File</dt><dd>${file.name}, ${bytes(file.size)}</dd><dt>Saved</dt><dd>${found.time ? html`${exact(found.time)}, ${span((Date.now() - found.time) / 1000)} ago` : 'at an unknown time'}</dd>
       <dt>State</dt><dd>index ${number(found.index)}, term ${number(found.term)}, ${bytes(found.size)}, version ${found.version}</dd>
       <dt>Replaces</dt><dd>${now ? `index ${number(now.index)}` : 'the state of now'}${now?.keys === undefined ? '' : `: ${count(now.keys, 'key')}, ${count(now.services, 'service')}, ${count(now.nodes, 'node')}, ${count(now.sessions, 'session')}`}</dd></dl></div>`;
@@ -177,7 +177,7 @@ export const page = {
   view: ({ topic, signal, redraw }) => html`<h1>Operator</h1><section class="card"><h2>Servers</h2>${topic('cluster').value && leadership(topic('cluster').value)}${topic('cluster').value?.leader === '' ? leaderless({ signal, redraw }, topic('cluster').value) : [basics(topic('cluster').value), servers(topic('cluster').value)]}</section>
     <section class="card"><h2>Encryption between nodes</h2>${keyring()}${certificates()}</section>
     <section class="card"><h2>Autopilot</h2>${readings.autopilot.view('settings', found => html`<dl class="facts">${fieldsOf(found).map(([name, value]) => html`<dt>${name}</dt><dd>${String(value) || '-'}</dd>`)}</dl><p><button type="button" @click=${() => editAutopilot(found)}>Change</button></p>`)}</section>
-    <section class="card"><h2>Archive of the state</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>
+    <section class="card"><h2>Snapshot</h2><p><button type="button" @click=${download}>Save to a file</button> <label class="button">Restore from a file<input type="file" class="hidden" ?disabled=${sending} @change=${event => restore(event.target, topic('cluster').value)}></label></p>
       ${sending && progress(sending)}
       <p class="dim">It contains all secrets of this datacenter.</p></section>`,
 };

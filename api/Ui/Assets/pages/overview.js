@@ -1,5 +1,5 @@
 // Is it us? What broke, when, and what changed just before?
-import { datacenter, facts } from '../core/api.js';
+import { datacenter, facts, token } from '../core/api.js';
 import { isTroubled } from '../core/banners.js';
 import { findings, findingsCard } from '../core/doctor.js';
 import { count, number } from '../core/format.js';
@@ -12,7 +12,7 @@ import { connection, topicIn } from '../core/store.js';
 import { changeLine, folded, kindChips } from './changes.js';
 
 /** The kinds of harm, the worst first. */
-const harms = { down: 'Down', partly: 'Partly down', mesh: 'Trouble in the mesh', warning: 'Warnings', maintenance: 'In maintenance' };
+const harms = { down: 'Down', partly: 'Partly down', mesh: 'Problems in the mesh', warning: 'Warnings', maintenance: 'In maintenance' };
 const mostOfAHarm = 20;
 
 const harmOf = row => row.critical ? row.critical + row.maintenance === row.instances ? 'down' : 'partly'
@@ -85,7 +85,9 @@ function summary(dc, all) {
 
 /** Says no more than is known: a token can see little, and a datacenter can be silent. */
 const allWell = (cluster, found) => facts.aclsEnabled && !cluster?.seesAll
-  ? html`<p class="banner">Nothing fails that your token may read. It may not read every service and node. <a href=${linkWith({ resource: 'service', access: 'read' }, 'acls', 'explain')}>What may it read?</a></p>`
+  ? html`<p class="banner">${token.secret ? 'No failures among the services and nodes that your token can read. Others may be hidden.'
+    : 'Sign in to see all services and nodes. The anonymous token sees no failures.'}
+    <a href=${linkWith({ resource: 'service', access: 'read' }, 'acls', 'explain')}>Show permissions</a></p>`
   : isTroubled() ? html`<p class="dim">No failing check is known.</p>`
   : html`<p class="banner ok">${status('passing')} ${found.length ? 'All checks pass.' : 'Everything passes.'}</p>`;
 

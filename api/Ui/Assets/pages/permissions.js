@@ -19,7 +19,7 @@ function form(list, write) {
   }
 
   const header = (each, i, all) => html`<div class="fields">${field('Header', each.Name, name => { each.Name = name; })}${comparison('Value', each, comparisons)}
-    ${choice('Fits if this is', { false: 'true', true: 'not true' }, String(!!each.Invert), next => { each.Invert = next === 'true'; })}<p>${button('Remove the header', () => all.splice(i, 1))}</p></div>`;
+    ${choice('Matches if this is', { false: 'true', true: 'not true' }, String(!!each.Invert), next => { each.Invert = next === 'true'; })}<p>${button('Remove the header', () => all.splice(i, 1))}</p></div>`;
 
   function permission(each, i) {
     const http = each.HTTP ??= {}, providers = each.JWT?.Providers ?? [];
@@ -33,7 +33,7 @@ function form(list, write) {
         ${button('Remove the permission', () => list.splice(i, 1))}</p></fieldset>`;
   }
 
-  return html`${list.map(permission)}<p>${button('Add a permission', () => list.push({ Action: 'allow', HTTP: { PathPrefix: '/' } }))} <span class="dim">The first one that fits decides.</span></p>`;
+  return html`${list.map(permission)}<p>${button('Add a permission', () => list.push({ Action: 'allow', HTTP: { PathPrefix: '/' } }))} <span class="dim">The first one that matches decides.</span></p>`;
 }
 
 /** The form for a text in JSON. Calls `write` with the new text. */

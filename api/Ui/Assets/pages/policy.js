@@ -25,7 +25,7 @@ export async function addToPolicy(rule, preferred) {
   const id = policies && await show('Add to a policy', close => html`<pre>${rule}</pre>
     <label>Policy<select name="policy" autofocus><option value="create">A new policy</option>${policies.map(each => html`<option value=${each.ID} ?selected=${each.ID === preferred}>${each.Name}</option>`)}</select></label>
     <p class="dim">It counts for all tokens that have the policy. Nothing is saved yet.</p>
-    <footer><button type="button" @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${event => close(event.target.form.policy.value)}>Go on</button></footer>`);
+    <footer><button type="button" @click=${() => close()}>Cancel</button><button type="button" class="main" @click=${event => close(event.target.form.policy.value)}>Continue</button></footer>`);
   if (!id) return;
   proposal.rule = rule;
   go(link('acls', 'policies', id));
@@ -35,5 +35,5 @@ export async function addToPolicy(rule, preferred) {
 export async function isMeant({ ID: id, Rules: before }, after) {
   const answer = await post('acl/explain', { Policy: { ID: id, Rules: after } }).then(effect, failed);
   return show('Save these rules?', close => html`${difference(before, after)}${answer}
-    <footer><button type="button" @click=${() => close(false)}>Go on editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Save</button></footer>`, { isWide: true });
+    <footer><button type="button" @click=${() => close(false)}>Continue editing</button><button type="button" class="main" autofocus @click=${() => close(true)}>Save</button></footer>`, { isWide: true });
 }

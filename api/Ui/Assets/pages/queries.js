@@ -37,7 +37,7 @@ const rowOf = query => ({ query, name: query.Name || query.ID, service: query.Se
 
 const table = new Table({
   label: 'Prepared queries', key: 'name',
-  columns: [column('name', 'Name', 110, 1), column('service', 'Service', 110, 1, row => toService(row.service)), column('failover', 'Elsewhere if none is healthy', 180, 1), actionColumn(220, buttons)],
+  columns: [column('name', 'Name', 110, 1), column('service', 'Service', 110, 1, row => toService(row.service)), column('failover', 'Failover', 180, 1), actionColumn(220, buttons)],
 });
 
 export const page = {

@@ -48,8 +48,8 @@ function drawing(chain, id, taken) {
 export function routes({ values, redraw }, chain) {
   const { Routes: all } = chain.Nodes[chain.StartNode], taken = tried.path && all?.find(route => matches(conditionOf(route)));
   const field = (name, label, hint) => html`<label>${label}<input placeholder=${hint} .value=${tried[name]} @input=${event => { tried[name] = event.target.value; redraw(); }}></label>`;
-  return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the way of its requests.' : ''} <a href=${link('routing-config', values.name)}>Its config entries</a></p>
-    <section class="card"><h2>${all ? 'The first route that fits decides' : 'All calls go to'}</h2><div class="flow scroll" tabindex="0">${drawing(chain, chain.StartNode, taken)}</div></section>
+  return html`<p>Protocol ${chain.Protocol}. ${chain.Default ? 'No config entry changes the routing of its requests.' : ''} <a href=${link('routing-config', values.name)}>Its config entries</a></p>
+    <section class="card"><h2>${all ? 'The first route that matches decides' : 'All calls go to'}</h2><div class="flow scroll" tabindex="0">${drawing(chain, chain.StartNode, taken)}</div></section>
     ${all ? html`<section class="card"><h2>Try a request</h2><div class="fields">${field('method', 'Method', 'GET')}${field('path', 'Path', '/api?debug=1')}${field('headers', 'Headers', 'x-canary: 1; x-team: pay')}</div>
       <p role="status">${taken ? `It should go to ${step(chain, taken.NextNode)}.` : ''}</p></section>` : ''}`;
 }

@@ -143,7 +143,7 @@ function topology(place) {
 }
 
 const intentions = place => reading(place, 'intentions', () => get(`connect/intentions/match?by=destination&name=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('intentions', found => html`
-  <div class="title"><p class="dim">The first that fits decides. For all other callers, the default does.</p><span class="gap"></span>
+  <div class="title"><p class="dim">The first that matches decides. For all other callers, the default does.</p><span class="gap"></span>
     <a class="button" href=${linkWith({ destination: place.values.name }, 'intentions', 'create')}>New intention</a></div>
   ${found[place.values.name]?.length ? intentionTable.set(found[place.values.name].map(intentionRow)) : empty('No intention has this destination.')}`);
 
@@ -155,7 +155,7 @@ const statuses = place => reading(place, 'statuses', () => get(`health/checks/${
   ? firstOf(found.toReversed(), 50, some => html`<ul class="list changes">${some.map(each => html`<li>${each.Time ? at(Date.parse(each.Time)) : ''} ${status(each.Status)} <span class="why">${toNode(each.Node)} ${each.Name}: ${each.Output.split('\n')[0]}</span></li>`)}</ul>`) : html`<p class="dim">No check has changed its status.</p>`);
 
 const others = place => reading(place, 'changes', () => get(`internal/ui/changes?about=${encodeURIComponent(place.values.name)}`, { signal: place.signal })).view('changes', found => found.changes.length
-  ? changeList(found.changes) : html`<p class="dim">Nothing since this server remembers.</p>`);
+  ? changeList(found.changes) : html`<p class="dim">No changes in the history of this server.</p>`);
 
 const changes = place => html`<section class="card"><h2>Status of its checks</h2>${statuses(place)}</section><section class="card"><h2>All changes since this server started</h2>${others(place)}</section>`;
 

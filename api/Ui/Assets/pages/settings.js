@@ -23,9 +23,9 @@ export const page = {
       ${choice('Colours', 'theme', [['', 'as the system'], ['light', 'light'], ['dark', 'dark']], redraw)}
       ${choice('Rows', 'density', [['', 'normal'], ['compact', 'compact'], ['roomy', 'roomy']], redraw)}
       ${choice('Start page', 'start', [['', 'Overview'], ['services', 'Services'], ['nodes', 'Nodes'], ['kv', 'Key/Value']], redraw)}</div>
-    ${flag('Times in UTC', 'isUtc', redraw)}${flag('Single letters are keys', 'hasLetters', redraw)}
+    ${flag('Times in UTC', 'isUtc', redraw)}${flag('Single-letter shortcuts', 'hasLetters', redraw)}
     ${flag('Keep the token over a reload of this tab', 'keepsToken', redraw)}${flag('Colour values of keys', 'hasColours', redraw)}${notices(redraw)}</section>
     <p class="dim">They stay in this browser. No token and no value of a key is among them.</p>
     <pre class="output" tabindex="0">${JSON.stringify(settings, null, 2)}</pre>
-    <p><button type="button" @click=${() => { reset(); redraw(); }}>Back to the standard</button></p>`,
+    <p><button type="button" @click=${() => { reset(); redraw(); }}>Reset to defaults</button></p>`,
 };

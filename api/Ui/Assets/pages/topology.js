@@ -74,7 +74,7 @@ export function picture(place, found, reports, metrics) {
       .sort((a, b) => Number(b.isBad) - Number(a.isBad));
     /** @param {typeof edges} some */
     const list = some => html`<ul class=${direction}>${some.map(each => each.view())}</ul>`;
-    const none = all.length ? 'No service fits this filter.' : isCaller ? 'No caller is known.' : 'It calls no service of the mesh.';
+    const none = all.length ? 'No service matches this filter.' : isCaller ? 'No caller is known.' : 'It calls no service of the mesh.';
     return html`<h2>${title}</h2><div>${edges.length ? firstOf(edges, 12, list) : html`<p class="dim none">${none}</p>`}</div>`;
   }
 

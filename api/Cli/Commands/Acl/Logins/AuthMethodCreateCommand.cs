@@ -16,7 +16,7 @@ internal sealed class AuthMethodCreateCommand : AuthMethodWriteCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Creates an auth method: a way to get a token for an identity that others vouch for.
+        Creates an auth method: a way to get a token for an external identity.
 
             $ consul acl auth-method create -type "jwt" -name "ci" -config @jwt.json
 

@@ -10,14 +10,14 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodWriteCommand
     private readonly BoolFlag _noMerge;
 
     /// <summary>Declares the flags.</summary>
-    public AuthMethodUpdateCommand() => _noMerge = Declare(new BoolFlag("no-merge", "Clears what no flag is given for. The default value is false."));
+    public AuthMethodUpdateCommand() => _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value is false."));
 
     /// <inheritdoc/>
     public override string Usage => "acl auth-method update [options]";
 
     /// <inheritdoc/>
     public override string Description => """
-        Changes an auth method. What no flag is given for stays.
+        Changes an auth method. Other fields keep their values.
 
             $ consul acl auth-method update -name "ci" -max-token-ttl 10m
         """;

@@ -23,16 +23,16 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
     protected AuthMethodWriteCommand()
     {
         NameFlag = Declare(new StringFlag("name", "Name of the auth method."));
-        _displayName = Declare(new StringFlag("display-name", "Name that people see."));
+        _displayName = Declare(new StringFlag("display-name", "Display name."));
         _description = Declare(new StringFlag("description", "What the auth method is for."));
-        _maxTokenTtl = Declare(new DurationFlag("max-token-ttl", "How long its tokens are valid, such as 5m. The default is for ever."));
+        _maxTokenTtl = Declare(new DurationFlag("max-token-ttl", "How long its tokens are valid, such as 5m. The default is no limit."));
         _locality = Declare(new StringFlag("token-locality", "Where its tokens are valid: local or global. The default is local."));
         _nameFormat = Declare(new StringFlag("token-name-format", "Template for the names of its tokens, such as ${auth_method_name}."));
         _config = Declare(new StringFlag("config", "Configuration as JSON; @file reads it from a file, - from standard input."));
         _kubernetes =
         [
             (Declare(new StringFlag("kubernetes-host", "Address of the Kubernetes API, for the type kubernetes.")), "Host"),
-            (Declare(new StringFlag("kubernetes-ca-cert", "PEM certificate of the authority that the Kubernetes API is trusted by; @file reads it from a file, - from standard input.")), "CACert"),
+            (Declare(new StringFlag("kubernetes-ca-cert", "PEM certificate of the Kubernetes API's CA; @file reads it from a file, - from standard input.")), "CACert"),
             (Declare(new StringFlag("kubernetes-service-account-jwt", "Token of the service account that asks the Kubernetes API about logins.")), "ServiceAccountJWT"),
         ];
     }

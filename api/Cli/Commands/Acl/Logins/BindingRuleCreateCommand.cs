@@ -15,7 +15,7 @@ internal sealed class BindingRuleCreateCommand : BindingRuleWriteCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Creates a rule that says what a login with an auth method gives.
+        Creates a rule that says what a login with an auth method grants.
 
             $ consul acl binding-rule create -method "pods" -bind-type "service" -bind-name 'k8s-${serviceaccount.name}' \
                 -selector 'serviceaccount.namespace==default and serviceaccount.name==web'

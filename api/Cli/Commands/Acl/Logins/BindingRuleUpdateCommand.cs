@@ -14,7 +14,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleWriteCommand
     public BindingRuleUpdateCommand()
     {
         _id = Declare(ObjectFlags.IdFlag(AclKind.BindingRule));
-        _noMerge = Declare(new BoolFlag("no-merge", "Clears what no flag is given for. The default value is false."));
+        _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value is false."));
     }
 
     /// <inheritdoc/>
@@ -22,7 +22,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleWriteCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Changes a binding rule. What no flag is given for stays.
+        Changes a binding rule. Other fields keep their values.
 
             $ consul acl binding-rule update -id "43cb72df" -bind-name 'k8s-${serviceaccount.name}'
         """;

@@ -16,7 +16,7 @@ internal sealed class PolicyUpdateCommand : PolicyWriteCommand
     {
         _id = Declare(ObjectFlags.IdFlag(AclKind.Policy));
         _name = Declare(new StringFlag("name", "Name of the policy; with -id its new name."));
-        _noMerge = Declare(new BoolFlag("no-merge", "Clears what no flag is given for. The default value is false."));
+        _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value is false."));
     }
 
     /// <inheritdoc/>
@@ -24,7 +24,7 @@ internal sealed class PolicyUpdateCommand : PolicyWriteCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Changes a policy. What no flag is given for stays.
+        Changes a policy. Other fields keep their values.
 
             $ consul acl policy update -name "kv-readers" -rules @rules.hcl
 

@@ -16,7 +16,7 @@ internal sealed class RoleUpdateCommand : RoleWriteCommand
     {
         _id = Declare(ObjectFlags.IdFlag(AclKind.Role));
         _name = Declare(new StringFlag("name", "New name of the role."));
-        _noMerge = Declare(new BoolFlag("no-merge", "Clears what no flag is given for. The default value is false."));
+        _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value is false."));
     }
 
     /// <inheritdoc/>

@@ -23,7 +23,7 @@ internal sealed class TokenCreateCommand : AclObjectCommand
         _secret = Declare(new StringFlag("secret", "Secret id of the token, a UUID. The default is a new one."));
         _description = Declare(new StringFlag("description", "What the token is for."));
         _local = Declare(new BoolFlag("local", "Makes the token valid in this datacenter alone. The default value is false."));
-        _expires = Declare(new DurationFlag("expires-ttl", "How long the token is valid, such as 24h. The default is for ever."));
+        _expires = Declare(new DurationFlag("expires-ttl", "How long the token is valid, such as 24h. The default is no limit."));
         _grants = new GrantFlags(flag => Declare(flag), AclKind.Token);
         _templates = new TemplateFlags(flag => Declare(flag), AclKind.Token, Declare(TemplateFlags.Variables()));
     }

@@ -6,7 +6,7 @@ namespace Praetor.Api.Cli.Commands.Acl.Tokens;
 /// <summary>The flags that name a token: -accessor-id, and -id as it was called before.</summary>
 internal sealed class TokenFlags
 {
-    private readonly StringFlag _accessorId = new("accessor-id", "Accessor id of the token, or a beginning that no other has.");
+    private readonly StringFlag _accessorId = new("accessor-id", "Accessor id of the token, or a unique prefix of it.");
     private readonly StringFlag _id = new("id", "Former name of -accessor-id.");
 
     /// <summary>Declares them.</summary>

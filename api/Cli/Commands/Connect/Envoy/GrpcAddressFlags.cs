@@ -33,7 +33,7 @@ internal sealed class GrpcAddressFlags
         "The agent's gRPC port: host:port, https://host:port or unix://path. Also CONSUL_GRPC_ADDR. By default the agent is asked.");
 
     private readonly StringFlag _caFile = new("grpc-ca-file",
-        "PEM file with the authority of the agent's gRPC certificate. Also CONSUL_GRPC_CACERT. The default is -ca-file.");
+        "PEM file with the CA of the agent's gRPC certificate. Also CONSUL_GRPC_CACERT. The default is -ca-file.");
 
     private readonly StringFlag _caPath = new("grpc-ca-path",
         "Directory of such files. Also CONSUL_GRPC_CAPATH. The default is -ca-path.");

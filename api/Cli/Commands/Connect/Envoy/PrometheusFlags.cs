@@ -13,7 +13,7 @@ internal sealed class PrometheusFlags
     private readonly StringFlag _scrapePath = new("prometheus-scrape-path",
         "Path of the metrics at envoy_prometheus_bind_addr.", unset: BootstrapRequest.DefaultScrapePath);
 
-    private readonly StringFlag _caFile = new("prometheus-ca-file", "With TLS for Prometheus: PEM file with the authority of callers.");
+    private readonly StringFlag _caFile = new("prometheus-ca-file", "With TLS for Prometheus: PEM file with the CA of clients.");
     private readonly StringFlag _caPath = new("prometheus-ca-path", "With TLS for Prometheus: directory of such files.");
     private readonly StringFlag _certificate = new("prometheus-cert-file", "Certificate with which Envoy serves Prometheus over TLS.");
     private readonly StringFlag _key = new("prometheus-key-file", "Private key of that certificate.");

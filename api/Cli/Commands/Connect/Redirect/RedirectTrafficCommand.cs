@@ -39,7 +39,7 @@ internal sealed class RedirectTrafficCommand : ClientCommand
 
     /// <inheritdoc/>
     public override string Description => """
-        Leads all TCP connections, incoming and outgoing, through a sidecar in transparent mode.
+        Redirects all TCP connections, incoming and outgoing, through a sidecar in transparent mode.
 
             $ consul connect redirect-traffic -proxy-uid=1234 -proxy-id=web-sidecar-proxy -exclude-inbound-port=22
 
