@@ -38,7 +38,7 @@ internal sealed class AgentStores : IAsyncDisposable
         cause is not InvalidDataException || DirectoryOf(config) is not { } directory ? cause.Message
         : $"{cause.Message}. If the other servers have a leader, move {directory} away and start this server without bootstrap: it "
             + "votes only after the leader has caught it up. If they have none, bring them back first. If this is the only server, "
-            + "move that directory away, start, and restore a backup (operating.md, \"A damaged disk\")";
+            + "move that directory away, start, and restore a backup (runbooks/lost-disk.md)";
 
     /// <summary>Returns the directory of the server's files; null if it keeps everything in memory.</summary>
     public static string? DirectoryOf(AgentConfig config) =>
