@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Follows api/Guides/production.md on five machines. runbooks.sh goes on with its backups.
+# Follows api/Guides/production.md on five machines. ../Neighbours/runbooks.sh goes on with its backups.
 # shellcheck source-path=SCRIPTDIR
-source "$(dirname "$0")/machines.sh"
+source "$(dirname "$0")/../Neighbours/machines.sh"
 
 tokens_work() {
   local host

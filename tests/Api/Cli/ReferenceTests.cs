@@ -9,6 +9,7 @@ public sealed class ReferenceTests
         + "aws-web-identity-token-file aws-sts-endpoint aws-s3-region aws-s3-endpoint aws-s3-force-path-style";
 
     private const string Client = "ca-file ca-path client-cert client-key http-addr tls-server-name token token-file";
+    private const string Change = "dir dry-run skip ssh timeout";
     private const string Server = "datacenter stale";
 
     /// <summary>Command | groups of flags | flags of its own.</summary>
@@ -108,11 +109,15 @@ public sealed class ReferenceTests
         { "debug", "C", "archive capture duration interval output since" },
         { "doctor", "C S", "format skip" },
         { "event", "C S", "name node service tag" },
+        { "evict", "", Change },
         { "exec", "C S", "node prefix service shell tag verbose wait wait-repl" },
         { "force-leave", "C P", "prune wan" },
         { "health", "C S", "peer" },
         { "info", "C", "" },
-        { "init", "", "datacenter dir servers" },
+        {
+            "init", "",
+            $"{Change} add-client add-server beside-package datacenter readdress-server remove-server replace-server servers sync"
+        },
         { "intention", "group", "" },
         { "intention check", "C S N", "" },
         { "intention create", "C S N", "allow deny file meta replace" },
@@ -176,6 +181,10 @@ public sealed class ReferenceTests
         { "peering list", "C P", "format" },
         { "peering read", "C P", "format name" },
         { "reload", "C", "" },
+        { "rotate", "group", "" },
+        { "rotate ca", "", $"{Change} prepare" },
+        { "rotate gossip", "", Change },
+        { "rotate tokens", "", $"{Change} all" },
         { "rtt", "C", "wan" },
         { "services", "group", "" },
         { "services deregister", "C S N", "id" },

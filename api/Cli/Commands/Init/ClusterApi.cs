@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Codec;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
 namespace Praetor.Api.Cli.Commands.Init;
@@ -92,7 +93,7 @@ internal sealed class ClusterApi(ClusterDirectory directory, TimeProvider time, 
     /// <summary>Each request has its own connection, because the CA and the token may change between two.</summary>
     private async Task<ApiAnswer> SendAsync(KnownAgent to, HttpMethod method, string target, byte[]? body, string token, TimeSpan patience)
     {
-        string address = $"https://{new IPEndPoint(IPAddress.Parse(to.Address), 8501)}";
+        string address = $"https://{new IPEndPoint(GoAddress.Parse(to.Address), 8501)}";
         var settings = new ClientSettings { Address = address, CaFile = directory.PathOf(Authority), Token = token };
         if (ConsulClient.Create(settings, out ConsulClient made) is { } error)
             throw new IOException(error);

@@ -122,6 +122,9 @@ internal sealed class NewCluster(string datacenter, List<NewServer> servers)
         retry_interval = "5s"
         encrypt        = "{{_gossipKey}}"
 
+        # A change of the keyring needs a token, which the servers check.
+        encrypt_verify_changes = true
+
         # Changed files of this directory and renewed certificates take effect by themselves.
         auto_reload_config = true
 

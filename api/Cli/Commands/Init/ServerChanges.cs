@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Praetor.Api.Client;
 using Praetor.Api.Hosting.Gossip;
+using Praetor.Core.Codec;
 using Praetor.Runtime.Acl;
 using static Praetor.Api.Cli.Commands.Init.ClusterFiles;
 
@@ -222,7 +223,7 @@ internal static class ServerChanges
         List<NewServer> known = [.. change.Directory.Servers.Concat(change.Directory.Removed).Select(NewServer.Of), .. added];
         foreach (JsonElement peer in (await change.Api.GetAsync(Peers)).Field("Servers").Elements())
         {
-            IPAddress address = IPEndPoint.Parse(peer.Text("Address")).Address;
+            IPAddress address = GoAddress.ParseEndPoint(peer.Text("Address")).Address;
             if (peer.IsSet("Voter") && !known.Exists(server => server.Node == peer.Text("Node") || server.Address.Equals(address)))
             {
                 throw new IOException($"The cluster has the server {peer.Text("Node")}, and {change.Shown} does not. Use the newest "
@@ -240,7 +241,7 @@ internal static class ServerChanges
     /// <summary>Reads OLD or OLD=NEW.</summary>
     private static (KnownAgent Old, string? Next) Split(Change change, string pair, bool mayHaveMoved = false) =>
         pair.Split('=', 2) is not [var name, var next] ? (Find(change, pair), null)
-        : (Find(change, mayHaveMoved && IPAddress.TryParse(name, out _) && !Has(change, name) && Has(change, next) ? next : name), next);
+        : (Find(change, mayHaveMoved && GoAddress.TryParse(name, out _) && !Has(change, name) && Has(change, next) ? next : name), next);
 
     private static bool Has(Change change, string name) => change.Directory.Servers.Exists(server => server.Is(name));
 

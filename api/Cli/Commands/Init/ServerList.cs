@@ -23,7 +23,7 @@ internal sealed record NewServer(string Host, IPAddress Address, string Node)
     /// <summary>For messages: a name stands with its address.</summary>
     public string Shown => IsNamed ? $"{Host} ({Address})" : Host;
 
-    public static NewServer Of(KnownAgent server) => new(server.Host, IPAddress.Parse(server.Address), server.Node);
+    public static NewServer Of(KnownAgent server) => new(server.Host, GoAddress.Parse(server.Address), server.Node);
 
     /// <summary>The names of its certificate.</summary>
     public X509Extension Names(string commonName) => CertificateForm.Names(

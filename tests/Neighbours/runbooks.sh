@@ -4,7 +4,7 @@
 # shellcheck disable=SC2029  # ssh is a function here
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/machines.sh"
-# shellcheck source=../Neighbours/s3-store.sh
+# shellcheck source=SCRIPTDIR/s3-store.sh
 source "$api/../tests/Neighbours/s3-store.sh"
 
 # repeat NAME COMMAND...: until the load ends, adds a line to NAME.good or NAME.bad for each run.
