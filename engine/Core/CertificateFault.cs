@@ -28,9 +28,6 @@ public sealed record CertificateFault(TlsAlert Alert, string Text)
     /// <summary>Begins a server's answer to a node whose certificate it does not accept.</summary>
     public const string CallerRefused = "the certificate of the caller is refused";
 
-    /// <summary>Begins the reason for a certificate that is not valid by the local clock.</summary>
-    public const string NotValidNow = "x509: certificate has expired or is not yet valid";
-
     private const int MaxNameLength = 200;
     private const string Unknown = "x509: certificate signed by unknown authority";
 
@@ -58,12 +55,15 @@ public sealed record CertificateFault(TlsAlert Alert, string Text)
     }
 
     /// <summary>The exception that ends a handshake.</summary>
-    public AuthenticationException ToException() => new(Text);
+    public AuthenticationException ToException() => new(Text) { Data = { [nameof(CertificateFault)] = this } };
+
+    /// <summary>The fault for which this side has ended a handshake; null if the error has another cause.</summary>
+    public static CertificateFault? Behind(Exception error) => error.GetBaseException().Data[nameof(CertificateFault)] as CertificateFault;
 
     internal static CertificateFault UnknownAuthority(X509Certificate2 last) => new(TlsAlert.UnknownCa, $"{Unknown} {Quoted(last.Issuer)}");
 
     internal static CertificateFault OutOfDate(X509Certificate2 certificate) => new(TlsAlert.CertificateExpired,
-        $"{NotValidNow}: {Quoted(certificate.Subject)} is valid from "
+        $"x509: certificate has expired or is not yet valid: {Quoted(certificate.Subject)} is valid from "
         + $"{GoTime.Format(certificate.NotBefore.ToUniversalTime())} to {GoTime.Format(certificate.NotAfter.ToUniversalTime())}");
 
     internal static CertificateFault Of(X509Certificate2 certificate, X509ChainStatus status) => status.Status switch

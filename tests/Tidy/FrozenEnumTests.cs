@@ -25,6 +25,11 @@ public class FrozenEnumTests
     }
 
     [Fact]
+    public void Symptoms_keep_their_values() => Assert.StartsWith(
+        "DeadToken=0 StaleKey=1 Undecryptable=2 StoppedByClock=3 StoppedByToken=4 Unverified=5 Redirected=6",
+        Values<Core.Doctor.SymptomKind>());
+
+    [Fact]
     public void Command_kinds_keep_their_values() => Assert.Equal(
         "KvSet=1 KvDelete=2 KvDeleteTree=3 KvReapTombstones=4 KvAcquire=5 KvRelease=6 KvPurge=7 CatalogRegister=16"
         + " CatalogDeregister=17 VirtualIpsSet=18 VirtualRangesSet=19"

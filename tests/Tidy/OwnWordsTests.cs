@@ -12,7 +12,7 @@ public partial class OwnWordsTests
     /// <summary>Files whose texts come from outside the product's code in this process, by origin.</summary>
     private static readonly (string Origin, string Files)[] s_foreign =
     [
-        ("agents of older releases", "ProblemJson Examination RequestFailure"),
+        ("agents of older releases", "ProblemJson Examination RequestFailure VerifiedServers"),
         ("another agent, a proxy or a peer", "Quorum PeerCalls NodeCalls ProbeRequest"),
         ("a server that was called", "ServerExceptions ServerErrors ServerWrites RemoteCallers AgentRenewal DatacenterRequest"),
         ("the agent that a command asks", "HealthCommand IntentionCreateCommand TopicEvents SetupComposer"),

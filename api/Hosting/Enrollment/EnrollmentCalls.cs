@@ -49,7 +49,7 @@ internal sealed class EnrollmentCalls(AgentContext context, TlsContext tls, Agen
                 catch (Exception failure) when (failure is ServerCallException or ServerErrorException or InvalidDataException or CryptographicException or ArgumentException)
                 {
                     EnrollmentLog.CallFailed(log, _settings.AutoConfig ? "AutoConfig.InitialConfiguration" : "AutoEncrypt.Sign", server, failure.Message);
-                    if (failure.Message.Contains(CertificateFault.NotValidNow, StringComparison.Ordinal))
+                    if (CertificateFault.Behind(failure) is { Alert: TlsAlert.CertificateExpired })
                         await ReportClockAsync(newcomer, server, cancellation).ConfigureAwait(false);
                 }
             }

@@ -116,7 +116,7 @@ public sealed class MeshCertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_newcomer_has_the_right_to_two_calls() => Assert.Equal(["Call AutoEncrypt", "Call AutoConfig"],
+    public void A_newcomer_has_the_right_to_three_calls() => Assert.Equal(["Call AutoEncrypt", "Call AutoConfig", "Call ReportClock"],
         from form in Enum.GetValues<MethodForm>()
         from method in Enumerable.Range(0, 256)
         where CallerRights.Allow(CallerRole.Newcomer, form, (ServerMethod)method)
