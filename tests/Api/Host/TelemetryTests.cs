@@ -73,9 +73,12 @@ public sealed class TelemetryTests : IDisposable
     public async Task Metrics_as_JSON_cover_ten_seconds_and_gauges_contain_the_host_name()
     {
         await using HostedAgent agent = await StartAsync("""{"telemetry": {"metrics_prefix": "mine"}}""");
-        await agent.SendAsync("PUT", "/v1/kv/a", "x");
+        JsonElement metrics = default;
 
-        JsonElement metrics = await agent.JsonAsync("/v1/agent/metrics");
+        // The answer is the last whole interval, which may have ended while the agent started.
+        await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/a", "x")).Status == 200
+            && (metrics = await agent.JsonAsync("/v1/agent/metrics")).GetRawText().Contains("mine.kvs.apply", StringComparison.Ordinal),
+            "interval with a write");
 
         Assert.Equal(["Timestamp", "Gauges", "Points", "Counters", "Samples"], metrics.EnumerateObject().Select(static member => member.Name));
         Assert.Matches(@"^\d{4}-\d\d-\d\d \d\d:\d\d:\d0 \+0000 UTC$", metrics.GetProperty("Timestamp").GetString());

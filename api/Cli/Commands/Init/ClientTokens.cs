@@ -34,10 +34,10 @@ internal static class ClientTokens
                 await change.Api.CreateAsync(agent.Token);
             }
         });
-        change.Add("Wait until those that run use their tokens", () => change.SpreadAsync(
+        change.Add("Wait until the running clients use their tokens", () => change.SpreadAsync(
             (agent, _, text) => agent is { IsServer: false } ? AgentFile.Set(text, "agent", $"\"{agent.Token.Secret}\"") : text,
             member => !secrets.TryGetValue(member.Name, out string? own) || member.Uses(own)));
         change.Notes.Add($"A new machine gets {change.Shown}/{Nodes}/NAME in place of {change.Shown}/{Clients}.");
-        change.Notes.Add($"When no client needs the shared token, void its copies: {change.Io.ProgramName} rotate tokens");
+        change.Notes.Add($"When no client needs the shared token, replace it: {change.Io.ProgramName} rotate tokens");
     }
 }

@@ -32,7 +32,11 @@ internal static class ServerChanges
     {
         (KnownAgent old, string? host) = Split(change, pair);
         List<ListedMember> members = await change.ConnectAsync(avoided: old.Node);
-        bool isAlive = members.Exists(member => member.Name == old.Node && member.IsAlive);
+        bool isAlive = false;
+        // Gossip learns of a failure only after some seconds.
+        await change.UntilAsync(async () =>
+            (isAlive = (await change.Api.MembersAsync()).Exists(member => member.Name == old.Node && member.IsAlive))
+            && await change.Api.ProblemOfAsync(old) is { } problem ? $"{old.Node} is alive in gossip, but: {problem}" : null);
         if (isAlive && change.Journal.Command.Length == 0)
             throw new IOException($"{old.Node} is alive. To replace a running server, use -add-server, and then -remove-server.");
         if (host is null || old.Is(host))
@@ -65,7 +69,7 @@ internal static class ServerChanges
         string address = found.Address.ToString();
         var next = new NewServer(old.IsNamed ? old.Host : address, found.Address, old.Node);
         ServerList.Check(next, [.. directory.Servers.Where(server => server.Node != old.Node).Select(NewServer.Of)]);
-        change.Add($"Give {old.Node} a certificate for {address}, and write that address into {change.Shown}", () =>
+        change.Add($"Give {old.Node} a certificate for {address}, and update the directory", () =>
         {
             Write(Path.Join(old.Folder, KeyPair), directory.KeyPairOf(next, change.Io.Time));
             // Its own file is the last to lose the old address, which a repetition needs.
