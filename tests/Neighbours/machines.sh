@@ -122,7 +122,7 @@ does_as_shown() {
   cat step.out
   [ "$code" = "${wanted:-0}" ] || return 1
   if grep -qxF ... "$1.shown"; then
-    ! comm -23 <(comparable "$1.shown") <(comparable step.out) | grep -vxF ...
+    [ "$(comm -23 <(comparable "$1.shown") <(comparable step.out) | uniq)" = ... ]
   else
     diff <(comparable "$1.shown") <(comparable step.out)
   fi

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Follows the runbooks of api/Guides on the cluster of production.md. Needs weed, dnsmasq and nft.
 # Usage: runbooks.sh [STORY...], of those at the end of this file.
-# shellcheck disable=SC2029  # ssh is a function here
+# shellcheck disable=SC2029,SC2033  # ssh is a function here
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/machines.sh"
 # shellcheck source=SCRIPTDIR/s3-store.sh

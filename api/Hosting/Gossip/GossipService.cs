@@ -189,9 +189,10 @@ internal sealed class GossipService : IAsyncDisposable
         _known?.OnChange();
         if (!_isUntried || changed.Name == Loop.Name)
             return;
-        _isUntried = false;
         if (_saved?.Store() is { } failure)
             HostLog.ConfigWarning(_log, failure);
+        else
+            _isUntried = false;
     }
 
     /// <summary>Updates the pool's files, and then calls the given listener.</summary>

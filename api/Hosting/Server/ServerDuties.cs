@@ -24,6 +24,7 @@ internal sealed class ServerDuties
     private readonly AgentContext _context;
     private readonly ServerRuntime _server;
     private readonly ServerDirectory _directory;
+    private readonly ServerDirectory _claimed;
     private readonly IRpcClient _calls;
     private readonly ILogger _log;
     private readonly FeatureLevelDuty _levels;
@@ -33,6 +34,7 @@ internal sealed class ServerDuties
     public ServerDuties(AgentContext context, ServerRuntime server, ServerDirectory directory, IRpcClient calls, GossipPools pools, ServerFederation federation, ServerRpcHandler callee)
     {
         (_context, _server, _directory, _calls) = (context, server, directory, calls);
+        _claimed = new ServerDirectory(() => pools.Lan.Loop.Servers);
         _log = context.LogOf("agent.server");
         AgentConfig config = context.Config;
         _levels = new FeatureLevelDuty(server, directory, config.NodeId, context.Time, _log);
@@ -90,7 +92,13 @@ internal sealed class ServerDuties
             if (_server.HasPeers)
                 HostLog.AlreadyBootstrapped(_log);
             else
-                Run("bootstrap", new ClusterBootstrap(_server, _directory, config.NodeId, config.BootstrapExpect, _calls, _context.Time, _log).RunAsync);
+            {
+                var birth = new ClusterBootstrap(_server, _directory, config.NodeId, config.BootstrapExpect, _calls, _context.Time, _log)
+                {
+                    Claimed = _claimed,
+                };
+                Run("bootstrap", birth.RunAsync);
+            }
         }
 
         ILogger raft = _context.LogOf("agent.server.raft");

@@ -21,6 +21,9 @@ internal sealed class BackupBucket(BackupPlan plan, IObjectStore bucket, TimePro
     /// <summary>The objects of the last listing, so that each is opened once. Null for one that is no archive.</summary>
     private Dictionary<StoredObject, BackupFile?> _known = [];
 
+    /// <summary>The copy that is the only good backup, because replacing the static name has failed.</summary>
+    private string? _onlyCopy;
+
     private bool HasOneKey => !Plan.Place.EndsWith('/');
 
     protected override BackupFile[] Find(CancellationToken cancellation)
@@ -60,15 +63,21 @@ internal sealed class BackupBucket(BackupPlan plan, IObjectStore bucket, TimePro
     {
         // The only good backup is replaced only after the store has kept a copy of the new one.
         string key = KeyOf(file.Id, file.IsUnrestored), first = HasOneKey ? key + ".partial" : key;
-        if (!_leftovers.Contains(first))
-            _leftovers.Add(first);
         try
         {
-            Store(first, draft.Content, cancellation);
-            _leftovers.Remove(first);
+            if (first != _onlyCopy)
+            {
+                if (!_leftovers.Contains(first))
+                    _leftovers.Add(first);
+                Store(first, draft.Content, cancellation);
+                _leftovers.Remove(first);
+            }
+
             if (!HasOneKey)
                 return;
+            _onlyCopy = first;
             Store(key, draft.Content, cancellation);
+            _onlyCopy = null;
             _leftovers.Add(first);
         }
         finally

@@ -151,7 +151,8 @@ public sealed class ServerBackups
     {
         BackupSchedule schedule = target.Schedule;
         BackupReport[] reports = Reports(target);
-        BackupReport? earlier = Earlier(AllReports());
+        // A bucket that is shared with another cluster must not spoil a directory that has good backups of this one.
+        BackupReport? earlier = Earlier(!target.IsBucket && Array.Exists(reports, static each => each.LastId > 0) ? reports : AllReports());
         Func<BackupReport, long> idOf = earlier is null ? LastIdOf : static report => report.UnrestoredId;
         long lastId = idOf(Newest(reports, idOf));
         if (schedule.UntilDue(lastId) is { Ticks: > 0 } wait)
@@ -240,6 +241,9 @@ public sealed class ServerBackups
                 ReadOnlyMemory<byte> answer =
                     await calls.CallAsync(server.Target, ServerMethod.Backups, request, s_patience, cancellation).ConfigureAwait(false);
                 BackupReport? report = answer.IsEmpty ? null : BackupReport.Decode(answer.Span);
+                // Only the leader knows which of its uploads have failed their read-back.
+                if (report is not null && target.IsBucket && _server.IsReadyLeader)
+                    report = report with { LastId = 0, UnrestoredId = 0 };
                 // A server may have another bucket, and a release without buckets answers for its directory.
                 return target.IsBucket && report?.Directory != target.Schedule.Plan.Place ? null : report;
             }

@@ -19,6 +19,9 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
 
     private string _lastTold = "";
 
+    /// <summary>All members that say they are servers, verified or not. Optional.</summary>
+    public ServerDirectory? Claimed { get; init; }
+
     /// <summary>Runs until this server belongs to a cluster.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -42,6 +45,10 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
                 $"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
         if (there.Count < expect || there.Find(static each => each.Expect != 0)?.Id != ownId)
             return null;
+        // A server of a running cluster would refuse its promise. New ones must not form a second cluster because they cannot verify it.
+        if (Claimed?.All.FirstOrDefault(each => each.Status == MemberStatus.Alive && (each.ClusterId.Length > 0 || each.IsBootstrap)
+            && !there.Exists(known => known.Id == each.Id)) is { } running)
+            return Tell(LogLevel.Warning, $"Member {running.Name} belongs to a cluster, and is not verified.");
         return new ClusterConfiguration([.. there.Select(static each => new ServerMember(each.Id, each.Address, IsVoter: true))]);
     }
 

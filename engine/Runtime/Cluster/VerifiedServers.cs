@@ -130,7 +130,7 @@ public sealed class VerifiedServers(ServerRuntime server, string ownName, Func<I
             // The first failures may be those of a server that restarts.
             if (failures >= 4 && int.IsPow2(failures))
                 ServerSetLog.Unverified(log, GoQuote.Printable(claim.Server.Name), claim.Server.Address, failure);
-            claim.Failure = failure;
+            claim.Failure = failures >= 4 ? failure : null;
             await Task.Delay(s_backoff.After(failures, 0), time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -114,7 +114,7 @@ public sealed class SecretFaultTests : IAsyncLifetime
     [Fact]
     public async Task The_name_and_id_of_a_failed_server_do_not_move_its_place_in_Raft()
     {
-        await _cluster.StartAsync("c2", """gossip_lan { suspicion_mult = 20 probe_interval = "100ms" probe_timeout = "50ms" }""");
+        await _cluster.StartAsync("c2", """gossip_lan { suspicion_mult = 10 probe_interval = "500ms" probe_timeout = "250ms" }""");
         await _cluster.UntilAsync(0, Well, asked: "c2");
         await _cluster["s3"].StopAsync();
         await _cluster["s1"].UntilBodyAsync($"/v1/health/node/s3?token={_cluster.Root}", "critical");

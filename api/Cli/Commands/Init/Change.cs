@@ -40,7 +40,8 @@ internal sealed class Change(CliIo io, string shown, ClusterDirectory directory,
     public SortedDictionary<string, string> Missed { get; } = new(StringComparer.Ordinal);
 
     /// <summary>What to do about them.</summary>
-    public string Remedy { get; set; } = $"Copy their files from {shown} again.";
+    public string Remedy { get; set; } =
+        $"Copy their folders from the directory {shown} to {Installed} again, for the user consul.";
 
     /// <summary>Lines for the end.</summary>
     public List<string> Notes { get; } = [];

@@ -49,7 +49,7 @@ internal sealed class RotateCommand : ChangeCommand
                 await Rotations.AddAuthorityAsync(change, onlyPrepares: hasOption);
             else
                 await Rotations.AddGossipKeyAsync(change);
-            change.Notes.Add($"Done. Back up the directory {change.Shown} again.");
+            change.Notes.Add($"Back up the directory {change.Shown} again.");
         }, cancellation);
     }
 }

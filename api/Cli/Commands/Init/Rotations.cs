@@ -47,7 +47,7 @@ internal static class Rotations
                 error ??= await SendAsync(HttpMethod.Delete, old);
             return error;
         }));
-        change.Remedy += " On those that were down, delete /opt/consul/serf/*.keyring before the next start.";
+        change.Remedy += "\nOn those that were down, delete /opt/consul/serf/*.keyring before the next start.";
         if (await IsFederatedAsync(change))
             change.Notes.Add("The other datacenters use the new gossip key, too. Put it into their files.");
     }

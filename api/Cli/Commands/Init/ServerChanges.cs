@@ -105,7 +105,7 @@ internal static class ServerChanges
     {
         await change.ConnectAsync(takesRetired: true);
         await NeedKnownVotersAsync(change, []);
-        change.Add($"Create the tokens of {change.Shown} that the cluster lacks, and delete retired ones", async () =>
+        change.Add("Create the tokens that the cluster lacks, and delete retired ones", async () =>
         {
             foreach (InitialToken token in change.Directory.Tokens)
                 await change.Api.CreateAsync(token);

@@ -18,7 +18,17 @@ public sealed class ClusterBootstrapTests
     [InlineData(1, false)]
     [InlineData(2, false)]
     [InlineData(3, true)]
-    public async Task A_bootstrap_is_attempted_only_when_the_expected_servers_are_known(int known, bool isAttempted)
+    public async Task A_bootstrap_is_attempted_only_when_the_expected_servers_are_known(int known, bool isAttempted) =>
+        Assert.Equal(isAttempted, await AttemptsAsync(known));
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("running", false)]
+    public async Task An_unverified_server_prevents_it_only_if_it_has_a_cluster(string cluster, bool isAttempted) =>
+        Assert.Equal(isAttempted, await AttemptsAsync(3,
+            Server(4) with { Tags = new Dictionary<string, string>(Server(4).Tags) { [PoolClusters.Tag] = cluster } }));
+
+    private static async Task<bool> AttemptsAsync(int known, params Member[] unverified)
     {
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "127.0.0.1:8300" };
@@ -27,14 +37,17 @@ public sealed class ClusterBootstrapTests
         using var log = new LogLines();
         using var stop = new CancellationTokenSource();
         var bootstrap = new ClusterBootstrap(
-            server, new ServerDirectory(() => members), "s1", expect: 3, new ScriptedCalls(), new ManualTime(), log.CreateLogger("agent"));
+            server, new ServerDirectory(() => members), "s1", expect: 3, new ScriptedCalls(), new ManualTime(), log.CreateLogger("agent"))
+        {
+            Claimed = new ServerDirectory(() => unverified),
+        };
 
         // The first attempt is decided before the first wait.
         Task running = bootstrap.RunAsync(stop.Token);
         await stop.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
-        Assert.Equal(isAttempted, log.All.Any(static line => line.Contains("attempting bootstrap", StringComparison.Ordinal)));
+        return log.All.Any(static line => line.Contains("attempting bootstrap", StringComparison.Ordinal));
     }
 
     private static Member Server(int number) => new()

@@ -77,6 +77,18 @@ public sealed class BackupBucketTests : IDisposable
     }
 
     [Fact]
+    public async Task The_copy_of_a_damaged_static_name_outlasts_further_failures()
+    {
+        BackupSchedule schedule = Schedule("static");
+        _bucket.Faults = ["static"];
+        await TakeAsync(schedule);
+        byte[] good = _bucket.Objects["static.partial"];
+        _bucket.Faults = ["damage"];
+        await TakeAsync(schedule);
+        Assert.Same(good, _bucket.Objects["static.partial"]);
+    }
+
+    [Fact]
     public async Task An_empty_cluster_does_not_replace_the_static_name()
     {
         await TakeAsync(Schedule("static"), "lost");
@@ -129,7 +141,7 @@ public sealed class BackupBucketTests : IDisposable
         public void Upload(string key, Stream content, CancellationToken cancellation)
         {
             content.Position = 0;
-            content.ReadExactly(For("upload")[key] = new byte[content.Length - (Faults.Contains("damage") ? 1 : 0)]);
+            content.ReadExactly(For("upload")[key] = new byte[content.Length - (Faults.Contains("damage") || Faults.Contains(key) ? 1 : 0)]);
         }
 
         public void Download(string key, Stream output, int headBytes, CancellationToken cancellation) => output.Write(For("read")[key]);
