@@ -152,7 +152,8 @@ public sealed class RightsTests(Chromium chromium, RightsTests.Guarded agent) : 
         await person.SignInAsync(secret);
         await person.SeeAsync("expires in");
         // No token lives less than a minute, and one wait does not last that long.
-        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("/expires in [1-3]?\\d s|has expired/.test(document.body.innerText)"), "half of its time");
+        await person.WaitAsync(() => person.Page.EvaluateExpressionAsync<bool>("/expires in [1-3]?\\d s|has "
+            + "expired/.test(document.body.innerText)"), "half of its time");
         await person.SeeAsync("does not exist any longer");
     });
 

@@ -16,9 +16,11 @@ internal sealed class ExplainCommand : AclCommand
     /// <summary>Declares the flags.</summary>
     public ExplainCommand()
     {
-        _token = Declare(new StringFlag("token-id", "Accessor id of the token to check, or a unique prefix of it. The default is the token of the request."));
+        _token = Declare(new StringFlag("token-id", "Accessor id of the token to check, or a unique prefix of it. The default is the "
+            + "token of the request."));
         _rules = Declare(new StringFlag("rules", "Rules that are not saved yet: what would they change? @file reads them from a file, - from standard input."));
-        _policy = Declare(new StringFlag("policy-id", "Id of the policy that would get these rules, or a unique prefix of it. The default is a new policy of the token."));
+        _policy = Declare(new StringFlag("policy-id", "Id of the policy that would get these rules, or a unique prefix of it. The default "
+            + "is a new policy of the token."));
     }
 
     /// <inheritdoc/>

@@ -16,7 +16,8 @@ internal sealed class CatalogNodesCommand : ClientCommand
     /// <summary>Declares the flags.</summary>
     public CatalogNodesCommand() : base(ClientFlagGroups.Server | ClientFlagGroups.Partition)
     {
-        _detailed = Declare(new BoolFlag("detailed", "Prints tagged addresses and metadata with the usual columns. The default value is false."));
+        _detailed = Declare(new BoolFlag("detailed", "Prints tagged addresses and metadata with the usual columns. The default value is "
+            + "false."));
         _filter = Declare(new StringFlag("filter", "Filter expression that the nodes must match; @file reads it from a file, - from standard input."));
         _near = Declare(new StringFlag("near", "Node to sort by: the nearest comes first. _agent stands for the agent's own node."));
         _nodeMeta = Declare(new MapFlag("node-meta", "Metadata key=value that the nodes must have. May be given several times."));

@@ -36,7 +36,8 @@ internal sealed class ExecCommand : ClientCommand
         _tag = Declare(new StringFlag("tag", "Regular expression that a tag of that service must match."));
         _prefix = Declare(new StringFlag("prefix", "KV prefix for requests and results.", unset: "_rexec"));
         _shell = Declare(new BoolFlag("shell", "Runs it in a shell. The default value is true.", unset: true));
-        _wait = Declare(new DurationFlag("wait", "Exits after this time without output or a result from any node.", TimeSpan.FromSeconds(2)));
+        _wait = Declare(new DurationFlag("wait", "Exits after this time without output or a result from any "
+            + "node.", TimeSpan.FromSeconds(2)));
         _replication = Declare(new DurationFlag("wait-repl", "Time for the command to reach all servers before nodes are asked to run it.", TimeSpan.FromMilliseconds(200)));
         _verbose = Declare(new BoolFlag("verbose", "Prints each step."));
     }

@@ -22,7 +22,8 @@ internal sealed class KvPutCommand : KvWriteCommand
     /// <summary>Declares the flags.</summary>
     public KvPutCommand()
     {
-        _acquire = Declare(new BoolFlag("acquire", "Acquires the lock on the key, creating it if needed. Needs -session. The default value is false."));
+        _acquire = Declare(new BoolFlag("acquire", "Acquires the lock on the key, creating it if needed. Needs -session. The default "
+            + "value is false."));
         _base64 = Declare(new BoolFlag("base64", "Takes the data as base64 and stores what it decodes to. The default value is false."));
         _cas = Declare(new BoolFlag("cas", "Writes only if the key has not changed since -modify-index. The default value is false."));
         _flags = Declare(new UintFlag("flags", "Unsigned integer stored with the key, for the client's own use. The default value is 0 (no flags)."));

@@ -9,7 +9,8 @@ internal sealed class RaftTransferLeaderCommand : RaftCommand
     private readonly StringFlag _id;
 
     /// <summary>Declares the flag.</summary>
-    public RaftTransferLeaderCommand() => _id = Declare(new StringFlag("id", "ID of the new leader. The default is the server with the most recent log."));
+    public RaftTransferLeaderCommand() => _id = Declare(new StringFlag("id", "ID of the new leader. The default is the server with the "
+        + "most recent log."));
 
     /// <inheritdoc/>
     public override string Usage => "operator raft transfer-leader [options]";

@@ -10,7 +10,8 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodWriteCommand
     private readonly BoolFlag _noMerge;
 
     /// <summary>Declares the flags.</summary>
-    public AuthMethodUpdateCommand() => _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value is false."));
+    public AuthMethodUpdateCommand() => _noMerge = Declare(new BoolFlag("no-merge", "Clears fields that no flag sets. The default value "
+        + "is false."));
 
     /// <inheritdoc/>
     public override string Usage => "acl auth-method update [options]";

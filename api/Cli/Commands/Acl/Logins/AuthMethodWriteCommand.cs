@@ -32,7 +32,8 @@ internal abstract class AuthMethodWriteCommand : AclObjectCommand
         _kubernetes =
         [
             (Declare(new StringFlag("kubernetes-host", "Address of the Kubernetes API, for the type kubernetes.")), "Host"),
-            (Declare(new StringFlag("kubernetes-ca-cert", "PEM certificate of the Kubernetes API's CA; @file reads it from a file, - from standard input.")), "CACert"),
+            (Declare(new StringFlag("kubernetes-ca-cert", "PEM certificate of the Kubernetes API's CA; @file reads it from a file, - from "
+                + "standard input.")), "CACert"),
             (Declare(new StringFlag("kubernetes-service-account-jwt", "Token of the service account that asks the Kubernetes API about logins.")), "ServiceAccountJWT"),
         ];
     }

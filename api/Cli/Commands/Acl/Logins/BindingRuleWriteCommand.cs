@@ -21,7 +21,8 @@ internal abstract class BindingRuleWriteCommand : AclObjectCommand
     /// <param name="defaultType">The type if none is given.</param>
     protected BindingRuleWriteCommand(string defaultType = "")
     {
-        _bindType = Declare(new StringFlag("bind-type", "What a login grants: service, node, role, policy or templated-policy.", unset: defaultType));
+        _bindType = Declare(new StringFlag("bind-type", "What a login grants: service, node, role, policy or "
+            + "templated-policy.", unset: defaultType));
         _bindName = Declare(new StringFlag("bind-name", "Name of what a login grants. ${...} stands for a variable of the auth method."));
         _bindVars = Declare(new MapFlag("bind-vars", "Variable name=VALUE of the templated policy. ${...} stands for a variable of the auth method."));
         _selector = Declare(new StringFlag("selector", "Filter expression that a login must match. The default is none: all match."));

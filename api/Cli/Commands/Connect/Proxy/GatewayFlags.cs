@@ -22,7 +22,8 @@ internal sealed class GatewayFlags(bool hasOldFlag = false)
     private readonly StringFlag _wanAddress = new("wan-address", "With -gateway and -register: ip:port for other datacenters. May be an address template.");
     private readonly MapFlag _bindAddress = new("bind-address", "With -gateway and -register: name=ip:port to listen on instead of -address. May be given several times.");
     private readonly BoolFlag _exposeServers = new("expose-servers", "With -gateway=mesh and -register: other datacenters reach the servers through this gateway.");
-    private readonly StringFlag _deregisterAfter = new("deregister-after-critical", "With -gateway and -register: the agent removes a gateway that has been down for this long.", unset: "6h");
+    private readonly StringFlag _deregisterAfter = new("deregister-after-critical", "With -gateway and -register: the agent removes a "
+        + "gateway that has been down for this long.", unset: "6h");
     private readonly BoolFlag[] _meshGateway = hasOldFlag ? [new("mesh-gateway", "Deprecated: the same as -gateway=mesh.")] : [];
 
     public IEnumerable<CliFlag> All => [_gateway, _address, _wanAddress, _bindAddress, _exposeServers, _deregisterAfter, .. _meshGateway];

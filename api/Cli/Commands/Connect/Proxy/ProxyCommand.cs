@@ -19,7 +19,8 @@ internal sealed class ProxyCommand : ClientCommand
 
     private readonly StringFlag _proxyId = new("proxy-id", "Id of a proxy that is registered with the agent. Also CONNECT_PROXY_ID.");
     private readonly StringFlag _sidecarFor = new("sidecar-for", "Id of a service whose only sidecar this is. Also CONNECT_SIDECAR_FOR.");
-    private readonly StringFlag _service = new("service", "Name of the service that the proxy represents, which need not be registered. With -gateway: name of the gateway.");
+    private readonly StringFlag _service = new("service", "Name of the service that the proxy represents, which need not be registered. "
+        + "With -gateway: name of the gateway.");
     private readonly StringFlag _serviceAddress = new("service-addr", "With -listen: host:port of the service.");
     private readonly StringFlag _listen = new("listen", "With -service: ip:port on which calls from the mesh arrive.");
     private readonly ListFlag _upstreams = new("upstream", "With -service: name:[ip:]port of a service to call, or name.query:[ip:]port for a prepared query. May be given several times.");
@@ -27,7 +28,8 @@ internal sealed class ProxyCommand : ClientCommand
     private readonly StringFlag _registerId = new("register-id", "With -register: suffix of the id, for several proxies of one service.");
     private readonly StringFlag _logLevel = new("log-level", "Lowest level of the log.", unset: "INFO");
     private readonly BoolFlag _logJson = new("log-json", "Writes the log as JSON.");
-    private readonly DurationFlag _drainTime = new("drain-time", "How long open connections drain after a signal.", MeshSettings.DefaultDrainTime);
+    private readonly DurationFlag _drainTime = new("drain-time", "How long open connections drain after a "
+        + "signal.", MeshSettings.DefaultDrainTime);
     private readonly DurationFlag _tcpIdleTimeout =
         new("tcp-idle-timeout", "How long a TCP session may be idle; 0 for no limit.", MeshSettings.DefaultTcpIdleTimeout);
     private readonly GatewayFlags _gateway = new();
