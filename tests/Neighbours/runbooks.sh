@@ -117,6 +117,8 @@ mesh_follows() {
   eventually is 'hello from api' call
 }
 
+doctor_says() { grep -F "$1" <<<"$(praetor doctor)"; }
+
 move_s5() {
   ssh s5 'ip address flush eth0 && ip address add 10.0.0.9/24 dev eth0'
 }
@@ -166,6 +168,7 @@ restore() {
   check "calls pass without servers" is 'hello from api' call
   follow runbooks/restore New
   check "calls pass while the new servers are empty" is 'hello from api' call
+  check "doctor names the snapshot to restore" eventually doctor_says s3://backups/consul-snapshot/
   check "one client restarts now, and gets its certificate from the empty cluster" restart c1
   follow runbooks/restore Restore Check
   check "keys, tokens and DNS work at both clients" data_is_back

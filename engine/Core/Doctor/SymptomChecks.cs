@@ -11,7 +11,7 @@ internal static class SymptomChecks
     public static List<SeenAgent> WithoutUnverified(IReadOnlyList<SeenAgent> agents, FindingList found)
     {
         List<SeenAgent> others = [.. agents];
-        // A new server with a wrong CA can verify nobody, so only the leader speaks.
+        // A new server with a wrong CA can verify no other server, so only the leader's report counts.
         foreach (Symptom symptom in new Quorum(agents).Newest?.Facts?.Symptoms ?? [])
         {
             if (symptom.Kind != SymptomKind.Unverified)

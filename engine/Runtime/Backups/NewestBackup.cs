@@ -9,7 +9,7 @@ public static class NewestBackup
     /// <param name="bucket">The bucket.</param>
     /// <param name="prefix">Empty, or ends with a slash.</param>
     /// <param name="output">Can seek and be read.</param>
-    /// <param name="warn">Is told of each damaged archive.</param>
+    /// <param name="warn">Called for each damaged archive.</param>
     /// <param name="cancellation">Ends it.</param>
     /// <exception cref="IOException">There is none, or the store fails. An older archive never hides such a failure.</exception>
     public static string Download(IObjectStore bucket, string prefix, Stream output, Action<string> warn, CancellationToken cancellation)

@@ -141,7 +141,8 @@ public sealed class BackupBucketTests : IDisposable
         public void Upload(string key, Stream content, CancellationToken cancellation)
         {
             content.Position = 0;
-            content.ReadExactly(For("upload")[key] = new byte[content.Length - (Faults.Contains("damage") || Faults.Contains(key) ? 1 : 0)]);
+            bool isDamaged = Faults.Contains("damage") || Faults.Contains(key);
+            content.ReadExactly(For("upload")[key] = new byte[content.Length - (isDamaged ? 1 : 0)]);
         }
 
         public void Download(string key, Stream output, int headBytes, CancellationToken cancellation) => output.Write(For("read")[key]);
