@@ -121,6 +121,9 @@ internal sealed class WireApp : IDisposable
 
     public void Dispose()
     {
+        // A child process of another test holds a closed listener open while it starts.
+        if (OperatingSystem.IsLinux() && !_listener.SafeHandle.IsClosed)
+            _listener.Shutdown(SocketShutdown.Both);
         _listener.Dispose();
         _accepted.ForEach(static wire => wire.Dispose());
     }

@@ -44,7 +44,10 @@ internal sealed partial record GuideStep(string Command, List<string> Output)
         string.Concat(Comparable(printed).Select(line => line + "\n")), $@"\A{string.Concat(Comparable(Output).Select(Pattern))}\z");
 
     private static string Pattern(string line) =>
-        line == "..." ? @"(?:.*\n)*" : string.Join(".*", line.Split("...", StringSplitOptions.TrimEntries).Select(Regex.Escape)) + @"\n";
+        line == "..." ? @"(?:.*\n)*" : string.Join(".*", line.Split("...", StringSplitOptions.TrimEntries).Select(Literal)) + @"\n";
+
+    /// <summary>A number that has several digits on the page may be printed with one.</summary>
+    private static string Literal(string part) => Regex.Escape(part).Replace("~", "[~1-9]", StringComparison.Ordinal);
 
     private static IEnumerable<string> Comparable(List<string> lines) =>
         lines.Select(line => Blanks().Replace(Varying().Replace(line, "~"), " ").Trim()).Where(line => line.Length > 0);

@@ -28,6 +28,14 @@ public sealed class GuideStepTests
         Assert.Equal(matches, new GuideStep("true", [.. shown.Split('|')]).Matches(["first", "in the middle", "last"], 0));
 
     [Theory]
+    [InlineData("ID 2-10-1798", "ID 2-8-1799", true)]
+    [InlineData("20 keys", "0 keys", false)]
+    [InlineData("2 keys", "3 keys", false)]
+    [InlineData("2 keys", "20 keys", false)]
+    public void Only_numbers_that_a_page_shows_with_several_digits_may_differ(string shown, string printed, bool matches) =>
+        Assert.Equal(matches, new GuideStep("true", [shown]).Matches([printed], 0));
+
+    [Theory]
     [InlineData("true", 0)]
     [InlineData("false; true", 1)]
     [InlineData("false | cat", 1)]

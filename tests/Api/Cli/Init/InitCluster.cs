@@ -7,7 +7,7 @@ using Praetor.Tests.Support;
 namespace Praetor.Tests.Cli.Init;
 
 /// <summary>A server and the client c1 in this process, from the files of init. Each has a folder in place of /etc/consul.d.</summary>
-internal sealed class InitCluster : IAsyncDisposable
+internal sealed class InitCluster(string gossip) : IAsyncDisposable
 {
     private readonly TemporaryDirectory _top = new();
     private readonly string _network = Loopback.FreshNetwork();
@@ -22,9 +22,10 @@ internal sealed class InitCluster : IAsyncDisposable
     /// <summary>A value of -ssh that reaches the folders.</summary>
     public string Ssh => $"sed s,/etc/consul.d,{_top.Path}/%a, | sh";
 
-    public static async Task<InitCluster> StartAsync()
+    /// <param name="detectsFailures">Otherwise gossip never declares an agent failed, however busy the machine is.</param>
+    public static async Task<InitCluster> StartAsync(bool detectsFailures = false)
     {
-        var cluster = new InitCluster();
+        var cluster = new InitCluster(detectsFailures ? "" : "gossip_lan { suspicion_mult = 1000 }");
         Assert.Equal(0, (await cluster.RunAsync("init", $"-servers={cluster.Address(1)}")).Code);
         await cluster.StartAsync(1, $"servers/{cluster.Address(1)}");
         await cluster.Server.UntilAsync(() => cluster.AcceptsAsync(cluster.Files.Token("management").Secret), "tokens");
@@ -42,7 +43,8 @@ internal sealed class InitCluster : IAsyncDisposable
     {
         string address = Address(number), own = PathOf(address);
         Copy($"cluster/{folder}", address, text => text.Replace("/etc/consul.d", own).Replace("/opt/consul", $"{own}.data"));
-        _agents.Add(await HostedAgent.StartAsync(address, address, settings.Length == 0, [$"client_addr = \"{address}\" {settings}"], own));
+        string[] more = [$"client_addr = \"{address}\" {gossip} {settings}"];
+        _agents.Add(await HostedAgent.StartAsync(address, address, settings.Length == 0, more, own));
         return _agents[^1];
     }
 

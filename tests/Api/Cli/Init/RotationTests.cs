@@ -110,7 +110,7 @@ public sealed class RotationTests
     [Fact]
     public async Task An_evicted_client_has_no_secret_that_works()
     {
-        await using InitCluster cluster = await InitCluster.StartAsync();
+        await using InitCluster cluster = await InitCluster.StartAsync(detectsFailures: true);
         await cluster.ChangeAsync("init -add-client=c1");
         await cluster.Client.DisposeAsync();
         await cluster.UntilAsync("/v1/agent/members", static members => members.Contains("\"Status\":4", StringComparison.Ordinal));

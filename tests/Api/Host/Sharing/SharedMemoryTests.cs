@@ -156,6 +156,9 @@ public sealed class SharedMemoryTests(SharedMemoryTests.Agents agents) : IClassF
 
         public void Touch(MetricSeries series, double value)
         {
+            // A lock that a background task holds could be overlooked.
+            if (EventLoop.Current is not ReadingLoop)
+                return;
             lock (_gate)
             {
                 lock (_monitor)
