@@ -6,6 +6,8 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime.Acl;
+using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Http.Acl;
 
@@ -16,9 +18,22 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
 {
     private const string ResetFile = "acl-bootstrap-reset";
 
-    /// <summary>The leader answers, because the reset file must be there.</summary>
     public ValueTask AnswerAsync(ApiRequest request) =>
-        request.Options.IsPrimary ? RequestForwarder.AtLeaderAsync(request, CreateAsync) : request.RespondErrorAsync(500, "ACL support disabled");
+        request.Options.IsPrimary ? RouteAsync(request) : request.RespondErrorAsync(500, "ACL support disabled");
+
+    /// <summary>
+    /// Only a reset goes to the leader, which has its file. A call to the leader is repeated if its answer is lost, and would then be
+    /// refused; a write from here gets its first result again.
+    /// </summary>
+    private async ValueTask RouteAsync(ApiRequest request)
+    {
+        ServerRuntime server = request.Services.Runtime;
+        // An earlier token would lack its policy, or take the place of the configured ones.
+        if (!(await AclRequests.TablesAsync(request).ConfigureAwait(false)).IsSetUp)
+            await AclDuty.UntilSetUpAsync(server, request.Aborted).ConfigureAwait(false);
+        await (server.Root.Acl.BootstrapIndex == 0 ? CreateAsync(request) : RequestForwarder.AtLeaderAsync(request, CreateAsync))
+            .ConfigureAwait(false);
+    }
 
     private async ValueTask CreateAsync(ApiRequest request)
     {

@@ -30,6 +30,10 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
     /// <summary>Called when the configured management token has been created.</summary>
     public Action? Bootstrapped { get; init; }
 
+    /// <summary>Waits until this server has what the first leader creates, at most for the hold time.</summary>
+    public static Task UntilSetUpAsync(ServerRuntime server, CancellationToken cancellation) =>
+        server.Writes.WaitForStateAsync(static root => root.Acl.IsSetUp, cancellation);
+
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -78,7 +82,7 @@ public sealed class AclDuty(ServerRuntime server, string initialManagement, Time
 
     /// <summary>
     /// The management policy comes first, so that its token never exists without rights. The read-only policy comes last: a restore
-    /// waits for it.
+    /// and a bootstrap wait for it.
     /// </summary>
     private IEnumerable<CommandBuffer> MissingOfPrimary(AclTables tables, DateTimeOffset now)
     {

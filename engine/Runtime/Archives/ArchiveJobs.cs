@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Praetor.Core.Acl;
 using Praetor.Core.Consensus;
 using Praetor.Core.Import;
 using Praetor.Core.State;
@@ -126,7 +125,7 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
         // A server of an older release would refuse what it cannot read, and its state would differ from then on.
         if (level > consensus.Root.FeatureLevel && writes.LevelRefusalAsync(level).AsTask().GetAwaiter().GetResult() is { } refusal)
             throw new ArchiveException(refusal);
-        bool hasAccessControl = HasPolicies(consensus.Root);
+        bool hasAccessControl = consensus.Root.Acl.IsSetUp;
         CommitRestore commit = Stage(writes, archive, margin: 0, ended);
         string id = commit.Id;
         Insist(writes, () => condition is null ? commit.Encode() : new CommitRestoreIf(commit, condition).Encode(), ended);
@@ -134,10 +133,11 @@ public sealed class ArchiveJobs(TimeProvider time, ILogger log)
             ImportLog.Write(log, report);
         // An archive may have no access control. The next request needs what the leader then creates.
         if (hasAccessControl)
-            consensus.WaitForStateAsync(static (root, id) => root.LastRestore == id && HasPolicies(root), id, new HoldTime(time, s_policiesHold), ended).GetAwaiter().GetResult();
+        {
+            consensus.WaitForStateAsync(static (root, id) => root.LastRestore == id && root.Acl.IsSetUp, id,
+                new HoldTime(time, s_policiesHold), ended).GetAwaiter().GetResult();
+        }
     }
-
-    private static bool HasPolicies(StateRoot root) => root.Acl.FindPolicy(AclBuiltIn.GlobalReadOnly.Id) is not null;
 
     /// <summary>Retries a command of a restore until it is applied. All these commands are safe to repeat.</summary>
     private void Insist(ServerWrites writes, Func<CommandBuffer> command, CancellationToken ended)

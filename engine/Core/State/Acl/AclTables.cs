@@ -93,6 +93,9 @@ public sealed class AclTables
     private static IEnumerable<AclPolicyRecord> Made(AclTemplate? template, string name, IReadOnlyList<string> datacenters) =>
         template is null || template.ExpansionRefusal(name) is not null ? [] : [AclPolicyRecord.Of(template.Expand(name, datacenters))];
 
+    /// <summary>True once a leader has written the built-in and configured objects. The read-only policy is the last of them.</summary>
+    public bool IsSetUp => FindPolicy(AclBuiltIn.GlobalReadOnly.Id) is not null;
+
     /// <summary>Returns why a bootstrap is refused (acl 5.1), or null.</summary>
     /// <param name="resetIndex">The index from the reset file; 0 without one.</param>
     public string? BootstrapRefusal(long resetIndex) => BootstrapRefusal(BootstrapIndex, resetIndex);

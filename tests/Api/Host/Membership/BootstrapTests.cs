@@ -13,9 +13,9 @@ public sealed class BootstrapTests
         await cluster.AddAsync(isServer: true, expect: 2, Settings);
         await cluster.AddAsync(isServer: true, expect: 2, Settings);
 
-        Reply[] replies = await Task.WhenAll(cluster.Agents.Select(static agent => agent.SendAsync("PUT", "/v1/acl/bootstrap", """{"BootstrapSecret": "short"}""")));
+        Reply[] replies = await Task.WhenAll(cluster.Agents.Select(static agent => agent.GetAsync("/v1/acl/replication")));
 
-        Assert.All(replies, static reply => Assert.Equal("uuid string is wrong length", reply.Body));
+        Assert.All(replies, static reply => Assert.StartsWith("{\"Enabled\":false", reply.Body, StringComparison.Ordinal));
     }
 
     [Fact]

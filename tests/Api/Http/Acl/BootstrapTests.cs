@@ -1,7 +1,11 @@
 using System.Text.Json;
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.AuthMethods;
 using Praetor.Api.Http.Acl;
+using Praetor.Core.Acl;
 using Praetor.Core.State;
+using Praetor.Core.State.Acl;
+using Praetor.Runtime.Acl;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Http.Acl;
@@ -17,6 +21,7 @@ public sealed class BootstrapTests : IDisposable
     public async Task The_first_token_comes_once_until_the_reset_file_allows_another()
     {
         await using AclServer server = await AclServer.StartAsync(dataDirectory: _directory);
+        await SetUpAsync(server.Server);
         JsonElement token = await server.JsonAsync("PUT", "/v1/acl/bootstrap");
         long index = server.Server.Runtime.Root.Acl.BootstrapIndex;
         Assert.StartsWith($"{{\"ID\":\"{AclServer.Id(2)}\",\"AccessorID\":\"{AclServer.Id(1)}\",\"SecretID\":\"{AclServer.Id(2)}\",\"Description\":\"Bootstrap Token (Global Management)\","
@@ -37,9 +42,25 @@ public sealed class BootstrapTests : IDisposable
     }
 
     [Fact]
+    public async Task An_early_request_does_not_take_the_place_of_the_configured_token()
+    {
+        var time = new ManualTime();
+        await using AclServer server = await AclServer.StartAsync(time: time);
+        Task<Reply> early = server.Server.SendAsync("PUT", "/v1/acl/bootstrap");
+        await server.JsonAsync("GET", "/v1/acl/policies");
+
+        using var end = new CancellationTokenSource();
+        _ = new AclDuty(server.Server.Runtime, "configured", time, NullLogger.Instance).RunAsync(end.Token);
+
+        Assert.Equal(403, (await early).Status);
+        await end.CancelAsync();
+    }
+
+    [Fact]
     public async Task Bad_requests_use_nothing_up()
     {
         await using AclServer server = await AclServer.StartAsync();
+        await SetUpAsync(server.Server);
         await server.AssertAllAsync("""
             PUT /v1/acl/bootstrap|{"X": 1}|400|=Request decoding failed: json: unknown field "X"
             PUT /v1/acl/bootstrap|{"BootstrapSecret": "x"}|500|=uuid string is wrong length
@@ -58,6 +79,7 @@ public sealed class BootstrapTests : IDisposable
             Map = static (routes, _) => new AclEndpoints("extend-cache", "", Guid.NewGuid, new LoginMethods(TimeProvider.System)).Map(routes),
         });
         await server.Runtime.ProposeAsync(new SetFeatureLevel(FeatureLevel.AccessControl).Encode(), CancellationToken.None);
+        await SetUpAsync(server);
 
         Assert.Equal((403, "token does not exist: ACL not found"), await StatusAndBodyAsync("GET", "/v1/acl/token/self"));
         Assert.Equal((403, "ACL not found"), await StatusAndBodyAsync("GET", "/v1/acl/tokens"));
@@ -82,4 +104,7 @@ public sealed class BootstrapTests : IDisposable
         Reply reply = await server.SendAsync(method, target);
         Assert.Equal((401, "ACL support disabled"), (reply.Status, reply.Body));
     }
+
+    private static ValueTask<CommandResult> SetUpAsync(TestServer server) => server.Runtime.ProposeAsync(
+        new SetPolicy(AclPolicyRecord.Of(AclBuiltIn.GlobalReadOnly), AclWrite.Put).Encode(), CancellationToken.None);
 }
