@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Api.Config;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Forwarding;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http;
 using Praetor.Api.Http.Doctor;
@@ -33,6 +34,7 @@ internal sealed class ClientAgent : IDatacenter
     private readonly AgentCallers? _callers;
     private readonly OwnRequests _own;
     private readonly ViewFollower? _views;
+    private readonly KnownCluster _cluster;
 
     public ClientAgent(AgentContext context, AgentCertificates certificates)
     {
@@ -57,6 +59,8 @@ internal sealed class ClientAgent : IDatacenter
         _own = new OwnRequests(AskAsync, context.Config.NodeName);
         _tokens = context.Config.Acl.Enabled ? RemoteTokens.Of(context, ResolveAsync) : null;
         _callers = _tokens is not null ? new AgentCallers(_tokens, context.Tokens, context.Config.NodeName) : null;
+        string data = context.Config.DataDirectory;
+        _cluster = new KnownCluster(data.Length > 0 ? Path.Join(data, "serf", "cluster") : null, context.Time, context.Log);
         SetRate(context.Config);
         context.OnReload(SetRate);
         Telemetry.Observe(context, static () => null);
@@ -99,7 +103,10 @@ internal sealed class ClientAgent : IDatacenter
     public bool OnMember(MemberChange change)
     {
         _servers.OnMember(change);
-        return change.Kind == MemberChangeKind.Joined && change.Member.Tags.GetValueOrDefault("role") == "consul";
+        if (change.Member.Tags.GetValueOrDefault("role") != "consul")
+            return false;
+        Pools.PublishClusterChange(_cluster.Observe(Pools.Servers.All));
+        return change.Kind == MemberChangeKind.Joined;
     }
 
     public ApiServices ServeState(RouteTable routes, RouteTable state, HttpOptions options)

@@ -83,6 +83,9 @@ internal static partial class HostLog
     [LoggerMessage(115, LogLevel.Error, "failed to write server metadata: path={Path} error={Error}")]
     public static partial void ServerAgeNotKept(ILogger logger, string path, string error);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "failed to keep the id of the cluster: error={Error}")]
+    public static partial void ClusterNotKept(ILogger logger, string error);
+
     [LoggerMessage(EventId = 160, Message = "the TLS certificate of this agent {State}: certificate={File} days={Days} expires={Expires}")]
     public static partial void CertificateEnds(ILogger logger, LogLevel level, string state, string file, int days, string expires);
 

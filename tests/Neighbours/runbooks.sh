@@ -168,6 +168,7 @@ restore() {
   check "calls pass without servers" is 'hello from api' call
   follow runbooks/restore New
   check "calls pass while the new servers are empty" is 'hello from api' call
+  check "doctor knows of the loss from the clients" eventually doctor_says 'this one is empty'
   check "doctor names the snapshot to restore" eventually doctor_says s3://backups/consul-snapshot/
   check "one client restarts now, and gets its certificate from the empty cluster" restart c1
   follow runbooks/restore Restore Check

@@ -1,11 +1,14 @@
+using Praetor.Api.Config;
 using Praetor.Api.Hosting.Gossip;
 using Praetor.Api.Http.Doctor;
 using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Doctor;
 using Praetor.Core.Gossip;
+using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
+using Praetor.Core.State.Restore;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Routing;
 using Praetor.Runtime.Server;
@@ -47,11 +50,20 @@ internal sealed class OwnSymptoms(AgentContext context, IDatacenter datacenter)
         found.AddRange(await OfTokensAsync(name).ConfigureAwait(false));
         if (server.Root.Catalog.FindNode(name) is { } node && WrongAddressOf(node) is { } wrong)
             found.Add(new(SymptomKind.Redirected, name, GoQuote.Quote(wrong[..Math.Min(wrong.Length, 255)])));
-        AclTables? acl = context.Config is { IsPrimary: true, Acl.Enabled: true } ? server.Root.Acl : null;
         IEnumerable<Symptom> ofClients = Stopped(context.StoppedByClock, SymptomKind.StoppedByClock)
             .Concat(Stopped(context.StoppedByToken, SymptomKind.StoppedByToken))
-            .Concat(server.IsReadyLeader ? ClientSecrets.Judge(_pools.LanMembers, _pools.Lan.Keys, acl).Take(MaxOfClients) : []);
+            .Concat(server.IsReadyLeader ? JudgeClients(server.Root) : []);
         return [.. found, .. ofClients.Select(each => rights.NodeRead(each.Node) ? each : each with { Node = "" })];
+    }
+
+    private IEnumerable<Symptom> JudgeClients(StateRoot root)
+    {
+        AgentConfig config = context.Config;
+        AclTables? acl = config is { IsPrimary: true, Acl.Enabled: true } ? root.Acl : null;
+        IEnumerable<Symptom> replaced =
+            config.DevMode ? [] : KnownCluster.Judge(_pools.LanMembers, root, config.Mesh.Entries.Count, context.Time.GetUtcNow());
+        return ClientSecrets.Judge(_pools.LanMembers, _pools.Lan.Keys, acl).Take(MaxOfClients).Concat(replaced.Take(Thresholds.NamedNodes))
+            .Concat(AwaitedAgents.InUse(root).Take(Thresholds.NamedNodes).Select(each => new Symptom(SymptomKind.AwaitedAgent, each)));
     }
 
     private IEnumerable<Symptom> Stopped(Sightings nodes, SymptomKind kind) =>

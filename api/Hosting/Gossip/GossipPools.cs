@@ -34,6 +34,7 @@ internal sealed class GossipPools
     private readonly Lock _tags = new();
     private string _clusterId;
     private string _secrets = "";
+    private string _clusterChanged = "";
 
     private GossipPools(AgentContext context, string clusterId, GossipService lan, GossipService? wan)
     {
@@ -118,6 +119,13 @@ internal sealed class GossipPools
             PublishInLan();
     }
 
+    /// <summary>Publishes the tag of <see cref="KnownCluster"/>.</summary>
+    public void PublishClusterChange(string time)
+    {
+        if (Interlocked.Exchange(ref _clusterChanged, time) != time)
+            PublishInLan();
+    }
+
     private void PublishInLan()
     {
         lock (_tags)
@@ -126,7 +134,11 @@ internal sealed class GossipPools
             var tags = new SortedList<string, string>(lan.Tags.ToDictionary(), StringComparer.Ordinal);
             if (_secrets.Length > 0 && !_context.Config.Server)
                 OwnMember.WithIfRoom(tags, ClientSecrets.Tag, ClientSecrets.TagOf(_context.Tokens));
-            Lan.Loop.SetTags(_secrets.Length > 0 ? OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets) : tags);
+            if (_secrets.Length > 0)
+                OwnMember.WithIfRoom(tags, SecretsTag.Name, _secrets);
+            if (_clusterChanged.Length > 0)
+                OwnMember.WithIfRoom(tags, KnownCluster.Tag, _clusterChanged);
+            Lan.Loop.SetTags(tags);
         }
     }
 

@@ -23,6 +23,15 @@ public enum SymptomKind : byte
 
     /// <summary>The catalog has a wrong address of the server, which is the detail.</summary>
     Redirected = 6,
+
+    /// <summary>The node knew another cluster, and this one has no data.</summary>
+    StartedEmpty = 7,
+
+    /// <summary>The node knew another cluster, and this one was written to without a restore.</summary>
+    NotRestored = 8,
+
+    /// <summary>The node was imported with services or sessions, and its agent has not joined.</summary>
+    AwaitedAgent = 9,
 }
 
 /// <summary>A fault that an agent sees at itself or at another node.</summary>

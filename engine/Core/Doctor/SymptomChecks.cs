@@ -1,6 +1,6 @@
 namespace Praetor.Core.Doctor;
 
-/// <summary>Findings about secrets that no longer work, and about hosts that pass for servers.</summary>
+/// <summary>Findings about secrets that no longer work, hosts that pass for servers, and hosts of an earlier cluster.</summary>
 internal static class SymptomChecks
 {
     private const string Stolen = "follow runbooks/stolen-host.md (`praetor evict NAME`).";
@@ -56,6 +56,18 @@ internal static class SymptomChecks
                 found.Add(true, Topics.Members, node, $"The catalog and DNS give a wrong address for this server: {symptom.Detail}.",
                     "Anti-entropy corrects it within minutes. Only the server's own token should have node:write on it, as "
                     + $"`praetor init -add-server` arranges. If you did not change it, {Stolen}");
+                break;
+            case SymptomKind.StartedEmpty or SymptomKind.NotRestored:
+                bool isEmpty = symptom.Kind == SymptomKind.StartedEmpty;
+                found.Add(isEmpty, Topics.Backups, node, "The servers were replaced: client agents knew another cluster, and this one "
+                    + (isEmpty ? "is empty." : "has taken writes without a restore."),
+                    "Restore a snapshot from before the loss (runbooks/restore.md). If you meant to start empty, use "
+                    + $"`doctor -skip=backups`: this finding ends {Thresholds.DamageHours} hours after the replacement.");
+                break;
+            case SymptomKind.AwaitedAgent:
+                found.Warn(Topics.Members, node,
+                    "The agents of imported nodes have not joined: their checks do not run here, and Consul can grant their locks, too.",
+                    "Replace Consul on these hosts before programs write or take locks (migrating.md). Deregister nodes that are gone.");
                 break;
         }
     }

@@ -17,5 +17,10 @@ public static class AwaitedAgents
     public static DateTimeOffset? DueBy(CheckRecord check) =>
         check.Output.StartsWith(Mark, StringComparison.Ordinal) && GoTime.TryParse(check.Output[Mark.Length..], out DateTimeOffset due) ? due : null;
 
+    /// <summary>The marked nodes that count as alive, and have services or sessions.</summary>
+    public static IEnumerable<string> InUse(StateRoot root) => root.Catalog.Nodes().Select(static node => node.Name).Where(node =>
+        root.Catalog.FindCheck(node, CatalogBatch.AgentCheck) is { Status: CheckStatus.Passing } check && DueBy(check) is not null
+        && (root.Catalog.ServicesOfNode(node).Any() || root.Sessions.OfNode(node).Any()));
+
     internal static CheckRecord Marked(CheckRecord check, DateTimeOffset dueBy) => check with { Output = Mark + GoTime.Format(dueBy.AddTicks(-(dueBy.Ticks % TimeSpan.TicksPerSecond))) };
 }

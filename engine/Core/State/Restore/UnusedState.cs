@@ -13,13 +13,16 @@ public static class UnusedState
     /// <summary>True if the state has only what servers and agents write by themselves.</summary>
     /// <param name="root">The state.</param>
     /// <param name="configuredEntries">The number of entries in <c>config_entries.bootstrap</c>.</param>
-    public static bool Is(StateRoot root, int configuredEntries)
+    public static bool Is(StateRoot root, int configuredEntries) => root.LastRestore.Length == 0 && IsEmpty(root, configuredEntries);
+
+    /// <summary>As <see cref="Is"/>, but also after the restore of such a state.</summary>
+    public static bool IsEmpty(StateRoot root, int configuredEntries)
     {
         // A secondary datacenter copies entries and global tokens from the primary.
         bool isUsedHere = root.ReplicaSources.Count > 0
             ? root.Acl.Tokens.All().Any(static token => token.IsLocal)
             : HasAclObjects(root.Acl) || HasEntries(root, configuredEntries);
-        return !isUsedHere && root.LastRestore.Length == 0 && root.Peerings.Count == 0 && !root.Queries.All().Any() && !HasKeys(root)
+        return !isUsedHere && root.Peerings.Count == 0 && !root.Queries.All().Any() && !HasKeys(root)
             && root.Catalog.Nodes().All(node => HasAgent(root.Catalog, node));
     }
 

@@ -1,0 +1,75 @@
+using System.Globalization;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Praetor.Core.Doctor;
+using Praetor.Core.Gossip;
+using Praetor.Core.State;
+using Praetor.Core.State.Restore;
+using Praetor.Runtime.Routing;
+using Praetor.Storage;
+
+namespace Praetor.Api.Hosting.Doctor;
+
+/// <summary>
+/// Servers that have all lost their disks cannot tell that from a first start, but their client agents can. Each remembers the id of its
+/// cluster, and says in a tag when another one took its place. One call at a time.
+/// </summary>
+/// <param name="path">Keeps id and time across restarts. Optional.</param>
+/// <param name="time">Clock.</param>
+/// <param name="log">Log.</param>
+internal sealed class KnownCluster(string? path, TimeProvider time, ILogger log)
+{
+    /// <summary>Its value is the time of the replacement, in Unix seconds.</summary>
+    public const string Tag = "cluster_changed";
+
+    private string? _id;
+    private string _changed = "";
+
+    /// <summary>What the tags of the members say about the state of their servers.</summary>
+    public static IEnumerable<Symptom> Judge(IReadOnlyList<Member> members, StateRoot root, int configuredEntries, DateTimeOffset now)
+    {
+        List<Member> clients = [.. members.Where(static each => each.Status == MemberStatus.Alive && DatacenterServer.Of(each) is null)];
+        List<Member> witnesses = clients.FindAll(each => IsRecent(each.Tags.GetValueOrDefault(Tag), now));
+        bool isEmpty = witnesses.Count > 0 && UnusedState.IsEmpty(root, configuredEntries);
+        // Single hosts also come from other clusters on purpose.
+        return isEmpty || (root.LastRestore.Length == 0 && witnesses.Count * 2 > clients.Count)
+            ? witnesses.Select(each => new Symptom(isEmpty ? SymptomKind.StartedEmpty : SymptomKind.NotRestored, each.Name))
+            : [];
+    }
+
+    /// <summary>Takes the servers that gossip shows now. Returns the value of the tag; empty for none.</summary>
+    public string Observe(IReadOnlyList<DatacenterServer> servers)
+    {
+        List<DatacenterServer> alive = [.. servers.Where(static each => each is { Status: MemberStatus.Alive, ClusterId.Length: > 0 })];
+        DateTimeOffset now = time.GetUtcNow();
+        try
+        {
+            if (_id is null)
+                Load();
+            if (alive.Count > 0 && !alive.Exists(each => each.ClusterId == _id))
+            {
+                _changed = _id is "" ? "" : now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+                _id = alive[0].ClusterId;
+                if (path is not null)
+                    DurableFile.Replace(path, Encoding.UTF8.GetBytes($"{_id}\n{_changed}\n"));
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            HostLog.ClusterNotKept(log, failure.Message);
+        }
+
+        return IsRecent(_changed, now) ? _changed : "";
+    }
+
+    private static bool IsRecent(string? tag, DateTimeOffset now) =>
+        long.TryParse(tag, NumberStyles.None, CultureInfo.InvariantCulture, out long seconds)
+        && Math.Abs(now.ToUnixTimeSeconds() - seconds) < Thresholds.DamageHours * TimeSpan.SecondsPerHour;
+
+    private void Load()
+    {
+        _id = "";
+        if (File.Exists(path) && File.ReadAllLines(path) is [var id, var changed, ..] && Guid.TryParse(id, out _))
+            (_id, _changed) = (id, changed);
+    }
+}
