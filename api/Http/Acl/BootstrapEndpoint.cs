@@ -31,8 +31,10 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         // An earlier token would lack its policy, or take the place of the configured ones.
         if (!(await AclRequests.TablesAsync(request).ConfigureAwait(false)).IsSetUp)
             await AclDuty.UntilSetUpAsync(server, request.Aborted).ConfigureAwait(false);
-        await (server.Root.Acl.BootstrapIndex == 0 ? CreateAsync(request) : RequestForwarder.AtLeaderAsync(request, CreateAsync))
-            .ConfigureAwait(false);
+        if (server.Root.Acl.BootstrapIndex == 0)
+            await CreateAsync(request).ConfigureAwait(false);
+        else
+            await RequestForwarder.AtLeaderAsync(request, CreateAsync).ConfigureAwait(false);
     }
 
     private async ValueTask CreateAsync(ApiRequest request)
