@@ -12,7 +12,7 @@ namespace Praetor.Api.Hosting.Doctor;
 
 /// <summary>
 /// Servers that have all lost their disks cannot tell that from a first start, but their client agents can. Each remembers the id of its
-/// cluster, and says in a tag when another one took its place. One call at a time.
+/// cluster, and says in a tag when another one took its place, until the earlier one returns. One call at a time.
 /// </summary>
 /// <param name="path">Keeps id and time across restarts. Optional.</param>
 /// <param name="time">Clock.</param>
@@ -23,6 +23,7 @@ internal sealed class KnownCluster(string? path, TimeProvider time, ILogger log)
     public const string Tag = "cluster_changed";
 
     private string? _id;
+    private string _before = "";
     private string _changed = "";
 
     /// <summary>What the tags of the members say about the state of their servers.</summary>
@@ -48,10 +49,12 @@ internal sealed class KnownCluster(string? path, TimeProvider time, ILogger log)
                 Load();
             if (alive.Count > 0 && !alive.Exists(each => each.ClusterId == _id))
             {
-                _changed = _id is "" ? "" : now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
+                bool isReplaced = _id is not "" && alive[0].ClusterId != _before;
+                _changed = isReplaced ? now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture) : "";
+                _before = isReplaced ? _id! : "";
                 _id = alive[0].ClusterId;
                 if (path is not null)
-                    DurableFile.Replace(path, Encoding.UTF8.GetBytes($"{_id}\n{_changed}\n"));
+                    DurableFile.Replace(path, Encoding.UTF8.GetBytes($"{_id}\n{_changed}\n{_before}\n"));
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -69,7 +72,7 @@ internal sealed class KnownCluster(string? path, TimeProvider time, ILogger log)
     private void Load()
     {
         _id = "";
-        if (File.Exists(path) && File.ReadAllLines(path) is [var id, var changed, ..] && Guid.TryParse(id, out _))
-            (_id, _changed) = (id, changed);
+        if (File.Exists(path) && File.ReadAllLines(path) is [var id, var changed, var before, ..] && Guid.TryParse(id, out _))
+            (_id, _changed, _before) = (id, changed, before);
     }
 }

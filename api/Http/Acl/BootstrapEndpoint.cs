@@ -31,7 +31,9 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         // An earlier token would lack its policy, or take the place of the configured ones.
         if (!(await AclRequests.TablesAsync(request).ConfigureAwait(false)).IsSetUp)
             await AclDuty.UntilSetUpAsync(server, request.Aborted).ConfigureAwait(false);
-        if (server.Root.Acl.BootstrapIndex == 0)
+        if (server.Root.Acl is { IsSetUp: false, BootstrapIndex: 0 })
+            await request.RespondErrorAsync(500, "The leader has not set up ACLs yet; try again").ConfigureAwait(false);
+        else if (server.Root.Acl.BootstrapIndex == 0)
             await CreateAsync(request).ConfigureAwait(false);
         else
             await RequestForwarder.AtLeaderAsync(request, CreateAsync).ConfigureAwait(false);

@@ -21,6 +21,7 @@ public sealed class KnownClusterTests : IDisposable
     [InlineData("a", false)]
     [InlineData("a A a", false)]
     [InlineData("a ba a", false)]
+    [InlineData("a b a", false)]
     [InlineData("a b", true)]
     [InlineData("a Ab b", true)]
     public void A_cluster_is_replaced_when_only_servers_of_another_are_alive(string seen, bool isReplaced) =>
@@ -37,7 +38,7 @@ public sealed class KnownClusterTests : IDisposable
 
     [Theory]
     [InlineData("")]
-    [InlineData("no\nid\n")]
+    [InlineData("no\nid\n\n")]
     public void A_damaged_file_is_no_replacement(string content)
     {
         File.WriteAllText(FilePath, content);
