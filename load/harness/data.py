@@ -32,12 +32,12 @@ def put_list(server: Server, megabytes: int) -> None:
     put_keys(server, (f"list/{number:05}" for number in range(1000 * megabytes)), "x" * 675)
 
 
-def put_instances(server: Server) -> None:
-    """Registers 500 nodes, each with a check and with an instance that has a check. Each service gets 50 instances."""
+def put_instances(server: Server, nodes: int = 500, services: Sequence[str] = SERVICES) -> None:
+    """Registers nodes, each with a check and with an instance that has a check. The services share them evenly."""
     operations: list[object] = []
-    for number in range(500):
+    for number in range(nodes):
         node, instance = f"node{number}", f"web-{number}"
-        service = {"Service": SERVICES[number % 10], "ID": instance, "Port": 8000 + number}
+        service = {"Service": services[number % len(services)], "ID": instance, "Port": 8000 + number}
         checks = [
             {"CheckID": f"service:{instance}", "Name": "http", "ServiceID": instance},
             {"CheckID": "externalNodeHealth", "Name": "External Node Status", "Output": "Node alive or reachable"},

@@ -1,7 +1,7 @@
 """usage: [ROUNDS=4] [DURATION=2] [NETWORK=127.x.y] load/figures.sh BINARY PREVIOUS_BINARY [GROUP...]
 
 Prints a Markdown table of figures and their goals. Speeds are judged by ratios within alternating rounds.
-All groups together take about eight minutes; nothing else should run meanwhile.
+All groups together take about twelve minutes; nothing else should run meanwhile.
 
   ROUNDS    rounds of each comparison
   DURATION  whole seconds for which a target is loaded in a round; `elections` lasts 30 times as long
@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import clients
 import footprint
 import speed
 from lab import Failure, Lab, choose_network, find_tool, open_lab
@@ -36,12 +37,14 @@ GROUPS: dict[str, tuple[Callable[[Lab, Plan], Iterator[Row]], list[str]]] = {
     "watchers": (speed.watchers, [str(speed.LOAD_PROGRAM)]),
     "isolation": (speed.isolation, ["wrk"]),
     "elections": (speed.elections, ["wrk"]),
+    "client": (clients.rates, ["wrk", "dnsperf"]),
+    "views": (clients.views, ["ss"]),
     "connections": (footprint.connections, []),
     "idle": (footprint.idle, []),
     "start": (footprint.start, []),
     "failover": (footprint.failover, []),
 }
-INSTALL = "apt-get install -y wrk dnsperf nginx-light etcd-server gcc openssl && dotnet build load -c Release"
+INSTALL = "apt-get install -y wrk dnsperf nginx-light etcd-server gcc openssl iproute2 && dotnet build load -c Release"
 
 
 def whole_number(name: str, default: int) -> int:

@@ -1,0 +1,112 @@
+"""The groups of figures about client agents."""
+
+import contextlib
+import http.client
+import re
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+
+import data
+from footprint import COMPACTED_SECONDS
+from generators import Dnsperf, Sample, Wrk
+from lab import HTTP_PORT, PATIENCE_SECONDS, Failure, Lab, Server, run
+from rounds import Plan
+from speed import GETS, HEALTH, QUERIES, both
+from table import Goal, Row, compare, limit
+
+AGENTS, WATCHERS, INSTANCES = 8, 10, 1000
+WATCHED = "/v1/health/service/big?passing"
+
+
+def join(lab: Lab, server: Server, config: dict[str, object] | None = None) -> Server:
+    """Starts a client agent of the server's release."""
+    agent = lab.agent(Path(server.command[0]), f"-retry-join={server.address}", config=config)
+    agent.until_writable()
+    return agent
+
+
+def at_cost_of(server: Server, generate: Callable[[int], Sample], seconds: int) -> Sample:
+    """A sample with the server's processor time in place of the asked agent's."""
+    before = server.processor_seconds()
+    sample = generate(seconds)
+    return Sample(sample.requests, sample.rate, (server.processor_seconds() - before) / sample.requests * 1e6)
+
+
+def rates(lab: Lab, plan: Plan) -> Iterator[Row]:
+    servers = both(lab, plan, data.put_instances)
+    for server in servers.values():
+        data.put_keys(server, data.KEYS_READ)
+    # A DNS query has no parameters: its consistency is a setting of the agent.
+    reads: list[tuple[str, list[str], dict[str, object], float]] = [
+        ("health of 50 instances", HEALTH, {}, 0.85),
+        ("health, `stale`", [f"{each}&stale" for each in HEALTH], {}, 0.9),
+        ("health, `cached`", [f"{each}&cached" for each in HEALTH], {}, 0.9),
+        ("a key", GETS, {}, 0.8),
+        ("a key, `stale`", [f"{each}?stale" for each in GETS], {}, 0.9),
+        ("DNS", QUERIES, {}, 0.9),
+        ("DNS, `allow_stale = false`", QUERIES, {"dns_config": {"allow_stale": False}}, 0.7),
+    ]
+    for what, requests, config, share in reads:
+        generator = Dnsperf if requests is QUERIES else Wrk
+        agents = {name: join(lab, server, config) for name, server in servers.items()}
+        loads = {name: partial(at_cost_of, servers[name], generator(lab, agent, requests)) for name, agent in agents.items()}
+        direct, ours, previous = plan.load({"server": generator(lab, servers["ours"], requests), **loads}).values()
+        yield compare(f"client agent: {what}", "/s", ours.rate, "its server", direct.rate, Goal("at least", share))
+        yield compare("the same", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
+        goal = Goal("at most", 1 / 3) if requests is HEALTH else None
+        yield compare("the same: the server's processor time", "us", ours.processor_us, "previous", previous.processor_us, goal)
+
+
+class Fleet:
+    """A server whose client agents each have watchers of one large service."""
+
+    def __init__(self, lab: Lab, server: Server) -> None:
+        self.server = server
+        self.agents = [join(lab, server) for _ in range(AGENTS)]
+        self.costs: list[list[float]] = []
+
+    def change(self) -> float:
+        """Lets one instance fail, and notes what that has cost. Returns the milliseconds until the last watcher has its answer."""
+        number = len(self.costs)
+        check = {"CheckID": f"service:web-{number}", "Name": "http", "ServiceID": f"web-{number}", "Node": f"node{number}"}
+        index = self.server.ask("GET", WATCHED).headers["X-Consul-Index"]
+        with contextlib.ExitStack() as stack:
+            watchers = [http.client.HTTPConnection(agent.address, HTTP_PORT, PATIENCE_SECONDS) for agent in self.agents * WATCHERS]
+            for watcher in watchers:
+                stack.callback(watcher.close)
+                watcher.request("GET", f"{WATCHED}&index={index}")
+            time.sleep(1)
+            before, began = self._counters(), time.perf_counter()
+            data.transact(self.server, [{"Check": {"Verb": "set", "Check": check | {"Status": "critical"}}}])
+            for watcher in watchers:
+                answer = watcher.getresponse()
+                if answer.status != 200 or answer.headers["X-Consul-Index"] == index or not answer.read():
+                    raise Failure(f"a watcher at {watcher.host} did not get the change")
+            took = time.perf_counter() - began
+            self.costs.append([after - earlier for earlier, after in zip(before, self._counters(), strict=True)])
+        return took * 1000
+
+    def _counters(self) -> list[float]:
+        sent = sum(map(int, re.findall(r"bytes_sent:(\d+)", run(["ss", "-tinH", "src", f"{self.server.address}:8300"]))))
+        of_agents = sum(agent.processor_seconds() for agent in self.agents)
+        return [sent / AGENTS, self.server.processor_seconds() * 1000, of_agents / AGENTS * 1000]
+
+
+def views(lab: Lab, plan: Plan) -> Iterator[Row]:
+    servers = both(lab, plan, lambda server: data.put_instances(server, INSTANCES, ["big"]))
+    fleets = {name: Fleet(lab, server) for name, server in servers.items()}
+    time.sleep(COMPACTED_SECONDS)
+    own = [fleet.agents[0].status("RssAnon") / 1024 for fleet in fleets.values()]
+    yield limit("idle client agent: own memory", "MB", own[0], own[1], 16)
+    # The first change warms up.
+    for fleet in fleets.values():
+        fleet.change()
+    half = Goal("at most", 0.5)
+    ours, previous = plan.alternate(fleets, Fleet.change).values()
+    yield compare(f"one of {INSTANCES:,} instances changes: until the last watcher has it", "ms", ours, "previous", previous, half)
+    costs = [("sent to each agent", "B", Goal("no more")), ("the server's processor time", "ms", half), ("an agent's", "ms", None)]
+    for column, (what, unit, goal) in enumerate(costs):
+        ours, previous = ([cost[column] for cost in fleet.costs[1:]] for fleet in fleets.values())
+        yield compare(f"the same: {what}", unit, ours, "previous", previous, goal)
