@@ -24,6 +24,18 @@ public sealed partial class Raft
         }
     }
 
+    /// <summary>Entries up to here are committed, and no server is known to lack them. Only a leader knows of the others.</summary>
+    public long ReplicatedIndex
+    {
+        get
+        {
+            long index = CommitIndex;
+            foreach (PeerProgress peer in _peers)
+                index = Math.Min(index, peer.Match);
+            return index;
+        }
+    }
+
     private PeerProgress? Peer(string id) => _peers.Find(peer => peer.Id == id);
 
     private void Lead(RaftEffects effects)

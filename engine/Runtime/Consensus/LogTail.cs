@@ -4,11 +4,14 @@ namespace Praetor.Runtime.Consensus;
 
 /// <summary>
 /// The newest log entries in memory. Followers that are up to date receive them before they are durable on this server. Keeps all entries
-/// that are not durable, and others as far as the budget allows. Not thread-safe; used only during a turn of the Raft loop.
+/// that are not durable, and within the budget those that a follower lacks. Not thread-safe; used only during a turn of the Raft loop.
 /// </summary>
 internal sealed class LogTail(IRaftLog log, long budgetBytes)
 {
     private const int ReadBytes = 1 << 20;
+
+    /// <summary>Memory of an entry beside its payload: its place in the ring, and the head of the message that brought it.</summary>
+    private const int EntryBytes = 128;
 
     private LogEntry[] _ring = new LogEntry[1024];
     private int _head;
@@ -17,14 +20,21 @@ internal sealed class LogTail(IRaftLog log, long budgetBytes)
 
     private long FirstIndex => _count == 0 ? long.MaxValue : At(0).Index;
 
+    private bool IsOverBudget => _bytes + ((long)_count * EntryBytes) > budgetBytes;
+
     /// <summary>Appends the next entry.</summary>
-    public void Append(in LogEntry entry, long durableIndex)
+    public void Append(in LogEntry entry)
     {
         if (_count == _ring.Length)
             Grow();
         _ring[(_head + _count++) % _ring.Length] = entry;
         _bytes += entry.Payload.Length;
-        while (_bytes > budgetBytes && _count > 1 && At(0).Index <= durableIndex)
+    }
+
+    /// <summary>Releases durable entries that are replicated or exceed the budget.</summary>
+    public void Trim(long durableIndex, long replicatedIndex)
+    {
+        while (_count > 1 && FirstIndex <= durableIndex && (FirstIndex <= replicatedIndex || IsOverBudget))
             DropFirst();
     }
 

@@ -184,6 +184,7 @@ internal sealed partial class RaftLoop : LoopThread
         _raft.Flush(_effects);
         _nextTickMs = _effects.NextTickMs;
         CarryOut();
+        _tail.Trim(_raft.DurableIndex, _raft.ReplicatedIndex);
         _effects.Clear();
         Look();
     }
@@ -331,7 +332,7 @@ internal sealed partial class RaftLoop : LoopThread
             for (int end = entry + write.EntryCount; entry < end; entry++)
             {
                 if (_sinks.Links is not null)
-                    _tail.Append(_entries[entry], _raft.DurableIndex);
+                    _tail.Append(_entries[entry]);
                 _sinks.Apply.Stage(_entries[entry], _owners[entry]);
             }
         }

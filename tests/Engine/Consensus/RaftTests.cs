@@ -68,6 +68,17 @@ public partial class RaftTests
         new(RaftMessageKind.AppendReply, from, "s1", raft.Term) { IsGranted = true, Index = match, PromiseMs = 500 };
 
     [Fact]
+    public void A_committed_entry_is_replicated_once_the_last_follower_has_it()
+    {
+        Raft raft = Elected(s_three);
+        Persist(raft);
+        Step(raft, RaftEvent.Received(10_000, Reply(raft, "s2", 1)));
+        Assert.Equal((1, 0), (raft.CommitIndex, raft.ReplicatedIndex));
+        Step(raft, RaftEvent.Received(10_000, Reply(raft, "s3", 1)));
+        Assert.Equal(1, raft.ReplicatedIndex);
+    }
+
+    [Fact]
     public void A_single_voter_campaigns_at_its_first_tick_and_leads_once_its_vote_is_durable()
     {
         Raft raft = Start(s_alone, new HardState(4, null));
