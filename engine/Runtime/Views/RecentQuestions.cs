@@ -20,6 +20,9 @@ internal sealed class RecentQuestions
 {
     private const int Slots = 4096;
 
+    /// <summary>A question has so many slots to choose from. With one, two that take turns would always replace each other.</summary>
+    private const int Probes = 16;
+
     /// <summary>A question that comes again within this time is worth a view.</summary>
     private const int RepeatMs = 120_000;
 
@@ -30,7 +33,7 @@ internal sealed class RecentQuestions
     {
         if (question.Datacenter.Length > 0 && IsUnreachable(question.Datacenter, nowMs))
             return false;
-        ref Slot slot = ref SlotOf(question, out int hash);
+        ref Slot slot = ref SlotOf(question, nowMs, out int hash);
         Slot known = slot.Hash == hash ? slot : default;
         // What does not exist may still be waited for.
         if (nowMs < known.UntilMs && known.End != ViewEnd.None && !(waits && known.End == ViewEnd.Unknown))
@@ -48,7 +51,8 @@ internal sealed class RecentQuestions
             ViewEnd.Rights or ViewEnd.Unknown or ViewEnd.Unreachable => 5_000,
             _ => 60_000,
         };
-        ref Slot slot = ref SlotOf(view.End == ViewEnd.Unreachable ? AllOf(view.Follower.Datacenter) : ViewKey.Of(view), out int hash);
+        ViewKey question = view.End == ViewEnd.Unreachable ? AllOf(view.Follower.Datacenter) : ViewKey.Of(view);
+        ref Slot slot = ref SlotOf(question, nowMs, out int hash);
         slot = new Slot(hash, view.End, nowMs + pauseMs);
     }
 
@@ -56,14 +60,25 @@ internal sealed class RecentQuestions
 
     private bool IsUnreachable(string datacenter, long nowMs)
     {
-        Slot slot = SlotOf(AllOf(datacenter), out int hash);
+        Slot slot = SlotOf(AllOf(datacenter), nowMs, out int hash);
         return slot.Hash == hash && slot.End == ViewEnd.Unreachable && nowMs < slot.UntilMs;
     }
 
-    private ref Slot SlotOf(ViewKey question, out int hash)
+    /// <summary>Returns the slot that has the question; otherwise an expired one, or its first.</summary>
+    private ref Slot SlotOf(ViewKey question, long nowMs, out int hash)
     {
         hash = HashCode.Combine(question.Datacenter, question.Token, question.Topic);
-        return ref (_slots ??= new Slot[Slots])[(uint)hash % Slots];
+        Span<Slot> choice = (_slots ??= new Slot[Slots + Probes]).AsSpan(hash & (Slots - 1), Probes);
+        int free = 0;
+        for (int i = Probes - 1; i >= 0; i--)
+        {
+            if (choice[i].Hash == hash)
+                return ref choice[i];
+            if (choice[i].UntilMs <= nowMs)
+                free = i;
+        }
+
+        return ref choice[free];
     }
 
     private readonly record struct Slot(int Hash, ViewEnd End, long UntilMs);
