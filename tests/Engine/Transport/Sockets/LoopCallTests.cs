@@ -21,7 +21,16 @@ public class LoopCallTests
     public async Task A_caller_continues_on_its_loop_unless_the_answer_is_long(int number, int bytes, bool isOnLoop)
     {
         EventLoop loop = Loop(number);
-        await using RpcPair pair = await RpcPair.StartAsync(callee: new ScriptedCallee { OnCall = (_, _) => new(new byte[bytes]) });
+        var callee = new ScriptedCallee
+        {
+            OnCall = async (_, _) =>
+            {
+                // A caller whose answer comes before it waits would simply stay on its thread.
+                await loop.NextTurn();
+                return new byte[bytes];
+            },
+        };
+        await using RpcPair pair = await RpcPair.StartAsync(callee: callee);
         await pair.CallAsync([]);
 
         Assert.Same(isOnLoop ? loop : null, await CallOnAsync(loop, pair));
