@@ -57,6 +57,8 @@ def rates(lab: Lab, plan: Plan) -> Iterator[Row]:
         yield compare("the same", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
         goal = Goal("at most", 1 / 3) if requests is HEALTH else None
         yield compare("the same: the server's processor time", "us", ours.processor_us, "previous", previous.processor_us, goal)
+        for agent in agents.values():
+            agent.ask("PUT", "/v1/agent/leave")
 
 
 class Fleet:
