@@ -3,6 +3,8 @@
 import contextlib
 import http.client
 import re
+import select
+import statistics
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -55,8 +57,12 @@ def rates(lab: Lab, plan: Plan) -> Iterator[Row]:
         direct, ours, previous = plan.load({"server": generator(lab, servers["ours"], requests), **loads}).values()
         yield compare(f"client agent: {what}", "/s", ours.rate, "its server", direct.rate, Goal("at least", share))
         yield compare("the same", "/s", ours.rate, "previous", previous.rate, Goal("no less"))
-        goal = Goal("at most", 1 / 3) if requests is HEALTH else None
-        yield compare("the same: the server's processor time", "us", ours.processor_us, "previous", previous.processor_us, goal)
+        if requests is HEALTH or requests is GETS or config:
+            goal = Goal("at most", 1 / 3) if requests is HEALTH else None
+            yield compare("the same: server time", "us", ours.processor_us, "previous", previous.processor_us, goal)
+        else:
+            # These reads need no barrier.
+            yield limit("the same: server time", "us", statistics.median(ours.processor_us), statistics.median(previous.processor_us), 1)
         for agent in agents.values():
             agent.ask("PUT", "/v1/agent/leave")
 
@@ -79,7 +85,8 @@ class Fleet:
             for watcher in watchers:
                 stack.callback(watcher.close)
                 watcher.request("GET", f"{WATCHED}&index={index}")
-            time.sleep(1)
+            if select.select([watcher.sock for watcher in watchers], [], [], 1)[0]:
+                raise Failure("a watcher was answered before the change")
             before, began = self._counters(), time.perf_counter()
             data.transact(self.server, [{"Check": {"Verb": "set", "Check": check | {"Status": "critical"}}}])
             for watcher in watchers:
@@ -92,6 +99,8 @@ class Fleet:
 
     def _counters(self) -> list[float]:
         sent = sum(map(int, re.findall(r"bytes_sent:(\d+)", run(["ss", "-tinH", "src", f"{self.server.address}:8300"]))))
+        if sent == 0:
+            raise Failure(f"ss shows no bytes from {self.server.address}")
         of_agents = sum(agent.processor_seconds() for agent in self.agents)
         return [sent / AGENTS, self.server.processor_seconds() * 1000, of_agents / AGENTS * 1000]
 
@@ -100,7 +109,7 @@ def views(lab: Lab, plan: Plan) -> Iterator[Row]:
     servers = both(lab, plan, lambda server: data.put_instances(server, INSTANCES, ["big"]))
     fleets = {name: Fleet(lab, server) for name, server in servers.items()}
     time.sleep(COMPACTED_SECONDS)
-    own = [fleet.agents[0].status("RssAnon") / 1024 for fleet in fleets.values()]
+    own = [statistics.median(agent.status("RssAnon") for agent in fleet.agents) / 1024 for fleet in fleets.values()]
     yield limit("idle client agent: own memory", "MB", own[0], own[1], 16)
     # The first change warms up.
     for fleet in fleets.values():
@@ -108,7 +117,7 @@ def views(lab: Lab, plan: Plan) -> Iterator[Row]:
     half = Goal("at most", 0.5)
     ours, previous = plan.alternate(fleets, Fleet.change).values()
     yield compare(f"one of {INSTANCES:,} instances changes: until the last watcher has it", "ms", ours, "previous", previous, half)
-    costs = [("sent to each agent", "B", Goal("no more")), ("the server's processor time", "ms", half), ("an agent's", "ms", None)]
+    costs = [("sent to each agent", "B", Goal("no more")), ("server time", "ms", half), ("an agent's time", "ms", None)]
     for column, (what, unit, goal) in enumerate(costs):
         ours, previous = ([cost[column] for cost in fleet.costs[1:]] for fleet in fleets.values())
         yield compare(f"the same: {what}", unit, ours, "previous", previous, goal)

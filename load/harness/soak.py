@@ -34,7 +34,7 @@ STRETCHES = 6
 REST_SECONDS = 25
 # What grows with each write up to a bound, reaches that bound during the warm-up.
 SMALL_STORES = {"history": {"max_bytes": "256KB"}, "raft_snapshot_threshold": 1024, "raft_trailing_logs": 256}
-# The record heap's log takes about 14 MB before it reuses memory. So many writes fill it.
+# The record heap's log takes about 14 MB before it reuses memory. This many writes fill it.
 FILLING_WRITES = 100_000
 # What is sampled, and by how much it may rise.
 GAUGES: dict[str, tuple[Callable[[Server], float], float]] = {

@@ -24,7 +24,7 @@ public sealed partial class Raft
         }
     }
 
-    /// <summary>Entries up to here are committed, and no server is known to lack them. Only a leader knows of the others.</summary>
+    /// <summary>Entries up to here are committed, and no server is known to lack them. On a follower, this is the commit index.</summary>
     public long ReplicatedIndex
     {
         get

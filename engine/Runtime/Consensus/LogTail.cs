@@ -10,7 +10,7 @@ internal sealed class LogTail(IRaftLog log, long budgetBytes)
 {
     private const int ReadBytes = 1 << 20;
 
-    /// <summary>Memory of an entry beside its payload: its place in the ring, and the head of the message that brought it.</summary>
+    /// <summary>Memory of an entry besides its payload: its place in the ring, and the header of the message that brought it.</summary>
     private const int EntryBytes = 128;
 
     private LogEntry[] _ring = new LogEntry[1024];
@@ -34,6 +34,7 @@ internal sealed class LogTail(IRaftLog log, long budgetBytes)
     /// <summary>Releases durable entries that are replicated or exceed the budget.</summary>
     public void Trim(long durableIndex, long replicatedIndex)
     {
+        // The newest stays, because a new leader probes a silent server with it at every heartbeat.
         while (_count > 1 && FirstIndex <= durableIndex && (FirstIndex <= replicatedIndex || IsOverBudget))
             DropFirst();
     }

@@ -347,7 +347,7 @@ internal sealed partial class RaftLoop : LoopThread
         if (_sinks.Links is not { } links)
             return;
         _sending.Clear();
-        // Treat unreadable entries as a lost message. The next heartbeat detects the gap.
+        // Treat compacted entries as a lost message. The next heartbeat detects the gap.
         if (message.Count > 0 && !_tail.TryRead(message.Index + 1, message.Count, _sending))
             return;
         Meters?.Sent(message);

@@ -20,7 +20,7 @@ internal sealed class RecentQuestions
 {
     private const int Slots = 4096;
 
-    /// <summary>A question has so many slots to choose from. With one, two that take turns would always replace each other.</summary>
+    /// <summary>Number of slots that a question may use. With one, two that take turns would always replace each other.</summary>
     private const int Probes = 16;
 
     /// <summary>A question that comes again within this time is worth a view.</summary>

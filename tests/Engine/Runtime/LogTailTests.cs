@@ -10,6 +10,7 @@ public sealed class LogTailTests
     [Theory]
     [InlineData(100, 0, 1 << 20, 100)]
     [InlineData(100, 70, 1 << 20, 30)]
+    [InlineData(100, 100, 1 << 20, 1)]
     [InlineData(40, 70, 1 << 20, 60)]
     [InlineData(100, 0, 1300, 10)]
     [InlineData(40, 0, 1300, 60)]
