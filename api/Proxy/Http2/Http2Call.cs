@@ -123,13 +123,29 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
         {
             lock (_gate)
-                return _copying = CopyAsync(_copying, stream, cancellationToken);
+                return KeepResetVisibleAsync(_copying = CopyAsync(_copying, stream, cancellationToken), cancellationToken);
         }
 
         protected override bool TryComputeLength(out long length)
         {
             length = announced ?? 0;
             return announced is not null;
+        }
+
+        /// <summary>
+        /// The client cancels the upload of a stream that is reset. If the upload fails first, the client reports that in place of the
+        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when the call ends.
+        /// </summary>
+        private async Task KeepResetVisibleAsync(Task copying, CancellationToken reset)
+        {
+            try
+            {
+                await copying.ConfigureAwait(false);
+            }
+            catch when (reset.IsCancellationRequested)
+            {
+                await Task.Delay(Timeout.Infinite, _stopped.Token).ConfigureAwait(false);
+            }
         }
 
         private async Task CopyAsync(Task? earlier, Stream stream, CancellationToken cancellation)

@@ -62,6 +62,31 @@ public sealed class DrainTests : ProxyTest
     }
 
     [Fact]
+    public async Task A_stream_that_is_refused_in_the_middle_of_its_body_is_sent_again()
+    {
+        const string Settings = "\0\0\0\u0004\0\0\0\0\0";
+        static string Id(int stream) => $"\0\0{(char)(stream >> 8)}{(char)(stream & 255)}";
+        static string Refusal(int stream) => $"\0\0\u0004\u0003\0{Id(stream)}\0\0\0\u0007";
+        static string Ok(int stream) => $"\0\0\u0001\u0001\u0005{Id(stream)}\u0088";
+        await StartAsync("http2");
+        Wire? served = null;
+        // The refusal races with the upload that it cancels. Each round takes two streams.
+        for (int stream = 1; stream < 4000; stream += 4)
+        {
+            using Wire caller = await ConnectAsync(Web.Db, "PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 9\r\n\r\nfirst");
+            served ??= await App.AcceptAsync();
+            await served.ReadAsync("first");
+            await served.SendAsync(Settings + Refusal(stream));
+            Task<string> answer = caller.ReadAsync();
+            Assert.True(await Task.WhenAny(served.ReadAsync("first"), answer) != answer, Log.Lines.Last().ToString());
+            await caller.SendAsync("last");
+            await served.ReadAsync("last");
+            await served.SendAsync(Ok(stream + 2));
+            Assert.StartsWith("HTTP/1.1 200 ", await answer);
+        }
+    }
+
+    [Fact]
     public async Task The_end_of_a_drain_logs_its_setting_and_how_many_connections_it_cuts()
     {
         await StartAsync("http");
