@@ -109,6 +109,7 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         private readonly Lock _gate = new();
         private readonly CancellationTokenSource _stopped = new();
         private Task? _copying;
+        private TaskCompletionSource? _repeated;
 
         /// <summary>Completes when the body is no longer read.</summary>
         public Task StopAsync()
@@ -123,7 +124,12 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
         {
             lock (_gate)
-                return KeepResetVisibleAsync(_copying = CopyAsync(_copying, stream, cancellationToken), cancellationToken);
+            {
+                _repeated?.SetResult();
+                _repeated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                _copying = CopyAsync(_copying, stream, cancellationToken);
+                return KeepResetVisibleAsync(_copying, _repeated.Task, cancellationToken);
+            }
         }
 
         protected override bool TryComputeLength(out long length)
@@ -134,17 +140,19 @@ internal sealed class Http2Call(Lane lane, Instance instance) : IUpstreamCall
 
         /// <summary>
         /// The client cancels the upload of a stream that is reset. If the upload fails first, the client reports that in place of the
-        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when the call ends.
+        /// reset's code, and does not repeat a refused stream. So a cancelled upload fails only when it is repeated or the call ends.
+        /// The client does not wait for that, since this content is duplex.
         /// </summary>
-        private async Task KeepResetVisibleAsync(Task copying, CancellationToken reset)
+        private async Task KeepResetVisibleAsync(Task copying, Task repeated, CancellationToken cancellation)
         {
             try
             {
                 await copying.ConfigureAwait(false);
             }
-            catch when (reset.IsCancellationRequested)
+            catch when (cancellation.IsCancellationRequested)
             {
-                await Task.Delay(Timeout.Infinite, _stopped.Token).ConfigureAwait(false);
+                await repeated.WaitAsync(_stopped.Token).ConfigureAwait(false);
+                throw;
             }
         }
 

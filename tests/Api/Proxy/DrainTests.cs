@@ -5,7 +5,9 @@ namespace Praetor.Tests.Proxy;
 /// <summary>A drain loses no request that is on its way, and says what it cuts (mesh 14).</summary>
 public sealed class DrainTests : ProxyTest
 {
-    private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0";
+    private const string Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + Settings;
+    private const string Settings = "\0\0\0\u0004\0\0\0\0\0";
+    private const string HalfAnUpload = "PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 9\r\n\r\nfirst";
     private const string GoAway = "\0\0\b\a\0\0\0\0\0";
 
     [Fact]
@@ -64,7 +66,6 @@ public sealed class DrainTests : ProxyTest
     [Fact]
     public async Task A_stream_that_is_refused_in_the_middle_of_its_body_is_sent_again()
     {
-        const string Settings = "\0\0\0\u0004\0\0\0\0\0";
         static string Id(int stream) => $"\0\0{(char)(stream >> 8)}{(char)(stream & 255)}";
         static string Refusal(int stream) => $"\0\0\u0004\u0003\0{Id(stream)}\0\0\0\u0007";
         static string Ok(int stream) => $"\0\0\u0001\u0001\u0005{Id(stream)}\u0088";
@@ -73,17 +74,29 @@ public sealed class DrainTests : ProxyTest
         // The refusal races with the upload that it cancels. Each round takes two streams.
         for (int stream = 1; stream < 4000; stream += 4)
         {
-            using Wire caller = await ConnectAsync(Web.Db, "PUT / HTTP/1.1\r\nHost: db\r\nContent-Length: 9\r\n\r\nfirst");
+            using Wire caller = await ConnectAsync(Web.Db, HalfAnUpload);
             served ??= await App.AcceptAsync();
             await served.ReadAsync("first");
             await served.SendAsync(Settings + Refusal(stream));
             Task<string> answer = caller.ReadAsync();
-            Assert.True(await Task.WhenAny(served.ReadAsync("first"), answer) != answer, Log.Lines.Last().ToString());
+            Assert.EndsWith("first", await await Task.WhenAny(served.ReadAsync("first"), answer));
             await caller.SendAsync("last");
             await served.ReadAsync("last");
             await served.SendAsync(Ok(stream + 2));
             Assert.StartsWith("HTTP/1.1 200 ", await answer);
         }
+    }
+
+    [Fact]
+    public async Task An_upload_that_is_sent_again_does_not_keep_the_draining_connection()
+    {
+        await StartAsync("http2");
+        using Wire caller = await ConnectAsync(Web.Db, HalfAnUpload);
+        Wire draining = await App.AcceptAsync();
+        await draining.ReadAsync("first");
+        await draining.SendAsync(Settings + GoAway + new string('\0', 8));
+        await (await App.AcceptAsync()).ReadAsync("first");
+        Assert.DoesNotContain("first", await draining.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
