@@ -44,7 +44,8 @@ internal sealed class GossipPools
         Wan = wan;
         Func<IReadOnlyList<Member>> known = () => Verified?.Members() ?? Lan.Loop.Servers;
         LanServers = context.Setup.Move?.WithServers(known, isWan: false) ?? known;
-        WanServers = context.Setup.Move?.WithServers(() => WanMembers, isWan: true) ?? (() => WanMembers);
+        Func<IReadOnlyList<Member>> far = () => Wan?.Loop.Servers ?? [];
+        WanServers = context.Setup.Move?.WithServers(far, isWan: true) ?? far;
         Servers = new ServerDirectory(LanServers);
         KeyValuePair<string, object?> datacenter = KeyValuePair.Create<string, object?>("datacenter", context.Config.Datacenter);
         Measurement<long> Count(bool servers) =>

@@ -80,9 +80,7 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
 
     private static bool IsAlive(Member member) => member.Status == MemberStatus.Alive;
 
-    private static string IdOf(Member member) => member.Tags.GetValueOrDefault("id", "");
-
-    private static SeenAgent Seen(Member member) => new(member.Name, IdOf(member))
+    private static SeenAgent Seen(Member member) => new(member.Name, member.Id)
     {
         HasFailed = !IsAlive(member),
         Release = GoQuote.Printable(OwnMember.ReleaseOf(member.Tags)),
@@ -96,7 +94,7 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
         (string best, int most) = ("", 0);
         foreach (Member server in servers.Where(static member => Of(member).Length > 0))
         {
-            int count = IdOf(server) == ownId ? int.MaxValue : servers.Count(other => Of(other) == Of(server));
+            int count = server.Id == ownId ? int.MaxValue : servers.Count(other => Of(other) == Of(server));
             if (count > most || (count == most && string.CompareOrdinal(Of(server), best) < 0))
                 (best, most) = (Of(server), count);
         }
@@ -106,7 +104,8 @@ internal sealed class Examination(string ownId, Func<IReadOnlyList<Member>> memb
 
     private List<Member> Present()
     {
-        List<Member> present = [.. members().Where(static member => member.Status is MemberStatus.Alive or MemberStatus.Failed)];
+        List<Member> present =
+            [.. FormerNames.Without(members()).Where(static member => member.Status is MemberStatus.Alive or MemberStatus.Failed)];
         present.Sort(static (one, other) => string.CompareOrdinal(one.Name, other.Name));
         return present;
     }

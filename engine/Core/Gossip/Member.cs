@@ -37,6 +37,12 @@ public sealed record Member
     /// <summary>Current status.</summary>
     public MemberStatus Status { get; init; }
 
+    /// <summary>True unless the member has failed or left.</summary>
+    public bool IsUp => Status is MemberStatus.Alive or MemberStatus.Leaving;
+
+    /// <summary>The node id; empty if missing.</summary>
+    public string Id => Tags.GetValueOrDefault("id", "");
+
     /// <summary>Lowest supported version of the gossip protocol.</summary>
     public int ProtocolMin { get; init; } = 1;
 

@@ -85,7 +85,7 @@ public sealed class LeaderDuties : IAsyncDisposable
     private readonly Dictionary<string, long> _missingSince = new(StringComparer.Ordinal);
 
     // The members that passes have handled since the last full one began. Members are immutable, so the same object means no change.
-    private readonly Dictionary<string, Member> _handled = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, Member> _handled = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
     private readonly ITimer _retry;
     private Task _loop = Task.CompletedTask;
@@ -163,7 +163,7 @@ public sealed class LeaderDuties : IAsyncDisposable
             }
 
             long begun = Stopwatch.GetTimestamp();
-            IReadOnlyList<Member> members = _parts.Members();
+            ILookup<string, Member> members = _parts.Members().ToLookup(static member => member.Name, StringComparer.OrdinalIgnoreCase);
             bool isDone = await ReconcileChangedAsync(members).ConfigureAwait(false);
             if (isFull)
                 await ForgetMissingAsync(members).ConfigureAwait(false);
@@ -176,38 +176,38 @@ public sealed class LeaderDuties : IAsyncDisposable
     }
 
     /// <summary>Compares the whole list, because the pool drops notices of changes when its listener is slow.</summary>
-    private async Task<bool> ReconcileChangedAsync(IReadOnlyList<Member> members)
+    private async Task<bool> ReconcileChangedAsync(ILookup<string, Member> members)
     {
         bool isDone = true;
         while (_departed.TryDequeue(out Member? gone))
         {
             _handled.Remove(gone.Name);
-            isDone &= await ReconcileTimedAsync(gone with { Status = MemberStatus.Left }).ConfigureAwait(false);
+            isDone &= await ReconcileTimedAsync(gone with { Status = MemberStatus.Left }, members).ConfigureAwait(false);
         }
 
-        foreach (Member member in members)
+        foreach (Member member in members.SelectMany(static namesakes => namesakes))
         {
             if (ReferenceEquals(_handled.GetValueOrDefault(member.Name), member))
                 continue;
-            // What a server needs also depends on the other servers, so each pass handles them all.
-            if (member.Tags.GetValueOrDefault("role") != "consul")
+            // What a server needs also depends on the other servers, so each pass handles them all. The same goes for namesakes.
+            if (member.Tags.GetValueOrDefault("role") != "consul" && members[member.Name].Count() == 1)
                 _handled[member.Name] = member;
-            isDone &= await ReconcileTimedAsync(member).ConfigureAwait(false);
+            isDone &= await ReconcileTimedAsync(member, members).ConfigureAwait(false);
         }
 
         return isDone;
     }
 
-    private async Task<bool> ReconcileTimedAsync(Member member)
+    private async Task<bool> ReconcileTimedAsync(Member member, ILookup<string, Member> members)
     {
         long begun = Stopwatch.GetTimestamp();
-        bool isDone = await ReconcileAsync(member).ConfigureAwait(false);
+        bool isDone = await ReconcileAsync(member, members).ConfigureAwait(false);
         _memberPasses?.Record(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
         return isDone;
     }
 
     /// <summary>Updates the catalog and the Raft configuration for a member. Returns false if it should be retried soon.</summary>
-    private async Task<bool> ReconcileAsync(Member member)
+    private async Task<bool> ReconcileAsync(Member member, ILookup<string, Member> members)
     {
         if (IsPassOutdated)
             return true;
@@ -216,14 +216,16 @@ public sealed class LeaderDuties : IAsyncDisposable
             NodeReading held = await _parts.Catalog.ReadNodeAsync(member.Name, 0, TimeSpan.Zero, token: "", _stopping.Token).ConfigureAwait(false);
             if (IsPassOutdated)
                 return true;
+            // A member that does not decide about the node still has its place in the Raft configuration, which goes by ids.
+            bool decides = MemberReconciliation.Decides(member, members[member.Name], held.View);
+            NodeView? node = decides ? held.View : null;
             return member.Status switch
             {
-                MemberStatus.Alive when !await AdmitAsync(member, held.View).ConfigureAwait(false) => true,
-                MemberStatus.Alive => await RegisterAsync(member, MemberReconciliation.Replaced(member, held.View), AgentLog.MemberReplaced).ConfigureAwait(false)
-                    && await RegisterAsync(member, MemberReconciliation.Alive(member, held.View), AgentLog.MemberAlive).ConfigureAwait(false)
+                MemberStatus.Alive when !await AdmitAsync(member, node).ConfigureAwait(false) => true,
+                MemberStatus.Alive => (!decides || await TakeInAsync(member, node).ConfigureAwait(false))
                     && (_parts.Servers is null || await _parts.Servers.EnsureAsync(member, _stopping.Token).ConfigureAwait(false)),
-                MemberStatus.Failed => await RegisterAsync(member, MemberReconciliation.Failed(member, held.View), AgentLog.MemberFailed).ConfigureAwait(false),
-                MemberStatus.Left when member.Name != _parts.Self => await TakeOutAsync(member, held.View).ConfigureAwait(false),
+                MemberStatus.Failed => await RegisterAsync(member, MemberReconciliation.Failed(member, node), AgentLog.MemberFailed).ConfigureAwait(false),
+                MemberStatus.Left when member.Name != _parts.Self => await TakeOutAsync(member, node, members).ConfigureAwait(false),
                 _ => true,
             };
         }
@@ -251,21 +253,32 @@ public sealed class LeaderDuties : IAsyncDisposable
         return false;
     }
 
-    private async Task<bool> RegisterAsync(Member member, RegisterRequest? request, Action<ILogger, string> tell)
+    private async Task<bool> TakeInAsync(Member member, NodeView? held)
+    {
+        await RegisterAsync(member, MemberReconciliation.Replaced(member, held), AgentLog.MemberReplaced).ConfigureAwait(false);
+        await RegisterAsync(member, MemberReconciliation.Alive(member, held), AgentLog.MemberAlive).ConfigureAwait(false);
+        foreach (RegisterRequest request in MemberReconciliation.Respelled(member, held))
+            await RegisterAsync(member, request, tell: null).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<bool> RegisterAsync(Member member, RegisterRequest? request, Action<ILogger, string>? tell)
     {
         if (request is null)
             return true;
         if (await _parts.Catalog.RegisterAsync(request, "", _stopping.Token).ConfigureAwait(false) is { } refusal)
             Refused(member, refusal.Text);
         else
-            tell(_logger, member.Name);
+            tell?.Invoke(_logger, member.Name);
         return true;
     }
 
-    private async Task<bool> TakeOutAsync(Member member, NodeView? held)
+    private async Task<bool> TakeOutAsync(Member member, NodeView? held, ILookup<string, Member> members)
     {
+        bool isRenamedServer = member.Tags.GetValueOrDefault("role") == "consul" && members.SelectMany(static namesakes => namesakes)
+            .Any(other => other.Tags.GetValueOrDefault("role") == "consul" && FormerNames.IsRenamed(member, other));
         // A false report may have marked the server as left. While it belongs to the configuration, it keeps its registrations.
-        if (_parts.Servers is not null && !await _parts.Servers.RemoveAsync(member, _stopping.Token).ConfigureAwait(false))
+        if (_parts.Servers is { } servers && !isRenamedServer && !await servers.RemoveAsync(member, _stopping.Token).ConfigureAwait(false))
             return false;
         if (held is null)
             return true;
@@ -284,10 +297,9 @@ public sealed class LeaderDuties : IAsyncDisposable
     }
 
     /// <summary>Deregisters nodes that gossip once monitored and that are no longer in the member list.</summary>
-    private async Task ForgetMissingAsync(IReadOnlyList<Member> members)
+    private async Task ForgetMissingAsync(ILookup<string, Member> members)
     {
-        var there = members.Select(static member => member.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var missing = _parts.Registered().Where(name => !there.Contains(name)).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var missing = _parts.Registered().Where(name => !members.Contains(name)).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (string found in _missingSince.Keys.Where(name => !missing.Contains(name)).ToList())
             _missingSince.Remove(found);
         foreach (string name in missing)
@@ -295,7 +307,7 @@ public sealed class LeaderDuties : IAsyncDisposable
             if (!_missingSince.TryGetValue(name, out long since))
                 _missingSince[name] = since = _time.GetTimestamp();
             if (_parts.HasLeft(name) || _time.GetElapsedTime(since) >= s_missingTime)
-                await ReconcileAsync(new Member { Name = name, Addr = "", Status = MemberStatus.Left }).ConfigureAwait(false);
+                await ReconcileAsync(new Member { Name = name, Addr = "", Status = MemberStatus.Left }, members).ConfigureAwait(false);
         }
     }
 }

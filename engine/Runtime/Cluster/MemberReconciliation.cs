@@ -14,22 +14,34 @@ public static class MemberReconciliation
     private const string SerfCheckName = "Serf Health Status";
 
     /// <summary>
-    /// Returns the registration that corrects the catalog for an alive member, or null if it is correct. Requires the same id and address,
-    /// a passing serfHealth, and for servers the service <c>consul</c> with the right port and meta. Keeps a passing serfHealth that a user
-    /// has edited.
+    /// True if a member decides about the node of its name. Gossip tells names apart by case and the catalog does not, so several members
+    /// may mean one node. Those that are up come first, and among equals the one that has the node: two never take turns.
+    /// </summary>
+    /// <param name="member">The member; it may have been reaped.</param>
+    /// <param name="namesakes">The current members whose names equal its own but for case.</param>
+    /// <param name="held">The node in the catalog.</param>
+    public static bool Decides(Member member, IEnumerable<Member> namesakes, NodeView? held) => namesakes.All(other =>
+        other.Name == member.Name ? member.IsUp || !other.IsUp
+        : other.IsUp != member.IsUp ? member.IsUp
+        : HasNode(other, held) != HasNode(member, held) ? HasNode(member, held)
+        : other.Name != held?.Node.Name && (member.Name == held?.Node.Name || string.CompareOrdinal(member.Name, other.Name) < 0));
+
+    /// <summary>
+    /// Returns the registration that corrects the catalog for an alive member, or null if it is correct. Requires the same id, spelling and
+    /// address, a passing serfHealth, and for servers the service <c>consul</c> with the right port and meta. Keeps a passing serfHealth
+    /// that a user has edited.
     /// </summary>
     public static RegisterRequest? Alive(Member member, NodeView? held)
     {
-        string id = member.Tags.GetValueOrDefault("id", "");
         ServiceRecord? service = ServerService(member);
-        bool isSameNode = held is not null && held.Node.Address == member.Addr && string.Equals(held.Node.Id, id, StringComparison.OrdinalIgnoreCase);
+        bool isSameNode = HasNode(member, held) && held!.Node.Address == member.Addr && held.Node.Name == member.Name;
         if (isSameNode && IsPassing(held!) && (service is null || HoldsService(held!, service)))
             return null;
         return new RegisterRequest
         {
             Node = new NodeRecord
             {
-                Id = id,
+                Id = member.Id,
                 Name = member.Name,
                 Address = member.Addr,
                 Datacenter = member.Tags.GetValueOrDefault("dc", ""),
@@ -55,6 +67,22 @@ public static class MemberReconciliation
     }
 
     /// <summary>
+    /// Returns the registrations that give the services and checks of a node the spelling of its member. Rights depend on it, so an agent
+    /// that was renamed only in case might otherwise neither see nor change them.
+    /// </summary>
+    public static IEnumerable<RegisterRequest> Respelled(Member member, NodeView? held)
+    {
+        if (held is null)
+            yield break;
+        var request = new RegisterRequest { Node = held.Node with { Id = "", Name = member.Name }, SkipNodeUpdate = true };
+        CheckRecord[] checks = [.. held.Checks.Where(check => check.Node != member.Name && check.CheckId != SerfCheckId)];
+        if (checks.Length > 0)
+            yield return request with { Checks = checks };
+        foreach (ServiceRecord service in held.Services.Where(each => each.Node != member.Name && each.Id != ServiceRecord.OfServers))
+            yield return request with { Service = service };
+    }
+
+    /// <summary>
     /// Returns the registration that marks a failed member critical. Null if it already is, or if the node is not registered. Its other
     /// data stays unchanged.
     /// </summary>
@@ -64,7 +92,8 @@ public static class MemberReconciliation
             return null;
         return new RegisterRequest
         {
-            Node = held.Node,
+            // If the node has been renamed meanwhile, its id would bring the old name back and remove the new one.
+            Node = held.Node with { Id = "" },
             SkipNodeUpdate = true,
             Checks =
             [
@@ -75,10 +104,10 @@ public static class MemberReconciliation
 
     /// <summary>
     /// Returns the registration that releases a node's name for the alive member of that name with another id, which has lost its disk.
-    /// Null if the name is free. Two alive nodes with one name cannot occur here, because the pool accepts only one.
+    /// Null if the name is free. Call it only for the member that <see cref="Decides"/>.
     /// </summary>
     public static RegisterRequest? Replaced(Member member, NodeView? held) =>
-        held is { Node.Id.Length: > 0 } && member.Tags.TryGetValue("id", out string? id) && !string.Equals(held.Node.Id, id, StringComparison.OrdinalIgnoreCase) ? Failed(member, held) : null;
+        held is { Node.Id.Length: > 0 } && member.Id.Length > 0 && !HasNode(member, held) ? Failed(member, held) : null;
 
     /// <summary>Returns the nodes that are deregistered if they have no member. Imported nodes are among them once their agents are overdue.</summary>
     public static IEnumerable<string> NeedingMembers(CatalogTables catalog, DateTimeOffset now) =>
@@ -95,10 +124,12 @@ public static class MemberReconciliation
         return moved;
     }
 
+    private static bool HasNode(Member member, NodeView? held) => member.Id.Equals(held?.Node.Id, StringComparison.OrdinalIgnoreCase);
+
     private static bool IsPassing(NodeView held) => held.Checks.Any(static check => check is { CheckId: SerfCheckId, Status: CheckStatus.Passing } && AwaitedAgents.DueBy(check) is null);
 
     private static bool HoldsService(NodeView held, ServiceRecord service) => held.Services.Any(other =>
-        other.Id == service.Id && other.Name == service.Name && other.Port == service.Port
+        other.Id == service.Id && other.Node == service.Node && other.Name == service.Name && other.Port == service.Port
         && (other.Meta ?? new Dictionary<string, string>()).OrderBy(pair => pair.Key, StringComparer.Ordinal).SequenceEqual(service.Meta!));
 
     /// <summary>Returns the service of a server; null for a client agent.</summary>

@@ -45,7 +45,8 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private readonly GossipMeters? _meters;
     private IPackets _packets = null!;
     private Member[] _members = [];
-    private Member[] _servers = [];
+    private Member[] _serverNames = [];
+    private IReadOnlyList<Member> _servers = [];
     private long _armedUs = long.MaxValue;
     private long _nextHeldDeadUs;
     private Task _telling = Task.CompletedTask;
@@ -92,7 +93,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     /// <summary>All current members, sorted by name, including failed and left ones. Immutable.</summary>
     public IReadOnlyList<Member> Members => Volatile.Read(ref _members);
 
-    /// <summary>The servers among <see cref="Members"/>. It stays the same object while only client agents change.</summary>
+    /// <summary>
+    /// The servers among <see cref="Members"/>, without their former names. It stays the same object while only client agents change.
+    /// </summary>
     public IReadOnlyList<Member> Servers => Volatile.Read(ref _servers);
 
     /// <summary>This node's network coordinate.</summary>
@@ -324,7 +327,9 @@ public sealed class GossipLoop : IPacketReceiver, IAsyncDisposable
     private void Publish(List<string> touched)
     {
         touched.Sort(StringComparer.Ordinal);
-        Volatile.Write(ref _servers, MemberList.With(_servers, touched, FindServer));
+        Member[] serverNames = MemberList.With(_serverNames, touched, FindServer);
+        if (serverNames != _serverNames)
+            Volatile.Write(ref _servers, FormerNames.Without(_serverNames = serverNames));
         Volatile.Write(ref _members, MemberList.With(_members, touched, _pool.Find));
     }
 

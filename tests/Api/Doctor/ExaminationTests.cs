@@ -59,6 +59,14 @@ public sealed class ExaminationTests
     }
 
     [Fact]
+    public async Task The_former_name_of_a_renamed_agent_is_no_agent()
+    {
+        _members.Add(_members[990] with { Name = "C990", Status = MemberStatus.Failed });
+
+        Assert.Equal("c990", Assert.Single(await Open().CompleteAsync([], Authorizer.Everything), static seen => seen.Id == "c990").Name);
+    }
+
+    [Fact]
     public async Task Requests_share_a_round_of_ports_for_ten_seconds()
     {
         var ports = new PortProbes("c990", null, _gauges, _time);
