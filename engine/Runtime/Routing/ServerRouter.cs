@@ -236,6 +236,9 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     {
         if (change.Kind is not (MemberChangeKind.Failed or MemberChangeKind.Left or MemberChangeKind.Reaped) || DatacenterServer.Of(change.Member) is not { } gone)
             return;
+        // The former name of a renamed server.
+        if (directory.Find(gone.Id) is { Status: MemberStatus.Alive } current && current.Name != gone.Name)
+            return;
         Cancel(_alive, gone.Id);
         Cancel(_notLeft, gone.Id);
         _changed.Raise();

@@ -36,6 +36,9 @@ public sealed class CheckRunnerOptions
     /// <summary>True if the agent runs sidecars itself. Their checks then pass as soon as they listen.</summary>
     public bool RunsProxies { get; init; }
 
+    /// <summary>Makes the probes in place of sockets and processes, for simulations.</summary>
+    internal Func<CheckSpec, ICheckProbe>? Probes { get; init; }
+
     /// <summary>User-Agent of HTTP checks that do not set their own.</summary>
     public string UserAgent { get; init; } = "Consul Health Check";
 

@@ -20,7 +20,8 @@ public static class CheckRunners
         ArgumentNullException.ThrowIfNull(time);
         ArgumentNullException.ThrowIfNull(random);
         ArgumentNullException.ThrowIfNull(logger);
-        return CreateProbe(spec, options, time) is { } probe ? new IntervalRunner(spec, probe, options, report, time, random, logger) : null;
+        ICheckProbe? probe = options.Probes is { } simulated ? simulated(spec) : CreateProbe(spec, options, time);
+        return probe is null ? null : new IntervalRunner(spec, probe, options, report, time, random, logger);
     }
 
     /// <summary>What looks once for <see cref="Create"/>; null where that is null.</summary>
