@@ -15,7 +15,7 @@ internal sealed class RotatingFile : Stream
     private readonly TimeProvider _time;
     private readonly string _path;
     private FileStream? _file;
-    private DateTimeOffset _openedAt;
+    private long _openedAt;
 
     /// <summary>Opens nothing yet.</summary>
     public RotatingFile(LogFile settings, TimeProvider time)
@@ -80,7 +80,7 @@ internal sealed class RotatingFile : Stream
 
     private bool IsFull(int nextBytes) =>
         (_settings.RotateBytes > 0 && _file!.Length + nextBytes > _settings.RotateBytes)
-        || (_settings.RotateDuration > TimeSpan.Zero && _time.GetUtcNow() - _openedAt >= _settings.RotateDuration);
+        || (_settings.RotateDuration > TimeSpan.Zero && _time.GetElapsedTime(_openedAt) >= _settings.RotateDuration);
 
     private FileStream Open()
     {
@@ -89,7 +89,7 @@ internal sealed class RotatingFile : Stream
             options.UnixCreateMode = _settings.Mode;
         if (Path.GetDirectoryName(_path) is { Length: > 0 } directory)
             Directory.CreateDirectory(directory);
-        _openedAt = _time.GetUtcNow();
+        _openedAt = _time.GetTimestamp();
         return new FileStream(_path, options);
     }
 

@@ -1,3 +1,5 @@
+using Praetor.Runtime;
+
 namespace Praetor.Api.Proxy;
 
 /// <summary>The live state of a proxy at one moment.</summary>
@@ -18,7 +20,7 @@ internal sealed record ListenerStatus(string Name, string Address, int Connectio
 }
 
 /// <summary>A cluster of the plan. <paramref name="LastError"/> is empty if nothing has failed yet.</summary>
-internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, DateTimeOffset? LastErrorAt)
+internal sealed record ClusterStatus(string Name, IReadOnlyList<InstanceStatus> Instances, string LastError, Moment? LastErrorAt)
 {
     /// <summary>So far: requests, or connections if the protocol has none. See <see cref="Observing.CallCounts"/>.</summary>
     public long Calls { get; init; }

@@ -153,7 +153,7 @@ internal sealed class Followers(
         var requests = new LeafRequests(AskAsync);
         var watched = new WatchedLeaf(identity.Kind == IdentityKind.MeshGateway ? "mesh-gateway" : identity.Name);
         using var unwatch = new Unwatch(gauges, watched);
-        DateTimeOffset due = time.GetUtcNow();
+        var due = Moment.Of(time);
         if (held is not null)
         {
             publish(new Followed(held, null));
@@ -163,7 +163,7 @@ internal sealed class Followers(
         for (int failures = 0; !stopping.IsCancellationRequested;)
         {
             // Certificates expire by the wall clock, and timers stand still while a machine sleeps.
-            while (due - time.GetUtcNow() is { TotalMilliseconds: >= 1 } left)
+            while (Moment.Of(time).UntilEither(due) is { TotalMilliseconds: >= 1 } left)
                 await Task.Delay(left < s_wait ? left : s_wait, time, stopping).ConfigureAwait(false);
             (LeafCertificate? leaf, DatacenterAnswer? refusal) = await requests.SignAsync(identity, hosts, "", 0, stopping).ConfigureAwait(false);
             held = leaf is null ? held : new ProxyCertificate(leaf.Chain, leaf.PrivateKey);
@@ -171,10 +171,9 @@ internal sealed class Followers(
                 gauges.Set(watched, end, hasFailed: leaf is null);
             publish(new Followed(held, refusal));
             failures = leaf is null ? failures + 1 : 0;
-            due = time.GetUtcNow() + (leaf is null ? PauseAfter(failures) : RenewalTimes.Window);
             // A server that lags may still have signed with the key before.
-            if (leaf?.SigningKeyId == signingKeyId && new RenewalTimes(Random.Shared).Regular(leaf) is var regular && regular > due)
-                due = regular;
+            due = leaf?.SigningKeyId == signingKeyId ? new RenewalTimes(Random.Shared).Regular(leaf, Moment.Of(time))
+                : Moment.Of(time) + (leaf is null ? PauseAfter(failures) : RenewalTimes.Window);
         }
     };
 

@@ -7,6 +7,7 @@ using Praetor.Core.Json;
 using Praetor.Core.Mesh.Chains;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 
 namespace Praetor.Api.ProxyFeed;
@@ -123,7 +124,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
 
     /// <summary>Empty if the last error is too old to explain the current failures. Those then had a status from 500 on.</summary>
     private string CauseOf(ClusterStatus cluster) => _trends[cluster.Name].Mismatch.Length > 0 ? TroubleCause.Protocol
-        : time.GetUtcNow() - cluster.LastErrorAt <= Look * (CallTrend.QuietLooks + 1) ? cluster.LastCause : "";
+        : cluster.LastErrorAt is { } at && Moment.Of(time) - at <= Look * (CallTrend.QuietLooks + 1) ? cluster.LastCause : "";
 
     /// <summary>Returns the clusters of a gateway that no client can reach, for lack of a port or of a valid certificate.</summary>
     private List<string> Closed(ProxyPlan plan, ProxyStatus status)
@@ -175,7 +176,7 @@ internal sealed class LiveReports(FedProxy proxy, ProxySource source, Followers 
             ("Failing?", isDown ? "all" : trend.Failing),
             ("Cause?", trend.Failing.Length == 0 ? "" : isDown ? TroubleCause.LocalService : CauseOf(cluster)),
             ("Mismatch?", trend.Mismatch), ("Forbidden?", trend.Forbidden), ("Closed?", isClosed),
-            ("LastError?", cluster.LastError), ("LastErrorAt", cluster.LastErrorAt is { } at ? GoTime.Format(at) : null),
+            ("LastError?", cluster.LastError), ("LastErrorAt", cluster.LastErrorAt is { } at ? GoTime.Format(at.Wall) : null),
             ("Ejected", JsonValues.Map(ejected, static each => each.Address, static each => GoTime.Format(each.EjectedUntil!.Value))));
     }
 }

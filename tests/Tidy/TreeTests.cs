@@ -73,6 +73,22 @@ public partial class TreeTests
         Sources("api", "engine", "transport").Where(static path => HttpClientSetUp().IsMatch(File.ReadAllText(path)))
             .Select(static path => Path.GetFileNameWithoutExtension(path)));
 
+    /// <summary>
+    /// The wall clock can be set, so a duration takes a timestamp or a <c>Moment</c>. The listed files calculate with a time that is
+    /// stored, shown, or comes from another machine.
+    /// </summary>
+    [Fact]
+    public void No_duration_is_measured_on_the_wall_clock()
+    {
+        string[] allowed =
+        [
+            "AuthorityDuty", "BackupSchedule", "CallFormat", "CertificateExpiry", "Cluster", "HostEndpoints", "LeafGauges", "LocalAgent",
+            "MetricStore", "MoveLeader", "RotatingFile", "ServerAgeFile", "ServerBackups",
+        ];
+        Assert.Empty(Sources("api", "engine", "transport").Where(static path => WallClockSum().IsMatch(File.ReadAllText(path)))
+            .Select(static path => Path.GetFileNameWithoutExtension(path)).Except(allowed));
+    }
+
     [Fact]
     public void Every_room_has_a_readme()
     {
@@ -162,6 +178,9 @@ public partial class TreeTests
 
         Assert.Empty(wrong);
     }
+
+    [GeneratedRegex(@"UtcNow\(\) [+-] | - [\w.]+UtcNow\(\)|private (readonly )?DateTimeOffset\?? _")]
+    private static partial Regex WallClockSum();
 
     [GeneratedRegex(@"new (SslClientAuthenticationOptions|X509Chain\b)")]
     private static partial Regex TlsClient();

@@ -84,7 +84,7 @@ internal sealed class OwnAnswers(AgentContext context, ApiServices services, Ser
 
     private DatacenterAnswer Take(OwnReport own, StateRoot root, Caller caller)
     {
-        var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], context.Time.GetUtcNow());
+        var report = new ProxyReport(own.Node.Length > 0 ? own.Node : Node, own.Id, "", caller.AccessorId, [], Moment.Of(context.Time));
         return new(context.LiveProxies.Take(root, caller, report with { IsOfEnvoy = own.IsOfEnvoy, Own = own.Content }), 0, default);
     }
 

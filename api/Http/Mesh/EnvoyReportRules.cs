@@ -3,6 +3,7 @@ using Praetor.Core.Acl;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -26,7 +27,7 @@ internal static class EnvoyReportRules
     }
 
     /// <summary>Returns what a reader of the proxy's service and node may see.</summary>
-    public static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights, DateTimeOffset now)
+    public static SortedList<string, object?> Shown(ProxyReport report, Authorizer rights, Moment now)
     {
         SortedList<string, object?> shown = report.Read()!;
         shown["Connected"] = IsConnected(report, shown, now);
@@ -45,9 +46,9 @@ internal static class EnvoyReportRules
     }
 
     /// <summary>False once the agent has been silent for so long that its Envoy counts as disconnected.</summary>
-    public static bool IsRecent(ProxyReport report, DateTimeOffset now) => now - report.Arrived <= s_silence;
+    public static bool IsRecent(ProxyReport report, Moment now) => now - report.Arrived <= s_silence;
 
-    private static bool IsConnected(ProxyReport report, SortedList<string, object?> content, DateTimeOffset now) =>
+    private static bool IsConnected(ProxyReport report, SortedList<string, object?> content, Moment now) =>
         content.GetValueOrDefault("Connected") is true && IsRecent(report, now);
 
     private static DateTimeOffset SinceOf(SortedList<string, object?> content) =>

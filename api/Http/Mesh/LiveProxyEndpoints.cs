@@ -10,6 +10,7 @@ using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -40,7 +41,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     /// <summary>Returns the reports that the caller may see. Only the leader has any.</summary>
     public VisibleReports VisibleTo(ApiRequest request)
     {
-        DateTimeOffset now = request.Services.Time.GetUtcNow();
+        var now = Moment.Of(request.Services.Time);
         return new VisibleReports(_reports.All(now).Concat(_envoys.All(now)), _lives,
             request.Services.Runtime.Root, request.Caller.Authorizer, now);
     }
@@ -86,7 +87,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
         string node = request.Query.Get("node") is { Length: > 0 } given ? given : request.AgentNode;
         Admit(request.Services.Runtime.Root, request.Caller, node, request.Tail);
         byte[] body = await request.ReadBodyAsync(MaxReportBytes).ConfigureAwait(false) ?? [];
-        var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, request.Services.Time.GetUtcNow());
+        var report = new ProxyReport(node, request.Tail, "", request.Caller.AccessorId, body, Moment.Of(request.Services.Time));
         int status = Take(request.Services.Runtime.Root, request.Caller, report with { IsOfEnvoy = isOfEnvoy });
         if (status == 400)
             await request.RespondErrorAsync(400, $"a report is a JSON object of up to {MaxReportBytes} bytes").ConfigureAwait(false);
@@ -98,7 +99,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
     {
         request.Require(new AclRight(AclResource.Service, AclLevel.Read, request.Tail));
         Authorizer rights = request.Caller.Authorizer;
-        DateTimeOffset now = request.Services.Time.GetUtcNow();
+        var now = Moment.Of(request.Services.Time);
         void Write(GoJsonWriter json, ProxyReports reports, Func<ProxyReport, SortedList<string, object?>> show)
         {
             foreach (ProxyReport report in reports.Of(request.Tail, now)
@@ -106,7 +107,7 @@ internal sealed class LiveProxyEndpoints(IntentionDecision otherwise)
                 .OrderBy(static report => $"{report.Node} {report.Id}", StringComparer.Ordinal))
             {
                 SortedList<string, object?> shown = show(report);
-                (shown["Node"], shown["ID"], shown["ReportedAt"]) = (report.Node, report.Id, GoTime.Format(report.Arrived));
+                (shown["Node"], shown["ID"], shown["ReportedAt"]) = (report.Node, report.Id, GoTime.Format(report.Arrived.Wall));
                 json.Any(shown);
             }
         }

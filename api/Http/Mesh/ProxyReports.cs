@@ -1,5 +1,6 @@
 using Praetor.Api.Http.Mesh.Troubles;
 using Praetor.Core.Json;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Mesh;
 
@@ -10,7 +11,7 @@ namespace Praetor.Api.Http.Mesh;
 /// <param name="Sender">Accessor of the token that sent it.</param>
 /// <param name="Json">The report: an object.</param>
 /// <param name="Arrived">When it came.</param>
-internal sealed record ProxyReport(string Node, string Id, string Service, string Sender, byte[] Json, DateTimeOffset Arrived)
+internal sealed record ProxyReport(string Node, string Id, string Service, string Sender, byte[] Json, Moment Arrived)
 {
     /// <summary>Of the proxy's registration.</summary>
     public string Kind { get; init; } = "";
@@ -59,7 +60,7 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ProxyReport> _reports = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bytesBySender = new(StringComparer.Ordinal);
-    private DateTimeOffset _swept;
+    private Moment? _swept;
     private long _sizeBytes;
 
     /// <summary>Replaces the report of a proxy. False if there is no room: a token may grow to half of what the others leave.</summary>
@@ -67,7 +68,7 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     {
         lock (_gate)
         {
-            if (report.Arrived - _swept > lifetime)
+            if (_swept is null || report.Arrived - _swept > lifetime)
                 Sweep(report.Arrived);
             string key = KeyOf(report);
             ProxyReport? old = _reports.GetValueOrDefault(key);
@@ -83,11 +84,11 @@ internal sealed class ProxyReports(TimeSpan lifetime)
     }
 
     /// <summary>Returns the recent reports of a service's proxies.</summary>
-    public ProxyReport[] Of(string service, DateTimeOffset now) =>
+    public ProxyReport[] Of(string service, Moment now) =>
         Array.FindAll(All(now), report => report.Service.Equals(service, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns the recent reports of all proxies.</summary>
-    public ProxyReport[] All(DateTimeOffset now)
+    public ProxyReport[] All(Moment now)
     {
         lock (_gate)
             return [.. _reports.Values.Where(report => now - report.Arrived <= lifetime)];
@@ -109,7 +110,7 @@ internal sealed class ProxyReports(TimeSpan lifetime)
             _bytesBySender.Remove(sender);
     }
 
-    private void Sweep(DateTimeOffset now)
+    private void Sweep(Moment now)
     {
         _swept = now;
         foreach ((string key, ProxyReport report) in _reports)

@@ -293,7 +293,8 @@ internal sealed class MoveLeader(LeaderParts parts)
         if (move.Rehearsal != 0)
             await parts.Copies.WriteAsync(move.Next(MovePhase.Copying) with { Rehearsal = 0 }).ConfigureAwait(false);
         await parts.Copies.FollowServersAsync(move, parts.Hosts).ConfigureAwait(false);
-        bool isOld = parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs) > s_refreshPeriod;
+        // The time may be that of another leader. A copy of the future means that a clock was set, and its age is unknown.
+        bool isOld = (parts.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(move.CopiedAtMs)).Duration() > s_refreshPeriod;
         if (isOld && !(_failedAt is { } failed && parts.Time.GetElapsedTime(failed) < s_refreshPeriod / 10))
             await RefreshAsync(move.Token, rehearsal: 0, cancellation).ConfigureAwait(false);
     }

@@ -4,6 +4,7 @@ using Praetor.Api.Proxy.Observing;
 using Praetor.Api.Proxy.Security;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.Mesh.Proxies;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Proxy.Clusters;
 
@@ -20,7 +21,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
     private TimeSpan _reviewedAt = services.Time.GetElapsedTime(0);
     private string _lastError = "";
     private string _lastCause = "";
-    private DateTimeOffset? _lastErrorAt;
+    private Moment? _lastErrorAt;
 
     public PlanCluster Plan { get; private set; } = first;
 
@@ -174,7 +175,7 @@ internal sealed class Cluster(PlanCluster first, ClusterStats stats, ProxyServic
     public void KeepError(string error, string cause)
     {
         lock (_gate)
-            (_lastError, _lastCause, _lastErrorAt) = (error, cause, Time.GetUtcNow());
+            (_lastError, _lastCause, _lastErrorAt) = (error, cause, Moment.Of(Time));
     }
 
     /// <summary>Keeps the reason of a failure, and logs it.</summary>

@@ -55,7 +55,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     private readonly LogPace _pace = new(1, pauseMs: 10_000);
     private readonly Dictionary<string, Entry> _cache = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Task<Entry>> _asked = new(StringComparer.Ordinal);
-    private DateTimeOffset _disabledUntil;
+    private TimeSpan _disabledUntil = TimeSpan.MinValue;
 
     /// <summary>Memory for the rules of all tokens. The least recently used ones make room.</summary>
     public long MaxBytes { get; init; } = 128 * 1024 * 1024;
@@ -67,7 +67,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
     /// <inheritdoc/>
     public async ValueTask<Caller> ResolveAsync(string secret, CancellationToken cancellation)
     {
-        DateTimeOffset now = time.GetUtcNow();
+        TimeSpan now = time.GetElapsedTime(0);
         Task<Entry> answer;
         lock (_gate)
         {
@@ -77,20 +77,20 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             if (cached is not null)
                 cached.LastUse = now;
             if (now < cached?.FreshUntil)
-                return cached.CallerAt(now);
+                return cached.CallerNow(time);
             if (!_asked.TryGetValue(secret, out answer!))
                 _asked[secret] = answer = AskAsync(secret, cached);
             if (cached is not null && options.DownPolicy == DownPolicy.AsyncCache)
-                return cached.CallerAt(now);
+                return cached.CallerNow(time);
         }
 
-        return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerAt(now);
+        return (await answer.WaitAsync(cancellation).ConfigureAwait(false)).CallerNow(time);
     }
 
     /// <summary>The caller as cached, whatever its age, or null. Asks in the background if the answer is missing or old. It is the same object until the token or its rules change.</summary>
     public Caller? FindCached(string secret)
     {
-        DateTimeOffset now = time.GetUtcNow();
+        TimeSpan now = time.GetElapsedTime(0);
         lock (_gate)
         {
             if (now < _disabledUntil)
@@ -100,7 +100,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
                 cached.LastUse = now;
             if (!(now < cached?.FreshUntil) && !_asked.ContainsKey(secret))
                 _asked[secret] = AskAsync(secret, cached);
-            return cached?.IsExpiredAt(now) == false ? cached.CallerAt(now) : null;
+            return cached?.IsExpired(time) == false ? cached.CallerNow(time) : null;
         }
     }
 
@@ -123,7 +123,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
             found = options.DownPolicy is DownPolicy.ExtendCache or DownPolicy.AsyncCache ? cached : null;
         }
 
-        DateTimeOffset now = time.GetUtcNow();
+        TimeSpan now = time.GetElapsedTime(0);
         lock (_gate)
         {
             _asked.Remove(secret);
@@ -178,7 +178,7 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
 
     private static bool AreEqual(ResolvedToken one, ResolvedToken other) => new TokenAnswer(one).Encode().AsSpan().SequenceEqual(new TokenAnswer(other).Encode());
 
-    /// <summary>An answer. The times are guarded by the lock.</summary>
+    /// <summary>An answer. The times are those of the monotonic clock, and guarded by the lock.</summary>
     private sealed class Entry(Caller caller, ResolvedToken? token = null)
     {
         /// <summary>The token with its policies; null if it is refused or unknown.</summary>
@@ -187,18 +187,18 @@ public sealed class RemoteCallers(Func<string, Task<TokenAnswer>> ask, RemoteCal
         /// <summary>Why the token is refused; empty if it is valid.</summary>
         public string Refusal { get; init; } = "";
 
-        public DateTimeOffset FreshUntil { get; set; }
+        public TimeSpan FreshUntil { get; set; }
 
-        public DateTimeOffset LastUse { get; set; }
+        public TimeSpan LastUse { get; set; }
 
         public long BytesBeside(HashSet<object> counted) => caller.Authorizer.BytesBeside(counted);
 
-        public bool IsExpiredAt(DateTimeOffset now) => token?.ExpirationTime <= now;
+        public bool IsExpired(TimeProvider time) => token?.ExpirationTime is { } end && end <= time.GetUtcNow();
 
         /// <exception cref="UnknownTokenException">The token does not exist, or has expired.</exception>
-        public Caller CallerAt(DateTimeOffset now) =>
+        public Caller CallerNow(TimeProvider time) =>
             Refusal.Length > 0 ? throw new UnknownTokenException(Refusal) { Kind = RequestFailure.OfWire(Refusal).Kind }
-            : IsExpiredAt(now) ? throw new UnknownTokenException()
+            : IsExpired(time) ? throw new UnknownTokenException()
             : caller;
     }
 }

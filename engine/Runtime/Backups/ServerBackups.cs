@@ -30,12 +30,12 @@ public sealed class ServerBackups
     private readonly Target[] _targets;
     private readonly TimeProvider _time;
     private readonly Counter<long> _failed;
-    private readonly DateTimeOffset _started;
+    private readonly long _started;
 
     /// <summary>Creates the duty and its metrics. Without a plan it only reports on a <c>snapshot agent</c>.</summary>
     public ServerBackups(ServerRuntime server, BackupPlan[] plans, TimeProvider time, ILogger log, Meter meter)
     {
-        (_server, _time, _started) = (server, time, time.GetUtcNow());
+        (_server, _time, _started) = (server, time, time.GetTimestamp());
         _targets = Array.ConvertAll(plans, plan => new Target(new BackupSchedule(plan, time, log)));
         _failed = meter.CreateCounter<long>("backup.failed");
         _failed.Add(0);
@@ -66,7 +66,7 @@ public sealed class ServerBackups
                 return new BackupStatus();
             if (external?.LastGood > (status.LastGood ?? DateTimeOffset.MinValue) && status.Unrestored is null)
                 status = status with { LastGood = external.LastGood };
-            TimeSpan age = _time.GetUtcNow() - (status.LastGood ?? _started);
+            TimeSpan age = status.LastGood is { } good ? _time.GetUtcNow() - good : _time.GetElapsedTime(_started);
             return status with
             {
                 IsExternal = external is not null,

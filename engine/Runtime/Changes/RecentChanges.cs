@@ -12,7 +12,11 @@ namespace Praetor.Runtime.Changes;
 /// <param name="Time">When this server saw it.</param>
 /// <param name="Change">The change.</param>
 /// <param name="Times">How often it repeated: a flapping check is one entry.</param>
-public sealed record RecentChange(long Id, DateTimeOffset Time, StateChange Change, int Times = 1);
+public sealed record RecentChange(long Id, DateTimeOffset Time, StateChange Change, int Times = 1)
+{
+    /// <summary><see cref="Time"/> on the monotonic clock.</summary>
+    internal TimeSpan Monotonic { get; init; }
+}
 
 /// <summary>
 /// Remembers what changed in the state since this server started (ui 2.3), and since when checks fail. It compares published states in the background, so that writes
@@ -223,7 +227,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
         // A list of its own folds and bounds them like the others.
         var past = new RecentChanges(server, time);
         foreach (StateChange change in PastChanges.Before(server.Root, lastIndex, end, MaxCount))
-            past.Add(change, new DateTimeOffset(change.Time!.Value));
+            past.Add(change, new Moment(new DateTimeOffset(change.Time!.Value), TimeSpan.FromTicks(change.Time.Value.Ticks)));
         return [.. past.After(0).Take(MaxPast).Select(static (change, i) => change with { Id = -1 - i })];
     });
 
@@ -261,7 +265,7 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
     internal void Take(IEnumerable<StateChange> changes)
     {
         bool any = false;
-        DateTimeOffset now = time.GetUtcNow();
+        var now = Moment.Of(time);
         lock (_gate)
         {
             foreach (StateChange change in changes)
@@ -275,17 +279,17 @@ public sealed class RecentChanges(ServerRuntime server, TimeProvider time)
             Interlocked.Exchange(ref _next, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
-    private void Add(StateChange change, DateTimeOffset now)
+    private void Add(StateChange change, Moment now)
     {
         int times = 1;
         (ChangedThing, string, string) key = (change.Thing, change.Name, change.Place);
-        if (_last.TryGetValue(key, out LinkedListNode<RecentChange>? before) && now - before.Value.Time < s_foldTime)
+        if (_last.TryGetValue(key, out LinkedListNode<RecentChange>? before) && now.Monotonic - before.Value.Monotonic < s_foldTime)
         {
             times = before.Value.Times + 1;
             Remove(before);
         }
 
-        _last[key] = _changes.AddLast(new RecentChange(++_lastId, now, change, times));
+        _last[key] = _changes.AddLast(new RecentChange(++_lastId, now.Wall, change, times) { Monotonic = now.Monotonic });
         _bytes += SizeOf(change);
         while (_changes.Count > MaxCount || _bytes > MaxBytes)
             Remove(_changes.First!);

@@ -49,8 +49,8 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     private TrustedRoots? _roots;
     private long _rootsIndex;
 
-    /// <summary>UTC ticks of the first refusal since the last answer; 0 for none. The query in the background writes it.</summary>
-    private long _refusedSince;
+    /// <summary>The first refusal since the last answer; null for none. The query in the background writes it.</summary>
+    private Moment? _refusedSince;
 
     /// <summary>Null on an agent without views.</summary>
     public ITopicSource? Topics { get; init; }
@@ -72,8 +72,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         }
     }
 
-    private bool IsRefused(DateTimeOffset now) =>
-        Volatile.Read(ref _refusedSince) is > 0 and long since && now.UtcTicks - since >= s_afterRefusal.Ticks;
+    private bool IsRefused(Moment now) => Volatile.Read(ref _refusedSince) is { } since && now - since >= s_afterRefusal;
 
     private async ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation)
     {
@@ -89,20 +88,20 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
         }
 
         if (answer.Status == 200)
-            Volatile.Write(ref _refusedSince, 0);
+            Volatile.Write(ref _refusedSince, null);
         else if (answer.Kind == FailureKind.AgentRefused)
-            Interlocked.CompareExchange(ref _refusedSince, time.GetUtcNow().UtcTicks, 0);
+            Interlocked.CompareExchange(ref _refusedSince, Moment.Of(time), null);
         return answer;
     }
 
     private async Task EnrollAsync(CancellationToken cancellation)
     {
-        if (IsRefused(time.GetUtcNow()))
+        if (IsRefused(Moment.Of(time)))
             EnrollmentLog.Refused(log);
         else
             EnrollmentLog.Expired(log);
         if (await agent.TryEnrollAsync(cancellation).ConfigureAwait(false))
-            Volatile.Write(ref _refusedSince, 0);
+            Volatile.Write(ref _refusedSince, null);
     }
 
     /// <summary>Waits until the certificate is due and renews it. False if it expires first, or the servers refuse it.</summary>
@@ -110,24 +109,25 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
     {
         AgentCertificate current = agent.Certificate;
         DateTimeOffset end = current.ValidBefore + s_afterExpiry;
-        DateTimeOffset due = _times.Regular(current.ValidAfter, current.ValidBefore);
+        Moment due = Moment.Of(time).At(_times.Regular(current.ValidAfter, current.ValidBefore));
         int failures = 0;
-        for (DateTimeOffset now = time.GetUtcNow(); now < end && !IsRefused(now); now = time.GetUtcNow())
+        for (var now = Moment.Of(time); now.Wall < end && !IsRefused(now); now = Moment.Of(time))
         {
             if (failures == 0 && _roots is not null && _roots.SigningKeyId != current.SigningKeyId)
-                due = Earlier(due, now + _times.AfterRootChange());
-            if (now < due || _roots is null)
-                await FollowRootsAsync(answers, Earlier(Earlier(now < due ? due : end, end), now + s_period) - now, cancellation).ConfigureAwait(false);
+                due = now + Shorter(now.UntilEither(due), _times.AfterRootChange());
+            TimeSpan left = now.UntilEither(due), wait = Shorter(end - now.Wall, s_period);
+            if (left > TimeSpan.Zero || _roots is null)
+                await FollowRootsAsync(answers, left > TimeSpan.Zero ? Shorter(left, wait) : wait, cancellation).ConfigureAwait(false);
             else if (await TryRenewAsync(_roots.TrustDomain, cancellation).ConfigureAwait(false))
                 return true;
             else
-                due = time.GetUtcNow() + _times.AfterFailures(++failures);
+                due = Moment.Of(time) + _times.AfterFailures(++failures);
         }
 
         return false;
     }
 
-    private static DateTimeOffset Earlier(DateTimeOffset one, DateTimeOffset other) => one < other ? one : other;
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Waits until the roots change, at most for the given time.</summary>
     private async Task FollowRootsAsync(WatchedAnswers answers, TimeSpan wait, CancellationToken cancellation)
@@ -136,7 +136,7 @@ public sealed class AgentRenewal(IEnrolledAgent agent, DatacenterCall ask, TimeP
             (await answers.ReadAsync(TrustedRoots.Question, "", _rootsIndex, wait, cancellation).ConfigureAwait(false)).Answer;
         // The first roots may come from a view, after queries that were refused.
         if (answer.Status == 200 && answer.Index != _rootsIndex)
-            Volatile.Write(ref _refusedSince, 0);
+            Volatile.Write(ref _refusedSince, null);
         if (answer.Status == 200)
             (_roots, _rootsIndex) = (answer.Read(TrustedRoots.Read), answer.Index);
         else

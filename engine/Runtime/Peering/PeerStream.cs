@@ -116,13 +116,16 @@ internal sealed class PeerStream(ServerRuntime server, PeerStreams streams, Peer
         do
         {
             message = await connection.ReceiveAsync(ImportRules.MaxMessageBytes, cancellation).ConfigureAwait(false);
-            long started = time.GetTimestamp();
+            var started = Moment.Of(time);
             bool isHeartbeat = message.Kind == PeeringMessage.Heartbeat;
-            streams.Update(opened, status => isHeartbeat ? status with { LastHeartbeat = time.GetUtcNow() } : status with { LastReceive = time.GetUtcNow() });
+            streams.Update(opened, status => isHeartbeat
+                ? status with { LastContact = started, LastHeartbeat = started.Wall }
+                : status with { LastContact = started, LastReceive = started.Wall });
             Current();
             await TakeAsync(message).ConfigureAwait(false);
             // A peer that floods gets at most half of the apply loop, and a bounded share of the disk.
-            TimeSpan pause = time.GetElapsedTime(started) + TimeSpan.FromSeconds(message.Body.Length / BytesPerSecond) + TimeSpan.FromMilliseconds(1);
+            TimeSpan pause = Moment.Of(time) - started + TimeSpan.FromSeconds(message.Body.Length / BytesPerSecond)
+                + TimeSpan.FromMilliseconds(1);
             await Task.Delay(pause < s_heartbeat ? pause : s_heartbeat, time, cancellation).ConfigureAwait(false);
         }
         while (message.Kind != PeeringMessage.Terminated);

@@ -21,7 +21,7 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
     private readonly Lock _gate = new();
     private Task<SslStreamCertificateContext>? _current;
     private long _rootsIndex;
-    private DateTimeOffset _renewAt;
+    private Moment _renewAt = Moment.Of(time);
 
     /// <summary>Returns the certificate with its key and chain. The task fails if the authority cannot sign.</summary>
     public Task<SslStreamCertificateContext> GetAsync()
@@ -29,9 +29,11 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
         CertificateAuthority authority = server.Root.CertificateAuthority;
         lock (_gate)
         {
-            if (_current is not null && (!_current.IsCompleted || (_rootsIndex == authority.RootsIndex && time.GetUtcNow() < _renewAt)))
+            var now = Moment.Of(time);
+            bool isDue = _rootsIndex != authority.RootsIndex || now.UntilEither(_renewAt) <= TimeSpan.Zero;
+            if (_current is not null && !(_current.IsCompleted && isDue))
                 return _current;
-            (_rootsIndex, _renewAt) = (authority.RootsIndex, time.GetUtcNow() + s_retryPause);
+            (_rootsIndex, _renewAt) = (authority.RootsIndex, now + s_retryPause);
             return _current = Task.Run(() => SignAsync(authority.TrustDomain));
         }
     }
@@ -47,7 +49,7 @@ public sealed class PeeringCertificate(ServerRuntime server, CertificateIssuer i
         var chain = new X509Certificate2Collection();
         chain.ImportFromPem(issued.Chain);
         lock (_gate)
-            _renewAt = issued.ValidAfter + ((issued.ValidBefore - issued.ValidAfter) / 2);
+            _renewAt = Moment.Of(time).At(issued.ValidAfter + ((issued.ValidBefore - issued.ValidAfter) / 2));
         return KeyPair.ContextOf(chain[0].CopyWithPrivateKey(key), chain);
     }
 }

@@ -40,13 +40,14 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
     {
         // What this server saw as an earlier leader is out of date.
         streams.Forget(static _ => true);
-        DateTimeOffset since = time.GetUtcNow();
+        var term = new Term(Moment.Of(time));
         Dictionary<string, Task> dialing = [];
         using WatchTicket changes = server.Watches.Register(WatchTopic.Table(WatchTable.Peerings));
         while (true)
         {
             PeeringTable peerings = server.Root.Peerings;
             streams.Forget(id => peerings.FindById(id) is null);
+            term.Forget(peerings);
             foreach (string ended in dialing.Keys.Where(id => dialing[id].IsCompleted).ToArray())
                 dialing.Remove(ended);
             foreach (PeeringRecord peering in peerings.All())
@@ -55,7 +56,8 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
                     (dialing[peering.Id] = DialAsync(peering.Id, cancellation)).Detach("peering dialer");
                 try
                 {
-                    await (peering.HasEnded ? CleanUpAsync(peering, cancellation) : MarkAsync(peering, since, cancellation)).ConfigureAwait(false);
+                    await (peering.HasEnded ? CleanUpAsync(peering, term, cancellation) : MarkAsync(peering, term, cancellation))
+                        .ConfigureAwait(false);
                 }
                 catch (Exception failure) when (FailedWrite.CanRetry(failure))
                 {
@@ -96,28 +98,55 @@ public sealed class PeeringDuty(ServerRuntime server, PeerCalls calls, PeerStrea
     }
 
     /// <summary>Only sets the mark. The stream removes it when the imports are current again.</summary>
-    private async Task MarkAsync(PeeringRecord peering, DateTimeOffset leaderSince, CancellationToken cancellation)
+    private async Task MarkAsync(PeeringRecord peering, Term term, CancellationToken cancellation)
     {
         if (Marked(peering) != peering && await server.ChangePeeringAsync(peering.Id, Marked, cancellation).ConfigureAwait(false) is { IsExpired: true })
             streams.ReportExpired(peering);
-        if (peering.LostAt is not null && time.GetUtcNow() - leaderSince > s_grace)
+        if (peering.LostAt is not null && Moment.Of(time) - term.Begun > s_grace)
             streams.ReportAbsent(peering);
 
         PeeringRecord Marked(PeeringRecord stored)
         {
-            DateTimeOffset now = time.GetUtcNow();
+            var now = Moment.Of(time);
             StreamStatus? status = streams.Of(stored);
-            DateTimeOffset? lost = stored.LostAt ?? (status?.IsConnected == true ? null
-                : status?.LastContact ?? (now - leaderSince > s_grace && server.Root.OfPeer(stored.Name).Catalog.NodeCount > 0 ? leaderSince : null));
-            return stored with { LostAt = lost, IsExpired = criticalAfter > TimeSpan.Zero && now - lost >= criticalAfter };
+            bool isAbsent = now - term.Begun > s_grace && server.Root.OfPeer(stored.Name).Catalog.NodeCount > 0;
+            Moment? lost = stored.LostAt is { } mark ? term.Recall(stored.Id, mark, now)
+                : status?.IsConnected == true ? null : status?.LastContact ?? (isAbsent ? term.Begun : null);
+            if (lost is null)
+                return stored with { IsExpired = false };
+            term.Keep(stored.Id, lost);
+            return stored with { LostAt = lost.Wall, IsExpired = criticalAfter > TimeSpan.Zero && now - lost >= criticalAfter };
         }
     }
 
-    private async Task CleanUpAsync(PeeringRecord peering, CancellationToken cancellation)
+    private async Task CleanUpAsync(PeeringRecord peering, Term term, CancellationToken cancellation)
     {
         foreach (string[] names in server.Root.OfPeer(peering.Name).Catalog.ServiceNames().Chunk(RemovedTogether))
             await server.ProposeAsync(new ImportServices(peering.Name, peering.Id, [.. names.Select(static name => new ServiceUpdate(name, [], Kept: []))]).Encode(), cancellation).ConfigureAwait(false);
-        if (peering.State == PeeringState.Deleting && (streams.Of(peering)?.IsConnected != true || time.GetUtcNow() - peering.DeletedAt > s_grace))
+        var now = Moment.Of(time);
+        bool isOverdue = peering.DeletedAt is { } deleted && now - term.Recall(peering.Id, deleted, now) > s_grace;
+        if (peering.State == PeeringState.Deleting && (streams.Of(peering)?.IsConnected != true || isOverdue))
             await server.ProposeAsync(new RemovePeering(peering.Name).Encode(), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>One leadership. The state has the time of day of a loss or deletion, and this has it on the monotonic clock.</summary>
+    private sealed class Term(Moment begun)
+    {
+        private readonly Dictionary<string, Moment> _marks = [];
+
+        public Moment Begun => begun;
+
+        public Moment Keep(string id, Moment mark) => _marks[id] = mark;
+
+        /// <summary>The wall clock gives the age of a stored time only when it is first seen.</summary>
+        public Moment Recall(string id, DateTimeOffset stored, Moment now) =>
+            _marks.GetValueOrDefault(id) is { } known && known.Wall == stored ? known
+            : Keep(id, stored < now.Wall ? now.At(stored) : now with { Wall = stored });
+
+        public void Forget(PeeringTable peerings)
+        {
+            foreach (string id in _marks.Keys.Where(id => peerings.FindById(id) is null).ToArray())
+                _marks.Remove(id);
+        }
     }
 }

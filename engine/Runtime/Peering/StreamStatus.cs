@@ -22,7 +22,8 @@ public sealed record StreamStatus(string Id)
     /// <summary>The last message to the peer, without heartbeats.</summary>
     public DateTimeOffset? LastSend { get; init; }
 
-    internal DateTimeOffset? LastContact => LastHeartbeat > LastReceive ? LastHeartbeat : LastReceive;
+    /// <summary>The last message of the peer, of any kind. Only the leader has it.</summary>
+    internal Moment? LastContact { get; init; }
 
     internal void Write(FieldWriter to)
     {

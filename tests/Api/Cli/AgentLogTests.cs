@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Config.Sources;
 using Praetor.Api.Logging;
 using Praetor.Tests.Storage;
+using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Cli;
 
@@ -199,6 +200,24 @@ public partial class AgentLogTests
 
         Assert.Equal(new string('e', 60), File.ReadAllText(Path.Combine(directory.Path, "consul.log")));
         Assert.Single(Directory.GetFiles(directory.Path, "consul-*.log"));
+    }
+
+    [Theory]
+    [InlineData(-48, 24, 2)]
+    [InlineData(48, 23, 1)]
+    public void A_step_of_the_wall_clock_does_not_change_when_a_log_file_is_put_aside(int stepHours, int passedHours, int files)
+    {
+        using var directory = new TemporaryDirectory();
+        var time = new ManualTime();
+        var input = new ConfigInput { DevMode = true, Fragments = [$$"""{"log_file":"{{directory.Path}}/"}"""] };
+        using var file = new RotatingFile(ConfigLoader.Load(input, new HostFacts("h", () => [])).Config!.Log.ToFile, time);
+        file.Write("first"u8);
+
+        time.StepWallClock(TimeSpan.FromHours(stepHours));
+        time.Advance(TimeSpan.FromHours(passedHours));
+        file.Write("second"u8);
+
+        Assert.Equal(files, Directory.GetFiles(directory.Path).Length);
     }
 
     private sealed class StuckStream : MemoryStream

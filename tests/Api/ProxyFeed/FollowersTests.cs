@@ -43,6 +43,25 @@ public sealed class FollowersTests
     }
 
     [Fact]
+    public async Task A_refused_leaf_is_asked_for_again_in_time_after_the_wall_clock_was_set_back()
+    {
+        var datacenter = new SigningDatacenter(_time) { Refuse = static () => DatacenterAnswer.Failed("no leader") };
+        var signed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var stop = new CancellationTokenSource();
+        Follower leaf = new Followers(datacenter.AskAsync, _time)
+            .Leaf(SpiffeId.OfService("td.consul", "dc1", "web"), [], datacenter.SigningKeyId, null, default);
+        Task running = leaf(seen => _ = seen.Failure is null && signed.TrySetResult(), stop.Token);
+        _time.StepWallClock(TimeSpan.FromHours(-1));
+        datacenter.Refuse = static () => null;
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+
+        await Task.WhenAny(signed.Task, running).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.Single(datacenter.Signed);
+        await stop.CancelAsync();
+    }
+
+    [Fact]
     public async Task An_input_that_never_answers_holds_changes_back_only_briefly_and_ends_when_it_is_unused()
     {
         await using var inputs = new FollowedInputs(_time);

@@ -6,6 +6,7 @@ public sealed class ManualTime : TimeProvider
     private readonly Lock _gate = new();
     private readonly List<ManualTimer> _timers = [];
     private TimeSpan _now = TimeSpan.FromDays(1);
+    private TimeSpan _steps;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -18,7 +19,7 @@ public sealed class ManualTime : TimeProvider
     public override DateTimeOffset GetUtcNow()
     {
         lock (_gate)
-            return new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) + _now;
+            return new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) + _now + _steps;
     }
 
     /// <summary>How often a timer has fired.</summary>
@@ -44,6 +45,13 @@ public sealed class ManualTime : TimeProvider
             _timers.Add(timer);
         timer.Change(dueTime, period);
         return timer;
+    }
+
+    /// <summary>Sets the time of day back or forward, as an operator or NTP does. No time passes.</summary>
+    public void StepWallClock(TimeSpan by)
+    {
+        lock (_gate)
+            _steps += by;
     }
 
     /// <summary>Moves the clock, firing every timer on its way.</summary>

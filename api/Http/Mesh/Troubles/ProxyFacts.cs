@@ -42,7 +42,7 @@ internal sealed class ProxyFacts
         }
 
         var certificates = content.GetValueOrDefault("Certificates") as SortedList<string, object?> ?? [];
-        bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived;
+        bool Holds(string name) => GoTime.TryParse(TextOf(certificates, name), out DateTimeOffset end) && end > report.Arrived.Wall;
         foreach (ProxyProblem problem in ProblemJson.Read(content).Where(IsFault).Take(MaxItems))
             _faults.Add(ProxyFault.OfProblem(problem with { Text = Cut(problem.Text), Subject = Cut(problem.Subject) }, report, Holds));
         foreach (string name in certificates.Keys.Take(MaxItems).Where(name => !Holds(name)))

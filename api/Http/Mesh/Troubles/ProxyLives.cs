@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime;
 using Praetor.Runtime.Cluster;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
@@ -41,11 +42,11 @@ internal sealed class ProxyLives
     /// <param name="proxy">Its registration there.</param>
     /// <param name="report">Its last report, if that still counts.</param>
     /// <param name="now">The time.</param>
-    public Life Of(StateRoot root, ServiceRecord proxy, ProxyReport? report, DateTimeOffset now)
+    public Life Of(StateRoot root, ServiceRecord proxy, ProxyReport? report, Moment now)
     {
         CatalogTables catalog = root.Catalog;
         bool isRefused = _senders.TryGetValue(proxy, out Sender? sender) && sender.AccessorId is { } token
-            && root.Acl.FindToken(token)?.IsExpired(now) != false;
+            && root.Acl.FindToken(token)?.IsExpired(now.Wall) != false;
         // A proxy outside the agent goes on without it. Its report and its checks are then out of date.
         if (catalog.FindCheck(proxy.Node, MemberReconciliation.SerfCheckId) is { Status: CheckStatus.Critical })
             return sender is { IsInAgent: true } ? Life.Gone : Life.Unknown;

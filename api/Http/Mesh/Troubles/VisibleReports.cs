@@ -4,6 +4,7 @@ using Praetor.Core.Mesh.Intentions;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Core.State;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime;
 
 namespace Praetor.Api.Http.Mesh.Troubles;
 
@@ -14,7 +15,7 @@ namespace Praetor.Api.Http.Mesh.Troubles;
 /// <param name="rights">Of the caller.</param>
 /// <param name="now">The time.</param>
 internal sealed class VisibleReports(
-    IEnumerable<ProxyReport> reports, ProxyLives lives, StateRoot root, Authorizer rights, DateTimeOffset now)
+    IEnumerable<ProxyReport> reports, ProxyLives lives, StateRoot root, Authorizer rights, Moment now)
 {
     private readonly ILookup<string, ProxyReport> _byService =
         reports.ToLookup(static each => each.Service, StringComparer.OrdinalIgnoreCase);

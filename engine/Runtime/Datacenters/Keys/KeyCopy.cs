@@ -18,7 +18,7 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    private readonly DateTimeOffset _started = time.GetUtcNow();
+    private readonly Moment _started = Moment.Of(time);
     private volatile bool _isCurrent;
 
     /// <summary>What is copied.</summary>
@@ -34,7 +34,7 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
     public bool IsCurrent => _isCurrent && Status.HasWorked;
 
     /// <summary>Zero while the copy is current; otherwise the time since the last complete pass, or since this leader began.</summary>
-    public TimeSpan Lag => IsCurrent ? TimeSpan.Zero : time.GetUtcNow() - (Status.LastSuccess ?? _started);
+    public TimeSpan Lag => IsCurrent ? TimeSpan.Zero : Moment.Of(time) - (Status.Success ?? _started);
 
     /// <summary>Waits for a change in the source, and copies pieces until the end of the prefix.</summary>
     internal async Task PassAsync(CancellationToken cancellation)
@@ -53,7 +53,7 @@ public sealed class KeyCopy(KeyRule rule, ServerRuntime server, Federation feder
             _isCurrent = isWritten && !before.IsInPass && !piece.Position.IsInPass;
             if (isWritten && !piece.Position.IsInPass)
             {
-                Status.Succeeded(piece.Position.PassIndex, time.GetUtcNow());
+                Status.Succeeded(piece.Position.PassIndex, Moment.Of(time));
                 return;
             }
         }

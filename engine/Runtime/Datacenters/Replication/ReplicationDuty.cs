@@ -65,7 +65,7 @@ public sealed class ReplicationDuty(ReplicatedTable table, IReplicaHost server, 
             ReplicationLog.Copied(log, table.Name, primary, changed.Count, gone.Count);
         if (errors.Count > 0)
             throw new IOException($"failed to update local {table.Name}: {errors[0]}");
-        Status.Succeeded(there.Index, time.GetUtcNow());
+        Status.Succeeded(there.Index, Moment.Of(time));
     }
 
     private async Task CopyAsync(string[] keys, List<ReplicaRecord> refused, long begun, CancellationToken cancellation)

@@ -14,7 +14,7 @@ public sealed class ReplicationStatus(string table, string datacenter)
     public long Index => Volatile.Read(ref _facts).Index;
 
     /// <summary>Time of the last copy or comparison; null before.</summary>
-    public DateTimeOffset? LastSuccess => Volatile.Read(ref _facts).Success;
+    public DateTimeOffset? LastSuccess => Success?.Wall;
 
     /// <summary>Time of the last failure; null without one.</summary>
     public DateTimeOffset? LastError => Volatile.Read(ref _facts).Error;
@@ -23,15 +23,19 @@ public sealed class ReplicationStatus(string table, string datacenter)
     public string LastErrorMessage => Volatile.Read(ref _facts).Message;
 
     /// <summary>True if the last round has succeeded.</summary>
-    public bool HasWorked => Volatile.Read(ref _facts) is { Success: { } success } facts && !(facts.Error > success);
+    public bool HasWorked => Volatile.Read(ref _facts).HasWorked;
 
     internal string Datacenter => datacenter;
 
-    internal void Succeeded(long index, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Index = index, Success = now });
+    internal Moment? Success => Volatile.Read(ref _facts).Success;
 
-    internal void Failed(string message, DateTimeOffset now) => Volatile.Write(ref _facts, _facts with { Error = now, Message = message });
+    internal void Succeeded(long index, Moment now) =>
+        Volatile.Write(ref _facts, _facts with { Index = index, Success = now, HasWorked = true });
+
+    internal void Failed(string message, DateTimeOffset now) =>
+        Volatile.Write(ref _facts, _facts with { Error = now, Message = message, HasWorked = false });
 
     internal void Reset() => Volatile.Write(ref _facts, new Facts(0, null, null, ""));
 
-    private sealed record Facts(long Index, DateTimeOffset? Success, DateTimeOffset? Error, string Message);
+    private sealed record Facts(long Index, Moment? Success, DateTimeOffset? Error, string Message, bool HasWorked = false);
 }

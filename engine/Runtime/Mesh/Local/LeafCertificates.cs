@@ -143,7 +143,7 @@ public sealed class LeafCertificates : IAsyncDisposable
         lock (_gate)
         {
             leaf.Readers--;
-            leaf.LastRead = _time.GetUtcNow();
+            leaf.LastRead = _time.GetElapsedTime(0);
             DropIfEmpty(leaf);
         }
     }
@@ -174,11 +174,10 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         if (leaf.Certificate is not { } certificate)
             return true;
-        DateTimeOffset now = _time.GetUtcNow();
-        if (certificate.SigningKeyId == roots.SigningKeyId && now < RenewalTimes.Latest(certificate))
+        if (certificate.SigningKeyId == roots.SigningKeyId && _time.GetUtcNow() < RenewalTimes.Latest(certificate))
             return false;
         lock (_gate)
-            return leaf.Renewal is not null || leaf.Failures == 0 || now >= leaf.RenewAt;
+            return leaf.Renewal is not null || leaf.Failures == 0 || Moment.Of(_time).UntilEither(leaf.RenewAt) <= TimeSpan.Zero;
     }
 
     private async Task WaitAsync(ManagedLeaf leaf, long index, TimeSpan wait, CancellationToken cancellation)
@@ -232,11 +231,11 @@ public sealed class LeafCertificates : IAsyncDisposable
             if (result.Certificate is { } renewed)
             {
                 leaf.Replace(renewed);
-                leaf.RenewAt = _times.Regular(renewed);
+                leaf.RenewAt = _times.Regular(renewed, Moment.Of(_time));
             }
             else
             {
-                leaf.RenewAt = _time.GetUtcNow() + _times.AfterFailures(leaf.Failures);
+                leaf.RenewAt = Moment.Of(_time) + _times.AfterFailures(leaf.Failures);
             }
 
             if (leaf.Certificate is { } current)
@@ -269,10 +268,9 @@ public sealed class LeafCertificates : IAsyncDisposable
     /// <summary>Sets the timer to the next renewal, or to the end of the idle time if that is earlier.</summary>
     private void Arm(ManagedLeaf leaf)
     {
-        DateTimeOffset now = _time.GetUtcNow();
-        DateTimeOffset idleAt = (leaf.Readers > 0 ? now : leaf.LastRead) + WatchedAnswers.IdleTime;
-        TimeSpan due = (leaf.RenewAt < idleAt ? leaf.RenewAt : idleAt) - now;
-        due = due > TimeSpan.Zero ? due : TimeSpan.Zero;
+        var now = Moment.Of(_time);
+        TimeSpan idle = WatchedAnswers.IdleTime - (leaf.Readers > 0 ? TimeSpan.Zero : now.Monotonic - leaf.LastRead);
+        var due = TimeSpan.FromTicks(Math.Max(0, Math.Min(idle.Ticks, now.UntilEither(leaf.RenewAt).Ticks)));
         if (leaf.Timer is null)
             leaf.Timer = _time.CreateTimer(_ => OnDue(leaf), null, due, Timeout.InfiniteTimeSpan);
         else
@@ -285,10 +283,10 @@ public sealed class LeafCertificates : IAsyncDisposable
         {
             if (_stopping.IsCancellationRequested)
                 return;
-            DateTimeOffset now = _time.GetUtcNow();
-            if (leaf is { Readers: 0, Renewal: null } && now - leaf.LastRead >= WatchedAnswers.IdleTime)
+            var now = Moment.Of(_time);
+            if (leaf is { Readers: 0, Renewal: null } && now.Monotonic - leaf.LastRead >= WatchedAnswers.IdleTime)
                 Drop(leaf);
-            else if (now < leaf.RenewAt)
+            else if (now.UntilEither(leaf.RenewAt) > TimeSpan.Zero)
                 Arm(leaf);
             else
                 RenewAsync(leaf).Detach("leaf renewal");
@@ -314,15 +312,15 @@ public sealed class LeafCertificates : IAsyncDisposable
     {
         lock (_gate)
         {
-            DateTimeOffset now = _time.GetUtcNow();
+            var now = Moment.Of(_time);
             foreach (ManagedLeaf leaf in _leaves.Values)
             {
                 if (leaf.Certificate is not { } certificate || certificate.SigningKeyId == signingKeyId)
                     continue;
-                DateTimeOffset soon = now + _times.AfterRootChange();
-                if (leaf.RenewAt <= soon)
+                TimeSpan soon = _times.AfterRootChange();
+                if (now.UntilEither(leaf.RenewAt) <= soon)
                     continue;
-                leaf.RenewAt = soon;
+                leaf.RenewAt = now + soon;
                 Arm(leaf);
             }
         }

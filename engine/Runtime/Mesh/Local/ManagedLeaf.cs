@@ -20,8 +20,8 @@ internal sealed class ManagedLeaf(string service) : WatchedLeaf(service)
     /// <summary>Fires at the next renewal, or when the certificate may be dropped.</summary>
     public ITimer? Timer { get; set; }
 
-    /// <summary>Time of the next renewal.</summary>
-    public DateTimeOffset RenewAt { get; set; }
+    /// <summary>Time of the next renewal; set with the outcome of the first attempt.</summary>
+    public Moment RenewAt { get; set; } = new(default, default);
 
     /// <summary>Failed attempts since the last success.</summary>
     public int Failures { get; set; }
@@ -31,7 +31,8 @@ internal sealed class ManagedLeaf(string service) : WatchedLeaf(service)
 
     public int Readers { get; set; }
 
-    public DateTimeOffset LastRead { get; set; }
+    /// <summary>On the monotonic clock.</summary>
+    public TimeSpan LastRead { get; set; }
 
     /// <summary>Sets the new certificate and wakes the readers.</summary>
     public void Replace(LeafCertificate certificate)

@@ -17,8 +17,9 @@ public sealed class RenewalTimes(Random random)
     /// <summary>The start of the window for the next attempt. There are ten windows.</summary>
     private static readonly Backoff s_backoff = new(Window, 9 * Window) { Power = 1 };
 
-    /// <summary>Returns the time of the regular renewal.</summary>
-    public DateTimeOffset Regular(LeafCertificate leaf) => Regular(leaf.ValidAfter, leaf.ValidBefore);
+    /// <summary>Returns the time of the regular renewal. Never now: by a clock far ahead, each new certificate is due.</summary>
+    public Moment Regular(LeafCertificate leaf, Moment now) =>
+        Regular(leaf.ValidAfter, leaf.ValidBefore) - now.Wall is var left && left > Window ? now + left : now + Window;
 
     /// <summary>Returns the time of the regular renewal of a certificate with this validity.</summary>
     public DateTimeOffset Regular(DateTimeOffset begin, DateTimeOffset end) => At(begin, end, EarliestPart + ((LatestPart - EarliestPart) * random.NextDouble()));

@@ -1,6 +1,7 @@
 using System.Text;
 using Praetor.Api.Http.Mesh;
 using Praetor.Core.Json;
+using Praetor.Runtime;
 using Praetor.Tests.Cli;
 using Praetor.Tests.Support;
 
@@ -98,12 +99,14 @@ public sealed class EnvoyReportRulesTests
     private static bool Has(string text, string part) => text.Contains(part, StringComparison.Ordinal);
 
     private static ProxyReport Kept(byte[] report, int seconds = 0) =>
-        new("n1", "web-proxy", "web", "accessor", report, DateTimeOffset.UnixEpoch.AddSeconds(seconds));
+        new("n1", "web-proxy", "web", "accessor", report, After(seconds));
+
+    private static Moment After(int seconds) => new Moment(DateTimeOffset.UnixEpoch, default) + TimeSpan.FromSeconds(seconds);
 
     private static string Shown(byte[] report, string rules, int seconds = 0)
     {
         var callers = new RuledCallers(new Dictionary<string, string> { ["reader"] = rules.Replace('\'', '"') });
-        DateTimeOffset now = DateTimeOffset.UnixEpoch.AddSeconds(seconds);
+        Moment now = After(seconds);
         return CompactJson.Of(json => json.Any(EnvoyReportRules.Shown(Kept(report), callers.CallerOf("reader")!.Authorizer, now)));
     }
 

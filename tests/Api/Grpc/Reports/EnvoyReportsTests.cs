@@ -2,6 +2,7 @@ using System.Text;
 using Praetor.Api.Http.Mesh;
 using Praetor.Api.ProxyFeed;
 using Praetor.Core.Mesh.Xds;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Tests.Support;
 
@@ -110,7 +111,7 @@ public sealed class EnvoyReportsTests
             new(XdsType.Route, services, [], [], []),
         ];
         var kept = new ProxyReports(EnvoyReportRules.Lifetime);
-        var report = new ProxyReport("n1", "", "web", "token", _envoy.Report(), DateTimeOffset.UnixEpoch);
+        var report = new ProxyReport("n1", "", "web", "token", _envoy.Report(), new Moment(DateTimeOffset.UnixEpoch, default));
         Assert.Equal(5000, Enumerable.Range(0, 5000).Count(id => kept.TryPut(report with { Id = $"web-proxy-{id}" })));
     }
 

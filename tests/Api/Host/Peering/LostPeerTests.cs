@@ -56,6 +56,25 @@ public sealed class LostPeerTests
     }
 
     [Theory]
+    [InlineData(-2, "200ms", "critical")]
+    [InlineData(2, "1h", "passing")]
+    public async Task A_step_of_the_wall_clock_does_not_change_when_imports_turn_critical(int hours, string criticalAfter, string status)
+    {
+        var time = new ShiftedTime();
+        string settings = $$$"""{"peering": {"critical_after": "{{{criticalAfter}}}"}}""";
+        await using AgentCluster east = await AgentCluster.StartAsync(servers: 1);
+        await using AgentCluster west = await AgentCluster.StartAsync(servers: 1, settings: settings, time: time);
+        await west.Agents[0].DialAsync(east.Agents[0], "p");
+        await east.Agents[0].ExportWebAsync("p");
+        await west.Agents[0].UntilWebAsync("p", Passing);
+
+        time.Advance(TimeSpan.FromHours(hours));
+        await east.Agents[0].StopAsync();
+
+        await west.Agents[0].UntilWebAsync("p", $"peerHealth={status} {Passing}");
+    }
+
+    [Theory]
     [InlineData(true, "the peer has deleted or lost this peering")]
     [InlineData(false, "no stream since this server became the leader")]
     public async Task A_side_that_missed_the_deletion_keeps_its_imports_and_says_why_it_fails(bool isDialer, string reason)

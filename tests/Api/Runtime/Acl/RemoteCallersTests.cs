@@ -84,6 +84,36 @@ public class RemoteCallersTests
         Assert.Equal(2, _asked);
     }
 
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public async Task A_step_of_the_wall_clock_does_not_change_how_long_a_deleted_token_works(int hours)
+    {
+        RemoteCallers callers = Callers(DownPolicy.ExtendCache);
+        Caller before = await ResolveAsync(callers);
+        _time.StepWallClock(TimeSpan.FromHours(hours));
+        _answer = new TokenAnswer(null, "ACL not found");
+        Assert.Same(before, await ResolveAsync(callers));
+
+        _time.Advance(s_ttl);
+
+        await Assert.ThrowsAsync<UnknownTokenException>(() => ResolveAsync(callers));
+    }
+
+    [Fact]
+    public async Task Enforcement_begins_in_time_after_the_wall_clock_was_set_back()
+    {
+        RemoteCallers callers = Callers(DownPolicy.ExtendCache);
+        _answer = new TokenAnswer(null, TokenAnswer.Disabled);
+        Assert.Same(Caller.Unrestricted, await ResolveAsync(callers));
+        _time.StepWallClock(TimeSpan.FromHours(-1));
+        _answer = AnswerOf("web");
+
+        _time.Advance(TimeSpan.FromSeconds(30));
+
+        Assert.False((await ResolveAsync(callers)).Authorizer.ServiceRead("db"));
+    }
+
     [Fact]
     public async Task An_extended_answer_is_used_for_its_full_time_again()
     {

@@ -38,6 +38,22 @@ public sealed class RecentChangesTests : IAsyncLifetime
         Assert.Equal(["web passing 1", "db critical 1", "web critical 3"], changes.After(0).Select(static each => $"{each.Change.Name} {each.Change.To} {each.Times}"));
     }
 
+    [Theory]
+    [InlineData(-1, 11, 2)]
+    [InlineData(1, 9, 1)]
+    public void A_step_of_the_wall_clock_does_not_change_which_repetitions_are_one_entry(int stepHours, int passedMinutes, int entries)
+    {
+        var changes = new RecentChanges(_server.Runtime, _time);
+        StateChange[] failure = [new(ChangedThing.Service, "web", "n1: c", "", "critical", 1)];
+        changes.Take(failure);
+
+        _time.StepWallClock(TimeSpan.FromHours(stepHours));
+        _time.Advance(TimeSpan.FromMinutes(passedMinutes));
+        changes.Take(failure);
+
+        Assert.Equal(entries, changes.After(0).Count);
+    }
+
     [Fact]
     public void Only_the_newest_are_kept()
     {

@@ -4,6 +4,7 @@ using Praetor.Core.Ports;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.ConfigEntries;
+using Praetor.Runtime;
 using Praetor.Runtime.Datacenters;
 using Praetor.Runtime.Datacenters.Replication;
 using Praetor.Runtime.Server;
@@ -17,6 +18,19 @@ namespace Praetor.Tests.Runtime.Datacenters;
 /// <summary>The duties on real servers in memory, with a primary that is idle, hostile or new (datacenters 4). <c>SimulatedFederation</c> has cuts and changes of leaders.</summary>
 public sealed class ReplicationRunTests
 {
+    [Fact]
+    public void The_last_round_decides_the_status_also_after_the_wall_clock_was_set_back()
+    {
+        var time = new ManualTime();
+        var status = new ReplicationStatus("tokens", "dc1");
+        status.Succeeded(1, Moment.Of(time));
+        time.StepWallClock(TimeSpan.FromHours(-1));
+
+        status.Failed("no path", time.GetUtcNow());
+
+        Assert.False(status.HasWorked);
+    }
+
     [Fact]
     public async Task Empty_tables_are_waited_for_like_all_others()
     {

@@ -80,6 +80,28 @@ public sealed class LeafCertificatesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_certificate_is_renewed_in_time_after_the_wall_clock_was_set_back()
+    {
+        await ReadAsync("web");
+        _time.StepWallClock(-_datacenter.Lifetime);
+
+        _time.Advance(_datacenter.Lifetime * 0.9);
+
+        await UntilAsync(() => _datacenter.Signed.Length == 2);
+    }
+
+    [Fact]
+    public async Task A_certificate_in_use_is_kept_when_the_wall_clock_is_set_forward()
+    {
+        await ReadAsync("web");
+        _time.StepWallClock(TimeSpan.FromDays(4));
+
+        _time.Advance(_datacenter.Lifetime * 0.9);
+
+        Assert.Equal(1, _mesh.Leaves.Count);
+    }
+
+    [Fact]
     public async Task After_a_change_of_the_root_a_waiting_reader_gets_a_new_certificate_within_30_seconds()
     {
         LeafCertificate first = (await ReadAsync("web")).Result.Certificate!;

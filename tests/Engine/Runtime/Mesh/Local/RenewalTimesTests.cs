@@ -1,3 +1,4 @@
+using Praetor.Runtime;
 using Praetor.Runtime.Mesh.Local;
 
 namespace Praetor.Tests.Runtime.Mesh.Local;
@@ -27,10 +28,19 @@ public sealed class RenewalTimesTests
     [Fact]
     public void Regular_renewals_of_5000_certificates_are_spread_over_a_third_of_the_lifetime()
     {
-        double[] hours = [.. Enumerable.Range(0, Leaves).Select(_ => (_times.Regular(s_leaf) - s_begin).TotalHours)];
+        var now = new Moment(s_begin, default);
+        double[] hours = [.. Enumerable.Range(0, Leaves).Select(_ => (_times.Regular(s_leaf, now) - now).TotalHours)];
 
         Assert.All(hours, static hour => Assert.InRange(hour, 60, 90));
         Assert.InRange(hours.GroupBy(static hour => (int)hour).Max(static each => each.Count()), Leaves / 30, Leaves / 20);
+    }
+
+    [Fact]
+    public void A_new_certificate_is_not_due_at_once_by_a_clock_that_is_far_ahead()
+    {
+        var now = new Moment(s_begin.AddHours(95), default);
+
+        Assert.Equal(RenewalTimes.Window, now.UntilEither(_times.Regular(s_leaf, now)));
     }
 
     [Fact]
