@@ -38,7 +38,7 @@ internal static class AgentEndpoints
             Bootstrap = config.Bootstrap,
             HasCoordinates = !config.DisableCoordinates,
             DebugConfig = json => DebugConfig.Write(reload.InEffect, json),
-            LeaveAsync = () => leave.RunAsync(CancellationToken.None),
+            LeaveAsync = () => leave.RunAsync(isSignal: false, CancellationToken.None),
             Left = leave.SetAnswered,
             ReloadAsync = reload.RunAsync,
             PendingKeys = () => reload.PendingKeys,

@@ -119,7 +119,8 @@ public sealed class AgentHost : IAsyncDisposable
 
             await context.Keep(watches).StartAsync().ConfigureAwait(false);
             RemoteExecution.Start(context, events);
-            new RetryJoining(context, datacenter.Pools).Start();
+            Func<bool>? hasLeader = datacenter.Consensus is { } consensus ? () => consensus().LeaderAddress.Length > 0 : null;
+            new RetryJoining(context, datacenter.Pools, hasLeader).Start();
             if (!config.DisableCoordinates)
                 context.RunInBackground("own coordinate", new OwnCoordinate(context, datacenter).RunAsync);
             if (setup.Move is null)
@@ -137,8 +138,8 @@ public sealed class AgentHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves the cluster gracefully and stops everything except HTTP.</summary>
-    public Task LeaveAsync(CancellationToken cancellation) => _leave.RunAsync(cancellation);
+    /// <summary>Obeys a signal to leave the cluster, and stops everything except HTTP.</summary>
+    public Task LeaveAsync(CancellationToken cancellation) => _leave.RunAsync(isSignal: true, cancellation);
 
     /// <summary>Reloads the configuration and applies the settings that may change at runtime. Returns null or the error.</summary>
     public Task<string?> ReloadAsync(CancellationToken cancellation) => _reload.RunAsync(cancellation);

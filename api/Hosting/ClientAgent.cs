@@ -145,7 +145,7 @@ internal sealed class ClientAgent : IDatacenter
     public ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation) =>
         _own.SendAsync(request, cancellation);
 
-    public Task BeforeLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
+    public Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation) => Task.FromResult(true);
 
     public Task AfterLeaveAsync(CancellationToken cancellation) => Task.CompletedTask;
 

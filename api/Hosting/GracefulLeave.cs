@@ -14,17 +14,24 @@ internal sealed class GracefulLeave(AgentContext context, IDatacenter datacenter
     /// <summary>Reports that the client has its answer, so that the process may end.</summary>
     public void SetAnswered() => _answered.TrySetResult();
 
-    /// <summary>Leaves the cluster. An agent without other members does not wait.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>
+    /// Leaves the cluster. An agent without other members does not wait. After a signal, a server whose vote is needed only stops.
+    /// </summary>
+    public async Task RunAsync(bool isSignal, CancellationToken cancellation)
     {
         proxies?.BeginStop();
         HostLog.Leaving(context.LogOf($"agent.{datacenter.Role}"), datacenter.Role);
         bool isAlone = datacenter.Pools.LanMembers.Count(static member => member.Status == MemberStatus.Alive) <= 1;
-        if (!isAlone)
-            await datacenter.BeforeLeaveAsync(cancellation).ConfigureAwait(false);
-        await datacenter.Pools.LeaveAsync(cancellation).ConfigureAwait(false);
-        if (!isAlone)
+        if (isAlone)
+        {
+            await datacenter.Pools.LeaveAsync(cancellation).ConfigureAwait(false);
+        }
+        else if (await datacenter.BeforeLeaveAsync(isSignal, cancellation).ConfigureAwait(false))
+        {
+            await datacenter.Pools.LeaveAsync(cancellation).ConfigureAwait(false);
             await datacenter.AfterLeaveAsync(cancellation).ConfigureAwait(false);
+        }
+
         await context.StopAsync().WaitAsync(cancellation).ConfigureAwait(false);
     }
 }

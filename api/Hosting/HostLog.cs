@@ -49,8 +49,8 @@ internal static partial class HostLog
     [LoggerMessage(123, LogLevel.Warning, "the leader did not remove this server yet: error={Error}")]
     public static partial void NotRemoved(ILogger logger, string error);
 
-    [LoggerMessage(113, LogLevel.Warning, "failed to transfer leadership: error={Error}")]
-    public static partial void NotTransferred(ILogger logger, string error);
+    [LoggerMessage(113, LogLevel.Warning, "failed to transfer leadership: no other voter has taken it")]
+    public static partial void NotTransferred(ILogger logger);
 
     [LoggerMessage(117, LogLevel.Warning, "auto_reload_config does not apply changed settings of TLS or gossip encryption. "
         + "Check them, then run 'consul reload'.")]
@@ -94,6 +94,7 @@ internal static partial class HostLog
     public static partial void AuthorityEnds(
         ILogger logger, LogLevel level, string state, string file, string name, int days, string expires);
 
-    [LoggerMessage(121, LogLevel.Warning, "No known Consul servers: all have left; retry_join begins again")]
-    public static partial void NoServers(ILogger logger);
+    [LoggerMessage(121, LogLevel.Warning, "stopping as a voter, without leaving: the leader keeps this server's vote, because of "
+        + "autopilot's min_quorum, or because too many servers are stopping or down. The command leave removes a server nevertheless")]
+    public static partial void StaysVoter(ILogger logger);
 }

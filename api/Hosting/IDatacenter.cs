@@ -79,8 +79,8 @@ internal interface IDatacenter
     /// <summary>Sends a request of the agent itself to the HTTP API of the datacenter: a <see cref="DatacenterCall"/>.</summary>
     ValueTask<DatacenterAnswer> AskAsync(DatacenterRequest request, CancellationToken cancellation);
 
-    /// <summary>Prepares the cluster for this agent's leave, before gossip announces it.</summary>
-    Task BeforeLeaveAsync(CancellationToken cancellation);
+    /// <summary>Prepares the cluster for this agent's leave, before gossip announces it. False if it must stay a member.</summary>
+    Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation);
 
     /// <summary>Waits until the cluster can work without this agent, after gossip has announced its leave.</summary>
     Task AfterLeaveAsync(CancellationToken cancellation);

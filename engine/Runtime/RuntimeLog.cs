@@ -59,7 +59,9 @@ internal static partial class RuntimeLog
     [LoggerMessage(105, LogLevel.Error, "a message that the protocol forbids was dropped: {Violation}")]
     public static partial void Violated(ILogger logger, string violation);
 
-    [LoggerMessage(109, LogLevel.Error, "Messages of server {From} are dropped: it belongs to another cluster, and clusters are never merged. To move it here, stop it, empty its data directory and start it without bootstrap")]
+    [LoggerMessage(109, LogLevel.Error, "Messages of server {From} are dropped: it belongs to another cluster, and clusters are "
+        + "never merged. To move it here, stop it, move its data directory away (it may be the last copy of that cluster), and start it "
+        + "without bootstrap")]
     public static partial void ForeignServer(ILogger logger, string from);
 
     [LoggerMessage(106, LogLevel.Information, "snapshot received: index={Index} from={From}")]

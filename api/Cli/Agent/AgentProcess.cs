@@ -4,6 +4,7 @@ using Praetor.Api.Config;
 using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Hosting.Move;
+using Praetor.Api.Hosting.Server;
 using Praetor.Api.Logging;
 
 namespace Praetor.Api.Cli.Agent;
@@ -229,7 +230,8 @@ internal sealed class AgentProcess
     private async Task<int> LeaveAsync(AgentHost host)
     {
         ProcessLog.Leaving(_log);
-        using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit + _start.Config.Mesh.DrainTime);
+        TimeSpan forVote = _start.Config.Server ? ServerDeparture.Patience : TimeSpan.Zero;
+        using var limit = new CancellationTokenSource(ShutdownRules.LeaveLimit + forVote + _start.Config.Mesh.DrainTime);
         var leaving = host.LeaveAsync(limit.Token);
         var second = _signals.Arrived.WaitToReadAsync(limit.Token).AsTask();
         await Task.WhenAny(leaving, second).ConfigureAwait(false);

@@ -10,7 +10,9 @@ public static class NodeIdFile
     private const string FileName = "node-id";
 
     /// <summary>A server that came back under another id would be a stranger to its own cluster, so none is made up here.</summary>
-    private const string WayOut = "On a client agent, delete the file: a new id is made. On a server, write its id back (another server shows it: consul operator raft list-peers -stale), or empty the data directory to join again as a new server.";
+    private const string WayOut = "On a client agent, delete the file: a new id is made. On a server, write its id back "
+        + "(another server shows it: consul operator raft list-peers -stale). "
+        + "Only if the other servers have a leader, you can instead move the data directory away, and join as a new server.";
 
     /// <summary>Finds or makes the id.</summary>
     /// <param name="configured">node_id, or empty.</param>

@@ -5,12 +5,12 @@ using Praetor.Runtime.Gossip;
 
 namespace Praetor.Api.Hosting.Gossip;
 
-/// <summary>Joins the members of the previous run and the addresses in retry_join, until another member is found.</summary>
-internal sealed class RetryJoining(AgentContext context, GossipPools pools)
+/// <summary>Joins the members of the previous run and the addresses in retry_join, and those again while servers are missing.</summary>
+/// <param name="context">The agent.</param>
+/// <param name="pools">Its pools.</param>
+/// <param name="hasLeader">True while this server knows a leader; null on a client agent.</param>
+internal sealed class RetryJoining(AgentContext context, GossipPools pools, Func<bool>? hasLeader)
 {
-    /// <summary>Interval at which a client agent checks that it still knows a server.</summary>
-    private static readonly TimeSpan s_serverlessPeriod = TimeSpan.FromSeconds(2);
-
     /// <summary>Starts to join.</summary>
     public void Start()
     {
@@ -32,7 +32,7 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools)
             Sources = Sources(cluster.RetryJoinWanCloud),
         };
         if (!IsEmpty(wan))
-            context.RunInBackground("join wan", cancellation => JoinAsync(others, wan, cancellation));
+            context.RunInBackground("join wan", cancellation => JoinWanAsync(others, wan, cancellation));
     }
 
     private static bool IsEmpty(RetryJoinOptions options) => options.Addresses.Count + options.Sources.Count == 0;
@@ -56,9 +56,20 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools)
         }
 
         context.Setup.Joined();
-        if (!context.Config.Server)
-            await FindServersAgainAsync(options, cancellation).ConfigureAwait(false);
+        await KeepJoinedAsync(pools.Lan, options, NeedInLan, cancellation).ConfigureAwait(false);
     }
+
+    private JoinNeed NeedInLan() => hasLeader is null
+        ? JoinNeeds.OfClient(pools.LanServers())
+        : JoinNeeds.OfServer(pools.LanServers(), context.Config.NodeName, hasLeader());
+
+    private async Task JoinWanAsync(GossipService pool, RetryJoinOptions options, CancellationToken cancellation)
+    {
+        if (await JoinAsync(pool, options, cancellation).ConfigureAwait(false))
+            await KeepJoinedAsync(pool, options, NeedInWan, cancellation).ConfigureAwait(false);
+    }
+
+    private JoinNeed NeedInWan() => JoinNeeds.InWan(pools.WanServers(), context.Config.Datacenter);
 
     private async Task<bool> JoinAsync(GossipService pool, RetryJoinOptions options, CancellationToken cancellation)
     {
@@ -68,17 +79,6 @@ internal sealed class RetryJoining(AgentContext context, GossipPools pools)
         return false;
     }
 
-    /// <summary>Joins again when all servers of a client agent have left, because it cannot work without one.</summary>
-    private async Task FindServersAgainAsync(RetryJoinOptions options, CancellationToken cancellation)
-    {
-        options = options with { MaxAttempts = 0, IsEnough = () => pools.Servers.All.Count > 0 };
-        using var timer = new PeriodicTimer(s_serverlessPeriod, context.Time);
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
-        {
-            if (pools.Servers.All.Count > 0)
-                continue;
-            HostLog.NoServers(context.Log);
-            await RetryJoin.RunAsync(pools.Lan.Loop, options, GossipPools.ResolveAsync, context.Time, context.Log, cancellation).ConfigureAwait(false);
-        }
-    }
+    private Task KeepJoinedAsync(GossipService pool, RetryJoinOptions options, Func<JoinNeed> need, CancellationToken cancellation) =>
+        RetryJoin.KeepJoinedAsync(pool.Loop, options, need, GossipPools.ResolveAsync, context.Time, context.Log, cancellation);
 }

@@ -11,20 +11,28 @@ namespace Praetor.Api.Hosting.Server;
 /// <param name="dataDirectory">The data directory.</param>
 /// <param name="time">Clock.</param>
 /// <param name="log">Log.</param>
-internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILogger log)
+internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILogger log) : IAsyncDisposable
 {
-    private static readonly TimeSpan s_period = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_precision = TimeSpan.FromHours(1);
+
+    /// <summary>A machine without a battery may set its clock by years, soon after its start.</summary>
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(10);
 
     private readonly string _path = Path.Join(dataDirectory, "server_metadata.json");
+    private DateTimeOffset _written;
+    private ITimer? _timer;
 
-    /// <summary>Returns the reason why the server must not start, or null.</summary>
+    /// <summary>Returns the reason why the server must not join other voters again, or null.</summary>
     public string? Refusal(TimeSpan maxAge)
     {
         if (!File.Exists(_path))
             return null;
         return time.GetUtcNow() - LastSeen() <= maxAge
             ? null
-            : $"refusing to rejoin cluster because server has been offline for more than the configured server_rejoin_age_max ({GoDuration.Format(GoDuration.FromTimeSpan(maxAge))}) - consider wiping your data dir";
+            : "refusing to rejoin cluster because server has been offline for more than the configured "
+                + $"server_rejoin_age_max ({GoDuration.Format(GoDuration.FromTimeSpan(maxAge))}). "
+                + "To start it, raise server_rejoin_age_max. If the whole cluster was off, do that on every server, and wipe no data dir: "
+                + "it may hold the last copy. Only if the other servers have a leader, you can instead start this one with a new data dir";
     }
 
     /// <summary>Reads the time. If the file is unreadable, uses the time of its last change, so that the server can start.</summary>
@@ -42,20 +50,34 @@ internal sealed class ServerAgeFile(string dataDirectory, TimeProvider time, ILo
         }
     }
 
-    /// <summary>Writes the current time now and every hour.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    /// <summary>Writes the current time now, whenever the clock is an hour away from it, and at the stop.</summary>
+    public void Start()
     {
-        using var timer = new PeriodicTimer(s_period, time);
-        do
+        Write();
+        _timer = time.CreateTimer(_ => WriteIfOutdated(), null, s_period, s_period);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_timer is null)
+            return;
+        await _timer.DisposeAsync().ConfigureAwait(false);
+        Write();
+    }
+
+    private void WriteIfOutdated()
+    {
+        if ((time.GetUtcNow() - _written).Duration() >= s_precision)
             Write();
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false));
     }
 
     private void Write()
     {
+        _written = time.GetUtcNow();
         try
         {
-            DurableFile.Replace(_path, Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{{\"last_seen_unix\":{time.GetUtcNow().ToUnixTimeSeconds()}}}")));
+            string json = string.Create(CultureInfo.InvariantCulture, $"{{\"last_seen_unix\":{_written.ToUnixTimeSeconds()}}}");
+            DurableFile.Replace(_path, Encoding.ASCII.GetBytes(json));
         }
         catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
         {

@@ -243,7 +243,7 @@ internal sealed class ServerAgent : IDatacenter
         (request is { Subject: null, Datacenter: "" } ? _own?.AskAsync(request, cancellation) : _answers?.AskAsync(request, cancellation))
         ?? throw new IOException("agent is starting");
 
-    public Task BeforeLeaveAsync(CancellationToken cancellation) => _departure.TransferLeadershipAsync(cancellation);
+    public Task<bool> BeforeLeaveAsync(bool isSignal, CancellationToken cancellation) => _departure.BeginAsync(isSignal, cancellation);
 
     public Task AfterLeaveAsync(CancellationToken cancellation) => _departure.DrainAsync(cancellation);
 

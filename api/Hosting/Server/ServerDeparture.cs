@@ -1,5 +1,4 @@
 using Praetor.Runtime;
-using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 
 namespace Praetor.Api.Hosting.Server;
@@ -7,22 +6,32 @@ namespace Praetor.Api.Hosting.Server;
 /// <summary>Removes a server from the cluster: it transfers leadership, and then leaves the configuration (gossip-raft 3.3).</summary>
 internal sealed class ServerDeparture(AgentContext context, ServerRuntime server)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
+    /// <summary>Longest wait for each step.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan s_pollPause = TimeSpan.FromMilliseconds(50);
 
     private readonly string _id = context.Config.NodeId;
 
-    /// <summary>First step: transfers leadership and waits until another server leads.</summary>
-    public async Task TransferLeadershipAsync(CancellationToken cancellation)
+    /// <summary>
+    /// First step: waits until another server leads. After a signal, it also waits until the leader has taken this server's vote, and
+    /// returns false if that does not happen. The server must then not leave the pools, since a server that has left is removed.
+    /// </summary>
+    public async Task<bool> BeginAsync(bool isSignal, CancellationToken cancellation)
     {
         server.IsLeaving = true;
-        if (!server.IsReadyLeader || server.Status.Servers.Count < 2)
-            return;
-        if (await server.TransferLeadershipAsync(null, cancellation).ConfigureAwait(false) is { } refusal)
-            HostLog.NotTransferred(context.Log, refusal);
         long start = context.Time.GetTimestamp();
-        while ((server.LeaderId is null || server.LeaderId == _id) && context.Time.GetElapsedTime(start) < s_patience)
+        bool handsOver = server.LeaderId == _id;
+        bool IsWaiting() => server.IsOneOfSeveralVoters && (isSignal || (handsOver && (server.LeaderId ?? _id) == _id));
+        while (IsWaiting() && context.Time.GetElapsedTime(start) < Patience)
             await Task.Delay(s_pollPause, context.Time, cancellation).ConfigureAwait(false);
+        if (!IsWaiting())
+            return true;
+        if (isSignal)
+            HostLog.StaysVoter(context.Log);
+        else
+            HostLog.NotTransferred(context.Log);
+        return !isSignal;
     }
 
     /// <summary>
@@ -32,51 +41,36 @@ internal sealed class ServerDeparture(AgentContext context, ServerRuntime server
     public async Task DrainAsync(CancellationToken cancellation)
     {
         long start = context.Time.GetTimestamp();
-        await AskForRemovalAsync(cancellation).ConfigureAwait(false);
-        while (await IsInConfigurationAsync(cancellation).ConfigureAwait(false))
-        {
-            if (context.Time.GetElapsedTime(start) >= s_patience)
-            {
-                HostLog.StillInConfiguration(context.Log);
-                break;
-            }
-
-            await Task.Delay(s_pollPause, context.Time, cancellation).ConfigureAwait(false);
-        }
-
+        if (!await IsRemovedAsync(cancellation).ConfigureAwait(false))
+            HostLog.StillInConfiguration(context.Log);
         TimeSpan left = context.Config.Raft.LeaveDrainTime - context.Time.GetElapsedTime(start);
         if (left > TimeSpan.Zero)
             await Task.Delay(left, context.Time, cancellation).ConfigureAwait(false);
     }
 
-    private async Task AskForRemovalAsync(CancellationToken cancellation)
+    /// <summary>Asks repeatedly: the leader takes one change at a time, and does not notify a removed server.</summary>
+    private async Task<bool> IsRemovedAsync(CancellationToken cancellation)
     {
+        using var timer = new CancellationTokenSource(Patience, context.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        string? refusal = null;
         try
         {
-            if (server.IsReadyLeader)
-                return;
-            Task<string?> asked = server.RemoveServerAsync(_id, cancellation);
-            if (await asked.WaitAsync(s_patience, context.Time, cancellation).ConfigureAwait(false) is { } refusal)
-                HostLog.NotRemoved(context.Log, refusal);
+            while (await IsInConfigurationAsync(limit.Token).ConfigureAwait(false))
+            {
+                refusal = await server.RemoveServerAsync(_id, limit.Token).ConfigureAwait(false);
+                await Task.Delay(s_pollPause, context.Time, limit.Token).ConfigureAwait(false);
+            }
+
+            return true;
         }
-        catch (Exception unknown) when (unknown is NoLeaderException or TimeoutException)
+        catch (Exception late) when (late is NoLeaderException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            HostLog.NotRemoved(context.Log, unknown.Message);
+            HostLog.NotRemoved(context.Log, refusal ?? "no leader has answered");
+            return false;
         }
     }
 
-    /// <summary>Asks the leader, because a removed server is not notified.</summary>
-    private async Task<bool> IsInConfigurationAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            Task<RaftConfiguration> asked = server.ConfigurationAsync(isStale: false, cancellation);
-            RaftConfiguration now = await asked.WaitAsync(s_patience, context.Time, cancellation).ConfigureAwait(false);
-            return now.Servers.Any(each => each.Server.Id == _id);
-        }
-        catch (Exception unknown) when (unknown is NoLeaderException or TimeoutException)
-        {
-            return true;
-        }
-    }
+    private async Task<bool> IsInConfigurationAsync(CancellationToken cancellation) =>
+        (await server.ConfigurationAsync(isStale: false, cancellation).ConfigureAwait(false)).Servers.Any(each => each.Server.Id == _id);
 }

@@ -20,11 +20,21 @@ internal static class ServerStart
     /// <exception cref="AgentStartException">The data directory is unusable, or too old to be used.</exception>
     public static ServerRuntime Run(AgentContext context, IRpcClient calls, ServerDirectory directory, SyncTimes? syncs, SyncTimes commits)
     {
-        KeepAge(context);
+        AgentConfig config = context.Config;
+        ServerAgeFile? age = AgentStores.DirectoryOf(config) is null
+            ? null
+            : new ServerAgeFile(config.DataDirectory, context.Time, context.LogOf("agent.server"));
         AgentStores stores = context.Keep(AgentStores.Open(context.Config, context.Loggers, context.Fail));
         string? raft = AgentStores.DirectoryOf(context.Config);
         ClusterConfiguration? survivors = ReadPeersFile(raft);
-        ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with { Syncs = syncs, Commits = commits }));
+        ServerRuntime server = context.Keep(Start(context, stores.Stores, calls, OptionsOf(context, directory, survivors) with
+        {
+            Syncs = syncs,
+            Commits = commits,
+            BeforeRejoin = () => RefuseIfOutdated(age, config),
+        }));
+        if (age is not null)
+            context.Keep(age).Start();
         if (raft is not null && survivors is not null)
         {
             PeersFile.Forget(raft);
@@ -89,16 +99,11 @@ internal static class ServerStart
         Seed = Environment.TickCount ^ context.Config.NodeId.GetHashCode(StringComparison.Ordinal),
     };
 
-    /// <summary>Refuses to start a server that was down for too long, because its state is outdated (gossip-raft 5).</summary>
-    private static void KeepAge(AgentContext context)
+    /// <summary>Refuses to start a server that was down for too long, because the other voters may have gone on (gossip-raft 5).</summary>
+    private static void RefuseIfOutdated(ServerAgeFile? age, AgentConfig config)
     {
-        AgentConfig config = context.Config;
-        if (config.DevMode || config.DataDirectory.Length == 0)
-            return;
-        var age = new ServerAgeFile(config.DataDirectory, context.Time, context.LogOf("agent.server"));
-        if (age.Refusal(config.Cluster.ServerRejoinAgeMax) is { } refusal)
+        if (age?.Refusal(config.Cluster.ServerRejoinAgeMax) is { } refusal)
             throw new AgentStartException(refusal);
-        context.RunInBackground("server age", age.RunAsync);
     }
 
     /// <summary>Returns the surviving servers named by an operator after a lost majority; otherwise null.</summary>

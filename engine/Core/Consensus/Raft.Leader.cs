@@ -20,7 +20,7 @@ public sealed partial class Raft
         get
         {
             foreach (PeerProgress peer in _peers)
-                yield return new PeerView(peer.Id, peer.Match, peer.LastContactMs, peer.FaultsAt(_nowMs));
+                yield return new PeerView(peer.Id, peer.Match, peer.LastContactMs, peer.FaultsAt(_nowMs), peer.LeavingSinceMs);
         }
     }
 
@@ -191,6 +191,7 @@ public sealed partial class Raft
         if (_nowMs - peer.LastContactMs > _options.ElectionTimeoutMs)
             peer.CameBack();
         peer.Heard(message.Round, message.PromiseMs, _nowMs);
+        peer.LeavingSinceMs = message.IsLeaving ? peer.LeavingSinceMs ?? _nowMs : null;
         if (message.IsGranted)
         {
             peer.Matched(message.Index, _log.LastIndex, _round);
@@ -259,4 +260,5 @@ public sealed partial class Raft
 /// <param name="Match">Its log is durable and matches the leader's up to this index.</param>
 /// <param name="LastContactMs">Time of its last message.</param>
 /// <param name="Faults">What it reports, and what the leader sees.</param>
-public readonly record struct PeerView(string Id, long Match, long LastContactMs, ServerFaults Faults);
+/// <param name="LeavingSinceMs">Since when it says that it is leaving; otherwise null.</param>
+public readonly record struct PeerView(string Id, long Match, long LastContactMs, ServerFaults Faults, long? LeavingSinceMs);

@@ -5,12 +5,25 @@ namespace Praetor.Core.Consensus;
 /// <summary>Membership changes, one server at a time (Raft thesis 4.1), and leadership transfer (Raft thesis 3.10).</summary>
 public sealed partial class Raft
 {
+    /// <summary>Far more than the voters that are away at one time.</summary>
+    private const int MaxFormerVoters = 32;
+
+    private readonly List<string> _formerVoters = [];
     private string _newClusterId;
     private string? _transferTo;
     private long _transferUntilMs;
     private bool _isTransferSent;
 
+    /// <summary>
+    /// Set by the shell when this server is about to stop. It tells its leader so. As leader it hands over to a voter that stays, and
+    /// removes nobody: the last of several servers that stop together would otherwise be the only one that can start the cluster.
+    /// </summary>
+    public bool IsLeaving { get; set; }
+
     private bool IsTransferring => _transferTo is not null;
+
+    /// <summary>True if a server has lost its vote lately, as far as this server's log and its own run reach back.</summary>
+    public bool WasVoter(string id) => _formerVoters.Contains(id);
 
     private void OnChangeServers(ClusterConfiguration servers, RaftEffects effects)
     {
@@ -47,6 +60,8 @@ public sealed partial class Raft
             return "a configuration change is under way";
         if (servers.VoterCount == 0)
             return "need at least one voter in configuration";
+        if (IsLeaving && (servers.VoterCount < Servers.VoterCount || servers.Servers.Count < Servers.Servers.Count))
+            return "the leader is leaving";
         // It would have no leader to catch it up.
         if (_peers.Exists(peer => peer.IsRecovering && servers.IsOnlyVoter(peer.Id)))
             return "the only remaining voter has lost data, and is not caught up yet";
@@ -73,10 +88,18 @@ public sealed partial class Raft
     /// <summary>Applies a configuration as soon as it is in the log (Raft section 6).</summary>
     private void Adopt(long index, ClusterConfiguration servers, RaftEffects effects)
     {
-        _configurations.Add((index, servers.After(Servers)));
+        AddConfiguration(index, servers);
         effects.RoleChanged = true;
         if (Role == RaftRole.Leader)
             FollowConfiguration();
+    }
+
+    private void AddConfiguration(long index, ClusterConfiguration servers)
+    {
+        _formerVoters.RemoveAll(servers.IsVoter);
+        _formerVoters.AddRange(Servers.Servers.Where(each => each.IsVoter && !servers.IsVoter(each.Id)).Select(static each => each.Id));
+        _formerVoters.RemoveRange(0, Math.Max(0, _formerVoters.Count - MaxFormerVoters));
+        _configurations.Add((index, servers.After(Servers)));
     }
 
     /// <summary>Matches the list of peers to the configuration.</summary>
@@ -123,7 +146,8 @@ public sealed partial class Raft
         PeerProgress? best = null;
         foreach (PeerProgress peer in _peers)
         {
-            bool isThere = peer.IsVoter && !peer.IsRecovering && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
+            bool isThere = peer is { IsVoter: true, IsRecovering: false, LeavingSinceMs: null }
+                && _nowMs - peer.LastContactMs < _options.ElectionTimeoutMs;
             if (isThere && (best is null || peer.Match > best.Match))
                 best = peer;
         }
@@ -150,6 +174,9 @@ public sealed partial class Raft
         // If only this disk is slow, another server can lead and write.
         if (IsDiskSilentFor(_options.DiskStallMs) && !IsTransferring && BeginTransfer(to: null, effects) is null)
             effects.SteppedDown = "the disk does not answer, handing leadership over";
+        // A peer that has not answered yet may be leaving, too.
+        if (IsLeaving && !IsTransferring && Furthest() is { Match: > 0 } staying)
+            BeginTransfer(staying.Id, effects);
     }
 
     private void EndTransfer() => _transferTo = null;

@@ -91,7 +91,7 @@ public sealed partial class Raft
         _log = start.Log;
         _configurations = [(start.SnapshotIndex, start.SnapshotServers)];
         foreach ((long index, ClusterConfiguration servers) in start.Configurations)
-            _configurations.Add((index, servers.After(Servers)));
+            AddConfiguration(index, servers);
         _newClusterId = start.NewClusterId;
         // If the log contains a later term than the saved one, this server has seen that term and must not go back.
         _hardState = start.HardState.Term >= _log.LastTerm ? start.HardState : new HardState(_log.LastTerm, null);
@@ -318,7 +318,9 @@ public sealed partial class Raft
     /// <summary>Holds messages back until their term is durable. A crash could otherwise make this server forget the term.</summary>
     private void Send(in RaftMessage message, RaftEffects effects)
     {
-        (IsHardStateDurable ? effects.Messages : _held).Add(message.IsReply ? message with { Faults = Faults } : message);
+        (IsHardStateDurable ? effects.Messages : _held).Add(message.IsReply
+            ? message with { Faults = Faults, IsLeaving = IsLeaving && message.Kind == RaftMessageKind.AppendReply }
+            : message);
     }
 
     private void Save(HardState state, RaftEffects effects)

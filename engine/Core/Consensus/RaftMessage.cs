@@ -77,6 +77,9 @@ public readonly record struct RaftMessage(RaftMessageKind Kind, string From, str
     /// <summary>Answers: the faults of the sender.</summary>
     public ServerFaults Faults { get; init; }
 
+    /// <summary>AppendReply: true if the sender is about to stop, and asks to give up its vote.</summary>
+    public bool IsLeaving { get; init; }
+
     /// <summary>Append: what the leader knows of the receiver's disk.</summary>
     public DiskVerdict Verdict { get; init; }
 

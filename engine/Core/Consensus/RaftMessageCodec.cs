@@ -17,7 +17,9 @@ public static class RaftMessageCodec
     public const int MaxEntries = 4096;
 
     private const int Granted = 1;
-    private const int Transfer = 2;
+
+    /// <summary>The first in a request for a vote, the second in an answer to an append, where older releases ignore it.</summary>
+    private const int TransferOrLeaving = 2;
 
     // Three bits of faults and two of the verdict follow in the same byte. Older releases ignore them.
     private const int FaultsShift = 2;
@@ -38,7 +40,7 @@ public static class RaftMessageCodec
         bool isWeakVote = message.Kind != RaftMessageKind.AppendReply && (message.Faults & ServerFaults.Recovering) != 0;
         int granted = !message.IsGranted ? 0 : isWeakVote ? GrantedIfAll : Granted;
         int disk = ((int)message.Faults << FaultsShift) | ((int)message.Verdict << VerdictShift);
-        writer.Byte((byte)(granted | (message.IsTransfer ? Transfer : 0) | disk));
+        writer.Byte((byte)(granted | (message.IsTransfer || message.IsLeaving ? TransferOrLeaving : 0) | disk));
         writer.UInt((ulong)(message.Term - TermOffset(message.Kind, granted)));
         writer.UInt((ulong)message.Index);
         writer.UInt((ulong)message.LogTerm);
@@ -86,7 +88,8 @@ public static class RaftMessageCodec
             IsGranted = (flags & (Granted | GrantedIfAll)) != 0,
             Faults = (ServerFaults)((flags >> FaultsShift) & 7),
             Verdict = (DiskVerdict)((flags >> VerdictShift) & 3),
-            IsTransfer = (flags & Transfer) != 0,
+            IsTransfer = kind != RaftMessageKind.AppendReply && (flags & TransferOrLeaving) != 0,
+            IsLeaving = kind == RaftMessageKind.AppendReply && (flags & TransferOrLeaving) != 0,
         };
         long count = Number(ref reader);
         // Each entry takes at least three bytes.

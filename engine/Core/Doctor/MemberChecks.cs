@@ -17,7 +17,8 @@ internal static class MemberChecks
         if (others.FindAll(static agent => agent.IsForeign && !agent.HasFailed) is { Count: > 0 } foreign)
         {
             found.Add(true, Topics.Members, foreign, "Servers of another cluster have joined this datacenter's gossip.",
-                "Stop them, and correct their retry_join. To add one to this cluster, start it with an empty data directory.");
+                "Stop them, and correct their retry_join. To add one to this cluster, start it with a new data directory. "
+                + "Keep the old one: it may be the last copy of its cluster.");
         }
 
         CheckVersions(alive, quorum.Newest, found);

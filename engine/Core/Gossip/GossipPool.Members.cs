@@ -90,7 +90,11 @@ public sealed partial class GossipPool
             return;
         string text = peer?.Name ?? GossipFields.Text(name);
         SortedList<string, string> tags = facts.Tags;
-        if ((MergeRules.NotAdmitted(_identity, text, tags) ?? PoolClusters.NotAdmitted(_identity, text, tags) ?? MergeRules.NotAdmittedFrom(_identity, text, facts.EndPoint.Address) ?? MergeRules.TakenId(_identity, _peers, text, peer, tags)) is { } refusal)
+        string? refusal = MergeRules.NotAdmitted(_identity, text, tags) ?? PoolClusters.NotAdmitted(_identity, text, tags)
+            ?? MergeRules.NotAdmittedFrom(_identity, text, facts.EndPoint.Address)
+            ?? MergeRules.TakenId(_identity, _peers, text, peer, tags)
+            ?? (peer is { IsUp: false } && IsSameNode(peer, facts) ? PoolClusters.Namesake(_peers, text, tags) : null);
+        if (refusal is not null)
         {
             _drops[(int)GossipDrop.NotAdmitted]++;
             effects.Notes.Add(new GossipNote(GossipNoteKind.NotAdmitted, text, refusal));

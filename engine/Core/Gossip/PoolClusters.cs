@@ -24,7 +24,10 @@ public static class PoolClusters
             : null;
     }
 
-    /// <summary>Returns the reason why a third datacenter refuses a server in the WAN pool, or null: all living servers with its datacenter's name belong to another cluster.</summary>
+    /// <summary>
+    /// Returns the reason why a server is refused because all living servers with its datacenter's name belong to another cluster, or
+    /// null. A third datacenter asks this in the WAN pool, and every member if a server returns after its cluster was replaced.
+    /// </summary>
     internal static string? Namesake(PeerTable known, string name, IReadOnlyDictionary<string, string> tags)
     {
         if (!tags.TryGetValue(Tag, out string? theirs) || !tags.TryGetValue("dc", out string? datacenter))
@@ -85,6 +88,7 @@ public static class PoolClusters
         }
 
         return own is null ? null : $"Member '{newcomer}' and member '{own.Name}' are servers of different clusters, which are never merged. "
-            + "To move a server, stop it, empty its data directory and start it without bootstrap";
+            + "To move a server, stop it, move its data directory away (it may be the last copy of its cluster), and start it without "
+            + "bootstrap";
     }
 }

@@ -10,11 +10,12 @@ namespace Praetor.Runtime.Cluster;
 
 /// <summary>
 /// Manages the servers of the cluster while this server leads. Every two seconds it evaluates their health, promotes stable new servers to
-/// voters, and removes dead ones (gossip-raft 6.1). Thread-safe.
+/// voters, takes the votes of leaving ones, and removes dead ones (gossip-raft 6.1). Thread-safe.
 /// </summary>
 public sealed class Autopilot
 {
     private static readonly TimeSpan s_judgePeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_urgentPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_cleanPeriod = TimeSpan.FromSeconds(10);
 
     private readonly ServerRuntime _server;
@@ -23,8 +24,6 @@ public sealed class Autopilot
     private readonly Func<string, bool> _forceLeave;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    /// <summary>Voters that this leader removed because they seemed dead. Only <see cref="RunAsync"/> uses it.</summary>
-    private readonly HashSet<string> _removedVoters = [];
     private AutopilotState? _state;
     private long _leadingSince;
     private long _cleanedAt;
@@ -63,50 +62,64 @@ public sealed class Autopilot
     {
         RaftConfiguration servers = await _server.ConfigurationAsync(isStale, cancellation).ConfigureAwait(false);
         return ServerHealthEvaluator.Judge(
-            servers, _server.Status.Term, _members(), _rules(), Volatile.Read(ref _state), _time.GetUtcNow());
+            servers, _server.Status.Term, _members(), _rules(), Volatile.Read(ref _state), _time.GetUtcNow(), _time.GetElapsedTime(0));
     }
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(s_judgePeriod, _time);
-        do
+        while (true)
         {
-            if (!_server.IsReadyLeader)
-            {
-                _wasLeader = false;
-                Volatile.Write(ref _state, null);
-                continue;
-            }
-
-            if (!_wasLeader)
-            {
-                _wasLeader = true;
-                _leadingSince = _cleanedAt = _time.GetTimestamp();
-                _removedVoters.Clear();
-            }
-
+            // A new configuration counts as a change of leadership.
+            Task changed = _server.NextLeadershipChange;
+            Task tick = timer.WaitForNextTickAsync(cancellation).AsTask();
             await LookAsync().ConfigureAwait(false);
+            bool isUrgent = State is { } state && ServerHealthEvaluator.IsUrgent(state);
+            if (isUrgent || await Task.WhenAny(tick, changed).ConfigureAwait(false) == changed)
+                timer.Period = s_urgentPeriod;
+            await tick.ConfigureAwait(false);
+            if (timer.Period != s_judgePeriod)
+                timer.Period = s_judgePeriod;
         }
-        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false));
     }
 
     private async Task LookAsync()
     {
+        if (!_server.IsReadyLeader)
+        {
+            _wasLeader = false;
+            Volatile.Write(ref _state, null);
+            return;
+        }
+
+        if (!_wasLeader)
+        {
+            _wasLeader = true;
+            _leadingSince = _cleanedAt = _time.GetTimestamp();
+        }
+
         AutopilotConfig rules = _rules();
         TimeSpan stabilization = GoDuration.ToTimeSpan(rules.ServerStabilizationTimeNs);
         AutopilotState state = await JudgeAsync().ConfigureAwait(false);
+        if (_server.IsLeaving)
+            return;
         // A new leader has not observed the servers for long enough, so healthy ones count as stable (gossip-raft 6.1).
         if (_time.GetElapsedTime(_leadingSince) < stabilization * 1.1)
             stabilization = TimeSpan.Zero;
-        if (ServerHealthEvaluator.ToPromote(state, stabilization, _removedVoters, _time.GetUtcNow()) is { } newcomer)
+        if (ServerHealthEvaluator.ToPromote(state, stabilization) is { } newcomer)
         {
             JudgedServer? replaced = ServerHealthEvaluator.ToReplace(state, rules, newcomer);
             if (replaced is null || await MakeRoomAsync(replaced).ConfigureAwait(false))
-                await PromoteAsync(newcomer).ConfigureAwait(false);
+                await SetVoteAsync(newcomer, isVoter: true).ConfigureAwait(false);
             // The voters that were judged are no longer those of the configuration.
             if (replaced is not null)
                 return;
+        }
+        else if (ServerHealthEvaluator.ToDemote(state, rules) is { } leaving)
+        {
+            await SetVoteAsync(leaving, isVoter: false).ConfigureAwait(false);
+            return;
         }
 
         if (_time.GetElapsedTime(_cleanedAt) < s_cleanPeriod)
@@ -132,18 +145,18 @@ public sealed class Autopilot
             && await consensus.WaitUntilAppliedAsync(now.Index, consensus.Hold(), CancellationToken.None).ConfigureAwait(false);
     }
 
-    private async Task PromoteAsync(JudgedServer newcomer)
+    private async Task SetVoteAsync(JudgedServer judged, bool isVoter)
     {
         ClusterConfiguration servers = await ServersAsync().ConfigureAwait(false);
-        if (!servers.Contains(newcomer.Id) || servers.IsVoter(newcomer.Id))
+        if (!servers.Contains(judged.Id) || servers.IsVoter(judged.Id) == isVoter)
             return;
-        if (await _server.ChangeServersAsync(servers.With(new ServerMember(newcomer.Id, newcomer.Address, IsVoter: true))).ConfigureAwait(false) is { } refusal)
-            AutopilotLog.NotPromoted(_log, newcomer.Name, refusal);
+        ClusterConfiguration next = servers.With(new ServerMember(judged.Id, judged.Address, isVoter));
+        if (await _server.ChangeServersAsync(next).ConfigureAwait(false) is { } refusal)
+            AutopilotLog.VoteUnchanged(_log, judged.Name, refusal);
+        else if (isVoter)
+            AutopilotLog.Promoted(_log, judged.Name, judged.Id);
         else
-        {
-            _removedVoters.Remove(newcomer.Id);
-            AutopilotLog.Promoted(_log, newcomer.Name, newcomer.Id);
-        }
+            AutopilotLog.Demoted(_log, judged.Name, judged.Id);
     }
 
     /// <summary>
@@ -154,8 +167,6 @@ public sealed class Autopilot
     {
         string name = gone.Name.Length > 0 ? gone.Name : gone.Address;
         AutopilotLog.Removing(_log, name, gone.Id);
-        if (gone.IsVoter)
-            _removedVoters.Add(gone.Id);
         if (gone.Status == MemberStatus.Failed)
             _forceLeave(gone.Name);
         // Never forwarded: the server may answer the next leader.
@@ -171,8 +182,11 @@ internal static partial class AutopilotLog
     [LoggerMessage(Level = LogLevel.Information, Message = "Promoting server: name={Name} id={Id}")]
     public static partial void Promoted(ILogger log, string name, string id);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Server not promoted yet: name={Name} reason={Reason}")]
-    public static partial void NotPromoted(ILogger log, string name, string reason);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Demoting server, because it is leaving: name={Name} id={Id}")]
+    public static partial void Demoted(ILogger log, string name, string id);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Vote of a server not changed yet: name={Name} reason={Reason}")]
+    public static partial void VoteUnchanged(ILogger log, string name, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Attempting removal of failed server node: name={Name} id={Id}")]
     public static partial void Removing(ILogger log, string name, string id);

@@ -17,12 +17,25 @@ namespace Praetor.Runtime.Cluster;
 /// <param name="IsHealthy">True if it is alive, in contact, not far behind, and has no faults.</param>
 /// <param name="StableSince">Time since which its health has not changed.</param>
 public sealed record JudgedServer(string Id, string Name, string Address, MemberStatus Status, string Version, IReadOnlyDictionary<string, string> Tags, bool IsLeader, bool IsVoter,
-    TimeSpan SinceContact, long LastTerm, long LastIndex, bool IsHealthy, DateTimeOffset StableSince);
+    TimeSpan SinceContact, long LastTerm, long LastIndex, bool IsHealthy, DateTimeOffset StableSince)
+{
+    /// <summary>How long its health has not changed, on the monotonic clock.</summary>
+    public TimeSpan StableFor { get; init; }
+
+    /// <summary>How long it has said that it is leaving; null if it does not, or has fallen silent.</summary>
+    public TimeSpan? LeavingFor { get; init; }
+
+    /// <summary>True if it has lost its vote lately.</summary>
+    public bool WasVoter { get; init; }
+}
 
 /// <summary>Autopilot's evaluation of all servers. Immutable.</summary>
 /// <param name="Servers">The servers, in the order of the configuration.</param>
 public sealed record AutopilotState(IReadOnlyList<JudgedServer> Servers)
 {
+    /// <summary>The time of the evaluation on the monotonic clock.</summary>
+    public TimeSpan At { get; init; }
+
     /// <summary>True if all servers are healthy.</summary>
     public bool IsHealthy => Servers.Count > 0 && Servers.All(static server => server.IsHealthy);
 

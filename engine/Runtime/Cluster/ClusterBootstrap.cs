@@ -18,6 +18,7 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(2);
 
     private string _lastTold = "";
+    private string _lastAttempted = "";
 
     /// <summary>All members that say they are servers, verified or not. Optional.</summary>
     public ServerDirectory? Claimed { get; init; }
@@ -43,6 +44,8 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
         if (there.Find(each => each.Expect != 0 && each.Expect != expect) is { } different)
             return Tell(LogLevel.Error,
                 $"Member {different.Name} has a conflicting expect value. All nodes should expect the same number.");
+        if (there.Find(each => each.ClusterId.Length > 0 && each.Id != ownId) is { } founded)
+            return Tell(LogLevel.Information, $"Existing Raft peers reported by {founded.Name}. Their leader will add this server.");
         if (there.Count < expect || there.Find(static each => each.Expect != 0)?.Id != ownId)
             return null;
         // A server of a running cluster would refuse its promise. New ones must not form a second cluster because they cannot verify it.
@@ -56,7 +59,10 @@ public sealed class ClusterBootstrap(ServerRuntime server, ServerDirectory direc
     {
         if (Wanted() is not { } servers)
             return;
-        BirthLog.Attempting(log, expect, string.Join(", ", servers.Servers.Select(static each => each.Address)));
+        string addresses = string.Join(", ", servers.Servers.Select(static each => each.Address));
+        if (addresses != _lastAttempted)
+            BirthLog.Attempting(log, expect, addresses);
+        _lastAttempted = addresses;
         // A server that is still starting refuses, too.
         if (await FormAsync(servers.Servers, cancellation).ConfigureAwait(false) is { } refusal)
             Tell(LogLevel.Warning, refusal);

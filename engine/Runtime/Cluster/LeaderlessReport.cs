@@ -41,6 +41,8 @@ public sealed class LeaderlessReport(ServerRuntime server, ServerDirectory direc
         List<ServerMember> voters = [.. servers.Where(static server => server.IsVoter)];
         string[] missing = [.. voters.Where(voter => voter.Id != ownId && !isHeard(voter.Id)).Select(voter => $"{nameOf(voter.Id)} ({voter.Address})")];
         string cause = missing.Length > 0 ? $"missing {string.Join(", ", missing)}" : "check that their server ports (8300) reach each other";
+        if (missing.Length > 0 && missing.Length * 2 < voters.Count)
+            cause += ". The reachable ones are no majority if one of them was removed or has lost data; see their logs";
         string seconds = GoDuration.Format(GoDuration.FromTimeSpan(TimeSpan.FromSeconds(Math.Round(duration.TotalSeconds))));
         if (!voters.Exists(voter => voter.Id == ownId))
             return $"no leader for {seconds}: this server does not vote, the logs of those that do tell the cause";
@@ -50,6 +52,9 @@ public sealed class LeaderlessReport(ServerRuntime server, ServerDirectory direc
     /// <summary>Describes what a server without a cluster waits for.</summary>
     internal static string Waiting(IReadOnlyList<DatacenterServer> known, int expect)
     {
+        if (known.FirstOrDefault(static server => server is { Status: MemberStatus.Alive, ClusterId.Length: > 0 }) is { } founded)
+            return $"no known peers, aborting election: this server waits for the leader of the cluster of {founded.Name} to add it. "
+                + "If that has none, start its missing voters with their data; the log there names them";
         if (expect == 0)
             return "no known peers, aborting election: this server waits to be added to a cluster. Make it join one (retry_join), or set bootstrap_expect = 1 to start a new cluster";
         string[] found = [.. known.Where(static server => server.Status == MemberStatus.Alive).Select(static server => server.Name)];

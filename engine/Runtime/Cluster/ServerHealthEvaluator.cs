@@ -9,10 +9,14 @@ namespace Praetor.Runtime.Cluster;
 /// <summary>Autopilot's decisions (gossip-raft 6.1). Pure.</summary>
 internal static class ServerHealthEvaluator
 {
+    /// <summary>Servers whose signals arrive within this time stop together.</summary>
+    public static readonly TimeSpan TogetherTime = TimeSpan.FromSeconds(2);
+
     private static readonly Dictionary<string, string> s_noTags = [];
 
     /// <summary>Evaluates all servers of the configuration. An unchanged health keeps its timestamp.</summary>
-    public static AutopilotState Judge(RaftConfiguration configuration, long term, IReadOnlyList<Member> members, AutopilotConfig rules, AutopilotState? before, DateTimeOffset now)
+    public static AutopilotState Judge(RaftConfiguration configuration, long term, IReadOnlyList<Member> members, AutopilotConfig rules,
+        AutopilotState? before, DateTimeOffset now, TimeSpan monotonicNow)
     {
         long lastIndex = configuration.Servers.FirstOrDefault(static server => server.IsLeader)?.LastIndex ?? 0;
         long maxTrailingLogs = (long)Math.Min(rules.MaxTrailingLogs, long.MaxValue / 2);
@@ -22,21 +26,45 @@ internal static class ServerHealthEvaluator
             Member? member = members.FirstOrDefault(each => each.Tags.GetValueOrDefault("id") == server.Server.Id);
             bool isHealthy = member?.Status is MemberStatus.Alive or MemberStatus.Leaving && server.Faults == ServerFaults.None
                 && (server.IsLeader || (server.SinceContact <= GoDuration.ToTimeSpan(rules.LastContactThresholdNs) && server.LastIndex >= lastIndex - maxTrailingLogs));
-            JudgedServer? last = before?.Servers.FirstOrDefault(each => each.Id == server.Server.Id);
+            JudgedServer? same = before?.Servers.FirstOrDefault(each => each.Id == server.Server.Id && each.IsHealthy == isHealthy);
             judged.Add(new JudgedServer(server.Server.Id, member?.Name ?? "", server.Server.Address, member?.Status ?? MemberStatus.None, VersionOf(member), member?.Tags ?? s_noTags,
-                server.IsLeader, server.Server.IsVoter, server.SinceContact, term, server.LastIndex, isHealthy, last?.IsHealthy == isHealthy ? last.StableSince : now));
+                server.IsLeader, server.Server.IsVoter, server.SinceContact, term, server.LastIndex, isHealthy, same?.StableSince ?? now)
+            {
+                StableFor = same is null ? TimeSpan.Zero : same.StableFor + (monotonicNow - before!.At),
+                LeavingFor = server.SinceContact < RaftServer.ContactTime ? server.LeavingFor : null,
+                WasVoter = server.WasVoter,
+            });
         }
 
-        return new AutopilotState(judged);
+        return new AutopilotState(judged) { At = monotonicNow };
     }
 
     /// <summary>
-    /// Returns the next server to promote to a voter, if any. One that voted until it was removed for a cut of the network need not show
-    /// again that it is stable: until it votes, the cluster bears fewer failures.
+    /// Returns the next server to promote to a voter, if any. A former voter need not show again that it is stable: until it votes, the
+    /// cluster bears fewer failures.
     /// </summary>
-    public static JudgedServer? ToPromote(AutopilotState state, TimeSpan stabilization, IReadOnlySet<string> removedVoters, DateTimeOffset now) =>
-        state.Servers.FirstOrDefault(server => server is { IsVoter: false, IsHealthy: true, LastIndex: > 0 }
-            && (now - server.StableSince >= stabilization || removedVoters.Contains(server.Id)));
+    public static JudgedServer? ToPromote(AutopilotState state, TimeSpan stabilization) => state.Servers.FirstOrDefault(server =>
+        IsCandidate(server) && server is { IsHealthy: true, LastIndex: > 0 } && (server.StableFor >= stabilization || server.WasVoter));
+
+    /// <summary>
+    /// Returns the next leaving server to give up its vote, if any. It waits for others that stop with it. The voters never fall below
+    /// the minimum quorum, and those that stay must be a majority in the end. Otherwise all keep their votes, so that any of them can
+    /// bring the cluster back.
+    /// </summary>
+    public static JudgedServer? ToDemote(AutopilotState state, AutopilotConfig rules)
+    {
+        List<JudgedServer> voters = [.. state.Servers.Where(static server => server.IsVoter)];
+        List<JudgedServer> leaving = voters.FindAll(static voter => voter.LeavingFor is not null);
+        int staying = voters.Count(static voter => voter is { LeavingFor: null, IsHealthy: true });
+        int remaining = Math.Max(voters.Count - leaving.Count, (int)Math.Min(rules.MinQuorum, int.MaxValue));
+        return remaining < voters.Count && staying > remaining / 2 && leaving.TrueForAll(static voter => voter.LeavingFor >= TogetherTime)
+            ? leaving[0]
+            : null;
+    }
+
+    /// <summary>True while a server waits for a change of its vote that should follow at once.</summary>
+    public static bool IsUrgent(AutopilotState state) =>
+        state.Servers.Any(static server => server.IsVoter ? server.LeavingFor is not null : server.WasVoter && IsCandidate(server));
 
     /// <summary>
     /// Returns the dead voter whose place a newcomer takes, if any. It must go first: beside it the newcomer would raise the majority, and
@@ -65,6 +93,8 @@ internal static class ServerHealthEvaluator
             .. state.Servers.Where(static server => server.IsVoter && IsGone(server)).OrderBy(static server => server.Status == MemberStatus.None ? 0 : 1).Take(mayGo),
         ];
     }
+
+    private static bool IsCandidate(JudgedServer server) => server is { IsVoter: false, Status: MemberStatus.Alive, LeavingFor: null };
 
     private static bool IsGone(JudgedServer server) => IsDeadInGossip(server) && server.SinceContact >= RaftServer.ContactTime;
 

@@ -65,7 +65,8 @@ public sealed class ServerSetDuties(ServerRuntime server, string ownId, string o
 internal static partial class ServerSetLog
 {
     [LoggerMessage(Level = LogLevel.Error, Message = "Not adding server {Name} at {Address} to the cluster of {OwnName}: it has a cluster of its own, and clusters are never merged. "
-        + "To move it here, stop it, empty its data directory and start it without bootstrap: its_cluster={TheirCluster} own_cluster={OwnCluster}")]
+        + "To move it here, stop it, move its data directory away (it may be the last copy of that cluster), and start it without "
+        + "bootstrap: its_cluster={TheirCluster} own_cluster={OwnCluster}")]
     public static partial void Foreign(ILogger log, string name, string address, string ownName, string theirCluster, string ownCluster);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Not adding server {Name} at {Address}: its release is too old for this cluster. Install the release of the other servers there: "

@@ -19,6 +19,12 @@ public sealed record RaftServer(ServerMember Server, bool IsLeader, long LastInd
 
     /// <summary>Why it is unhealthy although it answers.</summary>
     public ServerFaults Faults { get; init; }
+
+    /// <summary>How long it has said that it is leaving; otherwise null. Not sent to other servers.</summary>
+    public TimeSpan? LeavingFor { get; init; }
+
+    /// <summary>True if it has lost its vote lately. Not sent to other servers.</summary>
+    public bool WasVoter { get; init; }
 }
 
 /// <summary>The Raft configuration with the leader's knowledge of each server (http-core 10).</summary>
@@ -33,7 +39,11 @@ public sealed record RaftConfiguration(IReadOnlyList<RaftServer> Servers, long I
         var peers = raft.Peers.ToDictionary(static peer => peer.Id);
         return new RaftConfiguration([.. raft.Servers.Servers.Select(server => peers.TryGetValue(server.Id, out PeerView peer)
             ? new RaftServer(server, server.Id == raft.LeaderId, peer.Match, TimeSpan.FromMilliseconds(Math.Max(0, nowMs - peer.LastContactMs)))
-            { Faults = peer.Faults }
+            {
+                Faults = peer.Faults,
+                LeavingFor = peer.LeavingSinceMs is { } sinceMs ? TimeSpan.FromMilliseconds(nowMs - sinceMs) : null,
+                WasVoter = raft.WasVoter(server.Id),
+            }
             : new RaftServer(server, server.Id == raft.LeaderId, server.Id == raft.Id ? raft.LastIndex : 0, TimeSpan.Zero)
             { Faults = server.Id == raft.Id ? raft.Faults : ServerFaults.None })], raft.ServersIndex);
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core;
 using Praetor.Core.Gossip;
 
@@ -17,9 +18,6 @@ public readonly record struct JoinResult(int Contacted, IReadOnlyList<string> Er
 /// <param name="MaxAttempts">Maximum number of rounds; 0 means no limit.</param>
 public sealed record RetryJoinOptions(IReadOnlyList<string> Addresses, int DefaultPort, TimeSpan Interval, int MaxAttempts)
 {
-    /// <summary>True if the known members are sufficient. By default one other alive member is.</summary>
-    public Func<bool>? IsEnough { get; init; }
-
     /// <summary>Additional sources of addresses, queried for every attempt.</summary>
     public IReadOnlyList<ISeedSource> Sources { get; init; } = [];
 }
@@ -42,6 +40,9 @@ public static class RetryJoin
     /// Interval of the first rounds. Members that start together must not wait for half a minute if the first was slightly late.
     /// </summary>
     private static readonly TimeSpan s_firstInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Longest interval at which an agent that has joined checks that it still has its servers.</summary>
+    private static readonly TimeSpan s_watchInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Tries all addresses concurrently.</summary>
     public static async Task<JoinResult> JoinAsync(GossipLoop pool, IReadOnlyList<string> addresses, int defaultPort, HostResolver resolve, CancellationToken cancellation)
@@ -86,15 +87,15 @@ public static class RetryJoin
     /// </summary>
     public static async Task<bool> RunAsync(GossipLoop pool, RetryJoinOptions options, HostResolver resolve, TimeProvider time, ILogger log, CancellationToken cancellation)
     {
-        string name = pool.Kind == PoolKind.Lan ? "LAN" : "WAN";
+        string name = NameOf(pool);
         JoinLog.Trying(log, name, string.Join(' ', options.Addresses.Concat(options.Sources.Select(source => source.Name))));
         var backoff = new Backoff(s_firstInterval, options.Interval);
         for (int attempt = 1; ; attempt++)
         {
             JoinResult result = await JoinAllAsync(pool, options, resolve, log, cancellation).ConfigureAwait(false);
             bool isLast = options.MaxAttempts > 0 && attempt >= options.MaxAttempts;
-            if (result.Contacted > 0 && (options.IsEnough?.Invoke()
-                ?? (result.Errors.Count == 0 || isLast || pool.Members.Any(member => member.Name != pool.Name && member.Status == MemberStatus.Alive))))
+            if (result.Contacted > 0 && (result.Errors.Count == 0 || isLast
+                || pool.Members.Any(member => member.Name != pool.Name && member.Status == MemberStatus.Alive)))
             {
                 JoinLog.Joined(log, name, result.Contacted);
                 return true;
@@ -112,6 +113,47 @@ public static class RetryJoin
             await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// Joins again whenever the agent has a need, until cancelled. A need can last for ever, as that of a single server. So only the
+    /// first attempt and new errors are logged.
+    /// </summary>
+    public static async Task KeepJoinedAsync(GossipLoop pool, RetryJoinOptions options, Func<JoinNeed> needNow, HostResolver resolve,
+        TimeProvider time, ILogger log, CancellationToken cancellation)
+    {
+        string name = NameOf(pool);
+        var backoff = new Backoff(s_firstInterval, options.Interval > s_firstInterval ? options.Interval : s_firstInterval);
+        TimeSpan watch = backoff.Longest < s_watchInterval ? backoff.Longest : s_watchInterval;
+        (JoinNeed need, int attempts, long attemptedAt, string logged) = (JoinNeed.None, 0, 0, "");
+        while (true)
+        {
+            TimeSpan left = backoff.After(attempts) - time.GetElapsedTime(attemptedAt);
+            await Task.Delay(left > TimeSpan.Zero && left < watch ? left : watch, time, cancellation).ConfigureAwait(false);
+            JoinNeed before = need;
+            // A join would announce a member that has just left.
+            need = needNow() is not JoinNeed.None and var found && IsAlive(pool) ? found : JoinNeed.None;
+            if (need != before)
+                (attempts, logged) = (0, "");
+            if (need == JoinNeed.None || time.GetElapsedTime(attemptedAt) < backoff.After(attempts))
+                continue;
+            LogLevel level = need == JoinNeed.Server ? LogLevel.Warning : LogLevel.Information;
+            string cause = JoinNeeds.Describe(need);
+            if (attempts == 0)
+                JoinLog.Again(log, level, cause, name);
+            attemptedAt = time.GetTimestamp();
+            ILogger ofSources = attempts++ == 0 ? log : NullLogger.Instance;
+            JoinResult result = await JoinAllAsync(pool, options, resolve, ofSources, cancellation).ConfigureAwait(false);
+            string errors = string.Join("; ", result.Errors);
+            if (errors.Length > 0 && errors != logged && needNow() != JoinNeed.None)
+                JoinLog.Failed(log, name, backoff.Longest.TotalSeconds, errors);
+            logged = errors;
+        }
+    }
+
+    private static string NameOf(GossipLoop pool) => pool.Kind == PoolKind.Lan ? "LAN" : "WAN";
+
+    private static bool IsAlive(GossipLoop pool) =>
+        pool.Members.Any(member => member.Name == pool.Name && member.Status == MemberStatus.Alive);
 
     /// <summary>Makes one attempt with the configured addresses and those from the sources.</summary>
     private static async Task<JoinResult> JoinAllAsync(GossipLoop pool, RetryJoinOptions options, HostResolver resolve, ILogger log, CancellationToken cancellation)
@@ -145,6 +187,9 @@ internal static partial class JoinLog
 {
     [LoggerMessage(Level = LogLevel.Information, Message = "Joining cluster... cluster={Pool} addresses={Addresses}")]
     public static partial void Trying(ILogger log, string pool, string addresses);
+
+    [LoggerMessage(Message = "{Cause}; retry_join begins again: cluster={Pool}")]
+    public static partial void Again(ILogger log, LogLevel level, string cause, string pool);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Discovered servers: address={Source} servers={Addresses}")]
     public static partial void Discovered(ILogger log, string source, string addresses);

@@ -38,12 +38,12 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     private readonly Dictionary<string, CancellationTokenSource> _alive = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CancellationTokenSource> _notLeft = new(StringComparer.Ordinal);
     private readonly ChangeSignal _changed = new();
+    private readonly UsedCluster _cluster = new(time);
     private volatile string? _usedId;
     private string? _proposedId;
     private (IReadOnlyList<DatacenterServer>? Known, DatacenterServer? First) _settled;
     private int _writes;
     private long _balancedAt;
-    private string _clusterId = "";
     private volatile string? _feedingId;
     private int _hasLoggedNoViews;
 
@@ -347,7 +347,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
             && time.GetElapsedTime(_balancedAt) < s_rebalancePeriod)
             return _settled.First;
         bool isShuffled = Arrange(known);
-        KeepToOneCluster(known);
+        _cluster.Choose(known);
         DatacenterServer? best = null;
         foreach (string id in _order)
         {
@@ -372,26 +372,7 @@ public sealed class ServerRouter(ServerDirectory directory, IRpcClient calls, Ti
     }
 
     private DatacenterServer? FindUsable(IReadOnlyList<DatacenterServer> known, string id) =>
-        known.FirstOrDefault(each => each.Id == id) is { } server && !(_clusterId.Length > 0 && server.IsForeignTo(_clusterId))
-            ? server
-            : null;
-
-    /// <summary>
-    /// After a mistaken join, gossip may contain servers of several clusters. This agent then stays with the cluster it has used, even
-    /// while none of its servers answers. Otherwise a write could reach the wrong cluster. The first choice is the cluster with the most
-    /// servers.
-    /// </summary>
-    private void KeepToOneCluster(IReadOnlyList<DatacenterServer> known)
-    {
-        foreach (DatacenterServer server in known)
-        {
-            if (server.ClusterId == _clusterId && _clusterId.Length > 0)
-                return;
-        }
-
-        _clusterId = known.Where(static server => server.ClusterId.Length > 0).GroupBy(static server => server.ClusterId)
-            .OrderByDescending(static cluster => cluster.Count()).ThenBy(static cluster => cluster.Key, StringComparer.Ordinal).FirstOrDefault()?.Key ?? "";
-    }
+        known.FirstOrDefault(each => each.Id == id) is { } server && _cluster.Includes(server) ? server : null;
 
     private void Failed(string id)
     {

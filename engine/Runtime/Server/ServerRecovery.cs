@@ -55,6 +55,9 @@ internal sealed record ServerRecovery(RaftStart Start, StateMachine State, long 
 
         if (options.RecoveredServers is { } survivors)
             return TakeOver(configurations.Aggregate(servers, static (before, next) => next.Servers.After(before)).TakenOverBy(survivors.Servers), options, stores, state, shape);
+        ClusterConfiguration newest = configurations.Count > 0 ? configurations[^1].Servers : servers;
+        if (newest.Servers.Count > 0 && !newest.IsOnlyVoter(options.ServerId))
+            options.BeforeRejoin?.Invoke();
         var start = new RaftStart(options.ServerId, servers, configurations, log.HardState, shape, snapshotIndex) { NewClusterId = options.NewClusterId };
         return new ServerRecovery(RecordLoss(start, log, found, logger), state, snapshot?.Term ?? 0);
     }

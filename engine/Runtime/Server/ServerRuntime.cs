@@ -278,10 +278,15 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
     public Task<SessionRecord?> RenewSessionAsync(string id, CancellationToken cancellation) => _renewals.RenewAsync(id, cancellation);
 
     /// <summary>
-    /// Set when this server begins to leave the cluster. The leader removes it without notice, so the leader's silence is no reason for a
-    /// warning.
+    /// Set when this server begins to leave the cluster: <see cref="Raft.IsLeaving"/>. The leader removes it without notice, so the
+    /// leader's silence is no reason for a warning.
     /// </summary>
     public bool IsLeaving { get; set; }
+
+    /// <summary>True if this server votes beside others. The loss of its vote counts once it is committed.</summary>
+    public bool IsOneOfSeveralVoters => _consensus.Now.Servers.IsVoter(_options.ServerId)
+        ? _consensus.Now.Servers.VoterCount > 1
+        : _apply.Servers.IsVoter(_options.ServerId);
 
     /// <summary>True if this server has a configuration, and thus belongs to a cluster.</summary>
     public bool HasPeers => _consensus.Now.Servers.Servers.Count > 0;
@@ -406,6 +411,7 @@ public sealed partial class ServerRuntime : IRpcHandler, ILeadership, IAsyncDisp
         Volatile.Write(ref _leaderContactMs, Math.Max(_leaderContactMs, raft.LeaderContactMs));
         _reads.Publish(ReadFacts.Of(raft));
         raft.ShellFaults = ShellFaultsAt(raft.CommitIndex);
+        raft.IsLeaving = IsLeaving;
     }
 
     /// <summary>After a loss of leadership, pending writes are answered when their result is known, but at the latest after the hold time.</summary>

@@ -37,6 +37,14 @@ public class RaftMessageCodecTests
     }
 
     [Fact]
+    public void An_answer_says_that_its_sender_is_leaving()
+    {
+        var answer = new RaftMessage(RaftMessageKind.AppendReply, "a", "b", 7) { IsLeaving = true };
+
+        Assert.Equal(answer, RaftMessageCodec.Decode(s_sender, "b", Encode(answer), new ReceivedEntries()) with { Entries = default });
+    }
+
+    [Fact]
     public void Another_version_is_refused_and_named()
     {
         byte[] bytes = Encode(s_full);

@@ -31,7 +31,8 @@ public class PoolClusterTests
         VirtualMember prod = Server("prod", "a");
         VirtualMember test = Server("test", "b");
         string? error = Join(test, prod);
-        Assert.Equal("Member 'test' and member 'prod' are servers of different clusters, which are never merged. To move a server, stop it, empty its data directory and start it without bootstrap", error);
+        Assert.Equal("Member 'test' and member 'prod' are servers of different clusters, which are never merged. To move a server, "
+            + "stop it, move its data directory away (it may be the last copy of its cluster), and start it without bootstrap", error);
         Assert.Equal(["prod"], NamesSeenBy(prod));
         Assert.Equal(["test"], NamesSeenBy(test));
     }
@@ -96,6 +97,21 @@ public class PoolClusterTests
         VirtualMember reborn = Server("s1", "b", "10.9.9.9");
         Assert.Null(Join(client, reborn));
         Assert.Equal("b", client.Pool.Members.Single(static each => each.Name == "s1").Tags[PoolClusters.Tag]);
+    }
+
+    [Fact]
+    public void A_client_agent_that_has_found_a_new_cluster_does_not_return_to_its_old_servers_after_a_cut()
+    {
+        VirtualMember old = Server("old", "a");
+        VirtualMember client = _pool.Add("client");
+        Assert.Null(Join(client, old));
+        _pool.Passes = (from, to) => from != old && to != old;
+        Assert.True(_pool.RunUntil(() => client.StatusOf("old") == MemberStatus.Failed, TimeSpan.FromMinutes(1)));
+        Assert.Null(Join(client, Server("new", "b")));
+
+        _pool.Passes = static (_, _) => true;
+
+        Assert.False(_pool.RunUntil(() => client.StatusOf("old") == MemberStatus.Alive, TimeSpan.FromMinutes(2)));
     }
 
     [Fact]

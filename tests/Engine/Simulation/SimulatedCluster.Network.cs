@@ -48,7 +48,9 @@ internal sealed partial class SimulatedCluster
 
     /// <summary>Delay of a message; null if it is lost.</summary>
     private int? DrawDelay(string from, string to) =>
-        _cut.Contains((from, to)) || _random.NextDouble() < (HasFaults ? _plan.Loss : 0) ? null : 1 + _random.Next(HasFaults ? _plan.MaxDelayMs : 5);
+        _cut.Contains((from, to)) || Reaches?.Invoke(from, to) == false || _random.NextDouble() < (HasFaults ? _plan.Loss : 0)
+            ? null
+            : 1 + _random.Next(HasFaults ? _plan.MaxDelayMs : 5);
 
     private void Deliver()
     {

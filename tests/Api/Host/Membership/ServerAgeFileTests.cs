@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Praetor.Api.Hosting;
 using Praetor.Api.Hosting.Server;
 using Praetor.Tests.Storage;
 using Praetor.Tests.Support;
@@ -21,16 +22,45 @@ public sealed class ServerAgeFileTests : IDisposable
     [Fact]
     public async Task A_server_writes_the_time_at_start_and_every_hour()
     {
-        using var stop = new CancellationTokenSource();
-        Task running = Open().RunAsync(stop.Token);
+        await using ServerAgeFile file = Open();
+        file.Start();
         long first = LastSeen();
 
-        _time.Advance(TimeSpan.FromHours(1));
-        SpinWait.SpinUntil(() => LastSeen() > first, TimeSpan.FromSeconds(10));
+        _time.Advance(TimeSpan.FromMinutes(90));
 
         Assert.Equal(3600, LastSeen() - first);
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    }
+
+    [Fact]
+    public async Task A_server_writes_the_time_when_it_stops()
+    {
+        await using (ServerAgeFile file = Open())
+        {
+            file.Start();
+            _time.Advance(TimeSpan.FromMinutes(5));
+        }
+
+        Assert.Equal(_time.GetUtcNow().ToUnixTimeSeconds(), LastSeen());
+    }
+
+    [Fact]
+    public async Task The_only_voter_starts_after_any_time()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 1);
+
+        HostedAgent back = await RestartAfterYearsAsync(cluster);
+
+        await back.UntilBodyAsync("/v1/kv/whole/s1?raw", "yes");
+    }
+
+    [Fact]
+    public async Task One_of_several_voters_does_not_start_after_too_long()
+    {
+        await using AgentCluster cluster = await AgentCluster.StartAsync(servers: 2);
+
+        AgentStartException refused = await Assert.ThrowsAsync<AgentStartException>(() => RestartAfterYearsAsync(cluster));
+
+        Assert.StartsWith("refusing to rejoin cluster", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -42,7 +72,8 @@ public sealed class ServerAgeFileTests : IDisposable
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal("refusing to rejoin cluster because server has been offline for more than the configured server_rejoin_age_max (168h0m0s) - consider wiping your data dir", Open().Refusal(s_maxAge));
+        Assert.Contains("server_rejoin_age_max (168h0m0s). To start it, raise server_rejoin_age_max. If the whole cluster was off, do that "
+            + "on every server, and wipe no data dir", Open().Refusal(s_maxAge), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,6 +94,13 @@ public sealed class ServerAgeFileTests : IDisposable
         Assert.True(_log.Contains($"failed to read server metadata, the time of its last change counts: path={FilePath}"));
         _time.Advance(s_maxAge + TimeSpan.FromSeconds(1));
         Assert.StartsWith("refusing to rejoin cluster", Open().Refusal(s_maxAge), StringComparison.Ordinal);
+    }
+
+    private static async Task<HostedAgent> RestartAfterYearsAsync(AgentCluster cluster)
+    {
+        await cluster.Agents[0].StopAsync();
+        await File.WriteAllTextAsync(Path.Combine(cluster.DataOf("s1"), "server_metadata.json"), """{"last_seen_unix":1}""");
+        return await cluster.RestartAsync(cluster.Agents[0]);
     }
 
     private ServerAgeFile Open() => new(_directory.Path, _time, _log);

@@ -28,12 +28,18 @@ public sealed class ClusterBootstrapTests
         Assert.Equal(isAttempted, await AttemptsAsync(3,
             Server(4) with { Tags = new Dictionary<string, string>(Server(4).Tags) { [PoolClusters.Tag] = cluster } }));
 
-    private static async Task<bool> AttemptsAsync(int known, params Member[] unverified)
+    [Fact]
+    public async Task An_empty_server_beside_a_running_cluster_attempts_none() => Assert.False(await AttemptsAsync([Server(1), Server(2),
+        Server(3) with { Tags = new Dictionary<string, string>(Server(3).Tags) { [PoolClusters.Tag] = "running" } }], []));
+
+    private static Task<bool> AttemptsAsync(int known, params Member[] unverified) =>
+        AttemptsAsync([.. Enumerable.Range(1, known).Select(Server)], unverified);
+
+    private static async Task<bool> AttemptsAsync(Member[] members, Member[] unverified)
     {
         var stores = new ServerStores(new MemoryLog(), new MemoryRecordHeap(), new MemorySnapshotStore());
         var options = new ServerOptions { ServerId = "s1", RpcAddress = "127.0.0.1:8300" };
         await using ServerRuntime server = ServerRuntime.Start(options, stores, new ManualTime(), NullLogger.Instance);
-        Member[] members = [.. Enumerable.Range(1, known).Select(Server)];
         using var log = new LogLines();
         using var stop = new CancellationTokenSource();
         var bootstrap = new ClusterBootstrap(

@@ -24,6 +24,8 @@ public sealed class LeaderlessReportTests
     [Theory]
     [InlineData("a", "", "1 of 3 voters reachable, missing s-b (127.0.0.2:8300), s-c (127.0.0.3:8300)")]
     [InlineData("a", "bc", "3 of 3 voters reachable, check that their server ports (8300) reach each other")]
+    [InlineData("a", "b", "2 of 3 voters reachable, missing s-c (127.0.0.3:8300). "
+        + "The reachable ones are no majority if one of them was removed or has lost data; see their logs")]
     [InlineData("d", "", "this server does not vote, the logs of those that do tell the cause")]
     public void The_report_of_an_outage_names_the_unreachable_voters(string own, string heard, string report) =>
         Assert.Equal($"no leader for 40s: {report}", LeaderlessReport.Outage(s_three, heard.Contains, static id => "s-" + id, own, TimeSpan.FromSeconds(40.2)));
@@ -50,6 +52,11 @@ public sealed class LeaderlessReportTests
     public void A_server_that_waits_for_its_bootstrap_reports_how_many_servers_are_missing() => Assert.Equal(
         "no known peers, aborting election: 1 of 3 expected servers found (s-a). Start the others with bootstrap_expect = 3 and make them join (retry_join)",
         LeaderlessReport.Waiting([Server("a"), Server("b", MemberStatus.Failed)], expect: 3));
+
+    [Fact]
+    public void An_empty_server_beside_a_cluster_reports_that_it_waits_for_its_leader() => Assert.StartsWith(
+        "no known peers, aborting election: this server waits for the leader of the cluster of s-b to add it.",
+        LeaderlessReport.Waiting([Server("a"), Server("b") with { ClusterId = "running" }], expect: 3), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_server_without_bootstrap_settings_repeatedly_reports_what_it_waits_for()

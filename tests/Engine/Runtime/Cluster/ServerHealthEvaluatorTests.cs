@@ -12,7 +12,6 @@ public sealed class ServerHealthEvaluatorTests
 {
     private static readonly DateTimeOffset s_now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
     private static readonly AutopilotConfig s_rules = new();
-    private static readonly HashSet<string> s_none = [];
 
     [Fact]
     public void The_failure_tolerance_counts_healthy_servers_beyond_the_majority()
@@ -54,26 +53,66 @@ public sealed class ServerHealthEvaluatorTests
     public void A_new_server_becomes_a_voter_after_being_healthy_long_enough(int seconds, string? promoted)
     {
         AutopilotState state = Judge(Server("a", isLeader: true), Server("b", isVoter: false));
+        state = Judge(state, s_now.AddSeconds(seconds), Server("a", isLeader: true), Server("b", isVoter: false));
 
-        Assert.Equal(promoted, ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10), s_none, s_now.AddSeconds(seconds))?.Id);
+        Assert.Equal(promoted, ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10))?.Id);
     }
+
+    [Fact]
+    public void A_step_of_the_wall_clock_makes_no_server_stable()
+    {
+        RaftServerSight[] servers = [Server("a", isLeader: true), Server("b", isVoter: false)];
+
+        AutopilotState state = Judge(Judge(servers), s_now.AddHours(1), TimeSpan.FromSeconds(1), servers);
+
+        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10)));
+    }
+
+    /// <summary>After the leader: a voter that stays (+), is dead (x), has been leaving for long (L) or only just (l).</summary>
+    [Theory]
+    [InlineData("+L", 0, "c")]
+    [InlineData("+L", 2, "c")]
+    [InlineData("+L", 3, null)]
+    [InlineData("+l", 0, null)]
+    [InlineData("LL", 0, "b")]
+    [InlineData("Ll", 0, null)]
+    [InlineData("LL", 2, null)]
+    [InlineData("xL", 0, null)]
+    [InlineData("+LLL", 3, "c")]
+    [InlineData("+LLL", 4, null)]
+    public void A_leaving_voter_is_demoted_only_if_those_that_stay_can_go_on_above_the_minimum(string others, uint minQuorum, string? demoted)
+    {
+        RaftServerSight[] servers = [Server("a", isLeader: true), .. others.Select(static (kind, i) => kind switch
+        {
+            '+' or 'x' => Server($"{(char)('b' + i)}", status: kind == 'x' ? MemberStatus.Failed : MemberStatus.Alive),
+            _ => Leaving(Server($"{(char)('b' + i)}"), kind == 'L' ? 2000 : 1999),
+        })];
+
+        Assert.Equal(demoted, ServerHealthEvaluator.ToDemote(Judge(servers), s_rules with { MinQuorum = minQuorum })?.Id);
+    }
+
+    [Fact]
+    public void A_leaving_server_does_not_get_its_vote_back() => Assert.Null(
+        ServerHealthEvaluator.ToPromote(Judge(Server("a", isLeader: true), Leaving(Server("b", isVoter: false), 1)), TimeSpan.Zero));
 
     [Fact]
     public void An_unhealthy_new_server_never_becomes_a_voter()
     {
         AutopilotState state = Judge(Server("a", isLeader: true), Server("b", isVoter: false, contactMs: 1000));
 
-        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10), s_none, s_now.AddHours(1)));
+        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.Zero));
     }
 
     [Theory]
     [InlineData(50, "b")]
     [InlineData(1000, null)]
-    public void A_voter_that_was_removed_as_dead_votes_again_as_soon_as_it_is_healthy(int contactMs, string? promoted)
+    public void A_former_voter_votes_again_as_soon_as_it_is_healthy(int contactMs, string? promoted)
     {
-        AutopilotState state = Judge(Server("a", isLeader: true), Server("b", isVoter: false, contactMs: contactMs), Server("c", isVoter: false));
+        RaftServerSight former = Server("b", isVoter: false, contactMs: contactMs);
+        AutopilotState state =
+            Judge(Server("a", isLeader: true), former with { Server = former.Server with { WasVoter = true } }, Server("c", isVoter: false));
 
-        Assert.Equal(promoted, ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10), new HashSet<string> { "b" }, s_now)?.Id);
+        Assert.Equal(promoted, ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10))?.Id);
     }
 
     [Theory]
@@ -96,7 +135,7 @@ public sealed class ServerHealthEvaluatorTests
     {
         AutopilotState state = Judge(Server("a", isLeader: true, lastIndex: 5), Server("b", isVoter: false, lastIndex: 0));
 
-        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.Zero, s_none, s_now));
+        Assert.Null(ServerHealthEvaluator.ToPromote(state, TimeSpan.Zero));
     }
 
     [Theory]
@@ -171,9 +210,16 @@ public sealed class ServerHealthEvaluatorTests
 
     private static AutopilotState Judge(params RaftServerSight[] servers) => Judge(null, s_now, servers);
 
-    private static AutopilotState Judge(AutopilotState? before, DateTimeOffset now, params RaftServerSight[] servers) => ServerHealthEvaluator.Judge(
-        new RaftConfiguration([.. servers.Select(static sight => sight.Server)], 1), 2,
-        [.. servers.Where(static sight => sight.Status != MemberStatus.None).Select(static sight => MemberOf(sight.Server.Server.Id, sight.Status))], s_rules, before, now);
+    private static AutopilotState Judge(AutopilotState? before, DateTimeOffset now, params RaftServerSight[] servers) =>
+        Judge(before, now, now - s_now, servers);
+
+    private static AutopilotState Judge(AutopilotState? before, DateTimeOffset now, TimeSpan monotonicNow, RaftServerSight[] servers) =>
+        ServerHealthEvaluator.Judge(new RaftConfiguration([.. servers.Select(static sight => sight.Server)], 1), 2,
+            [.. servers.Where(static sight => sight.Status != MemberStatus.None)
+                .Select(static sight => MemberOf(sight.Server.Server.Id, sight.Status))], s_rules, before, now, monotonicNow);
+
+    private static RaftServerSight Leaving(RaftServerSight sight, int ms) =>
+        sight with { Server = sight.Server with { LeavingFor = TimeSpan.FromMilliseconds(ms) } };
 
     private static Member MemberOf(string id, MemberStatus status) => new()
     {

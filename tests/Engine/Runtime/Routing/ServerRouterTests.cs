@@ -94,6 +94,19 @@ public sealed class ServerRouterTests
         }
     }
 
+    [Fact]
+    public async Task A_client_agent_follows_the_cluster_that_replaces_its_failed_one()
+    {
+        IReadOnlyList<Member> members = [Server("1", "a"), Server("2", "a"), Server("3", "b")];
+        var link = new ServerRouter(new ServerDirectory(() => members), _calls, s_hold, seed: 1, _time);
+        await link.StreamAsync(ServerMethod.HttpStream, default, Stream.Null, Stream.Null, CancellationToken.None);
+
+        members = [.. members.Select(static (member, at) => at < 2 ? member with { Status = MemberStatus.Failed } : member)];
+        await link.StreamAsync(ServerMethod.HttpStream, default, Stream.Null, Stream.Null, CancellationToken.None);
+
+        Assert.Equal([false, true], _calls.Streams.Select(static to => to.Id == "id-3"));
+    }
+
     /// <summary>The next call, after the pause before it.</summary>
     private async Task<(ServerAddress To, TaskCompletionSource<ReadOnlyMemory<byte>> Answer)> NextAsync()
     {
