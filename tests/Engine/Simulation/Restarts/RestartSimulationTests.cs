@@ -49,10 +49,10 @@ public sealed class RestartSimulationTests
     [InlineData(RestartSabotage.SignalLeavesLikeCommand, 17)]
     [InlineData(RestartSabotage.LeavingLeaderRemoves, 23)]
     [InlineData(RestartSabotage.MinQuorumIgnored, 23)]
-    [InlineData(RestartSabotage.DemotedAtOnce, 37)]
-    [InlineData(RestartSabotage.FormerVoterWaits, 1)]
+    [InlineData(RestartSabotage.DemotedAtOnce, 47)]
+    [InlineData(RestartSabotage.FormerVoterWaits, 3)]
     [InlineData(RestartSabotage.FailedServersCount, 9)]
-    [InlineData(RestartSabotage.ServersJoinOnce, 1)]
+    [InlineData(RestartSabotage.ServersJoinOnce, 11)]
     public void Every_missing_repair_is_found(RestartSabotage sabotage, int knownSeed)
     {
         SimulationException found = Assert.Throws<SimulationException>(() =>
