@@ -71,11 +71,20 @@ internal static partial class DurableFile
         }
     }
 
-    /// <summary>Restricts an open file to its owner.</summary>
+    /// <summary>
+    /// Restricts an open file to its owner, if that is possible: only the owner may do it, and some volumes refuse it to everyone.
+    /// </summary>
     public static void MakePrivate(SafeFileHandle file)
     {
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(file, FileRights);
+        try
+        {
+            if (!OperatingSystem.IsWindows())
+                File.SetUnixFileMode(file, FileRights);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            // The file can still be used. An agent warns once of its whole data directory, at its start.
+        }
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Extensions.Logging;
 
 namespace Praetor.Transport.Sockets;
 
@@ -20,9 +21,9 @@ public sealed partial record UnixSocketFile(string User, string Group, string Mo
     /// <summary>Size of the buffer for a user's record.</summary>
     private const int UserBufferBytes = 16 * 1024;
 
-    /// <summary>Sets owner and mode.</summary>
+    /// <summary>Sets owner and mode. A mode that the volume refuses is a warning, unless further users could then connect.</summary>
     /// <exception cref="SocketSetupException">A value is invalid or not permitted.</exception>
-    public void Apply(string path)
+    public void Apply(string path, ILogger log)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -35,8 +36,19 @@ public sealed partial record UnixSocketFile(string User, string Group, string Mo
         int group = GroupId();
         if ((user >= 0 || group >= 0) && ChangeOwner(path, user, group) != 0)
             throw Refusal($"chown {path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()).ToLowerInvariant()}");
-        if (Mode.Length > 0)
-            File.SetUnixFileMode(path, ParseMode());
+        if (Mode.Length == 0)
+            return;
+        UnixFileMode mode = ParseMode();
+        try
+        {
+            File.SetUnixFileMode(path, mode);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            if ((File.GetUnixFileMode(path) & ~mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0)
+                throw Refusal($"chmod {path}: {refused.Message}");
+            SocketLog.ModeNotSet(log, path, refused.Message);
+        }
     }
 
     /// <summary>Returns why no machine could apply the group or the mode, or null.</summary>

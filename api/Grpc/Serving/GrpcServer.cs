@@ -63,7 +63,7 @@ internal sealed class GrpcServer : IAsyncDisposable
     /// <exception cref="IOException">It is in use or cannot be bound.</exception>
     public EndPoint Listen(EndPoint endPoint, GrpcTls? tls = null)
     {
-        _listeners.Add((SocketListener.Open(endPoint, _options.UnixSockets.Apply), tls));
+        _listeners.Add((SocketListener.Open(endPoint, path => _options.UnixSockets.Apply(path, _log.Logger)), tls));
         return _listeners[^1].Socket.EndPoint;
     }
 

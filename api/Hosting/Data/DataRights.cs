@@ -3,38 +3,46 @@ using Praetor.Storage;
 
 namespace Praetor.Api.Hosting.Data;
 
-/// <summary>Restricts the permissions of files that an older release left readable for all users.</summary>
+/// <summary>Restricts the permissions of files that an older release, or the mount of a volume, has left readable for others.</summary>
 internal static class DataRights
 {
     /// <summary>The agent's own files in the data directory. Other files belong to operators and keep their permissions.</summary>
-    private static readonly string[] s_own = ["raft", "serf", "services", "checks", "node-id", "server_metadata.json"];
+    private static readonly string[] s_own = ["raft", "serf", "services", "checks", "node-id", "server_metadata.json", DataLock.Name];
 
     // Skip links, because their targets may belong to others.
-    private static readonly EnumerationOptions s_all = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+    private static readonly EnumerationOptions s_withoutLinks = new() { AttributesToSkip = FileAttributes.ReparsePoint };
 
-    /// <summary>Restricts permissions that are too wide. Logs it, because the files may already have been read.</summary>
+    /// <summary>Restricts permissions that are too wide. Logs one warning, because the files may already have been read.</summary>
     public static void Narrow(string dataDirectory, ILogger log)
     {
         if (OperatingSystem.IsWindows())
             return;
+        bool isChanged = false;
+        string? refusal = null;
         foreach (string name in s_own)
+            Visit(Path.Join(dataDirectory, name));
+        if (refusal is not null)
+            HostLog.RightsNotNarrowed(log, dataDirectory, refusal);
+        else if (isChanged)
+            HostLog.RightsNarrowed(log, dataDirectory);
+
+        // A folder of another user may have files of this one.
+        void Visit(string path)
         {
-            string path = Path.Join(dataDirectory, name);
+            Attempt(() => isChanged |= NarrowOne(path));
+            if (Directory.Exists(path))
+                Attempt(() => Array.ForEach(Directory.GetFileSystemEntries(path, "*", s_withoutLinks), Visit));
+        }
+
+        void Attempt(Action step)
+        {
             try
             {
-                bool isChanged = NarrowOne(path);
-                if (Directory.Exists(path))
-                {
-                    foreach (string inside in Directory.EnumerateFileSystemEntries(path, "*", s_all))
-                        isChanged |= NarrowOne(inside);
-                }
-
-                if (isChanged)
-                    HostLog.RightsNarrowed(log, path);
+                step();
             }
             catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
             {
-                HostLog.RightsNotNarrowed(log, path, refused.Message);
+                refusal ??= refused.Message;
             }
         }
     }

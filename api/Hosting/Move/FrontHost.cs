@@ -134,11 +134,22 @@ internal sealed class FrontHost(AgentSetup setup, string program, Func<string[],
         string own = data.Length == 0 ? "" : Path.GetFullPath(Path.Join(data, OwnFolder));
         if (own.Length > 0)
             _context.Keep(DataLock.Take(own));
-        if (own.Length == 0 || !ChildPlan.CanHoldSockets(own))
-            return _context.Keep(new Temporary()).Path;
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(own, DurableFile.DirectoryRights);
-        return own;
+        return own.Length > 0 && ChildPlan.CanHoldSockets(own) && TryMakePrivate(own) ? own : _context.Keep(new Temporary()).Path;
+    }
+
+    private bool TryMakePrivate(string directory)
+    {
+        try
+        {
+            if (!OperatingSystem.IsWindows())
+                File.SetUnixFileMode(directory, DurableFile.DirectoryRights);
+            return true;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            HostLog.RightsNotNarrowed(_context.Log, directory, refused.Message);
+            return false;
+        }
     }
 
     /// <summary>Below the ports that the kernel gives to connections, which could take it before Consul starts.</summary>

@@ -70,7 +70,7 @@ public sealed class HttpServer : IAsyncDisposable
         try
         {
             foreach (EndPoint endPoint in plain.Concat(secured ?? []))
-                _listeners.Add(SocketListener.Open(endPoint, options.UnixSockets.Apply));
+                _listeners.Add(SocketListener.Open(endPoint, path => options.UnixSockets.Apply(path, _services.Log)));
         }
         catch
         {

@@ -56,7 +56,7 @@ internal sealed class Listener(ListenerRules first, ProxyServices services)
             return;
         try
         {
-            _socket = ListeningSocket.Inherit(_rules.Plan, services.Options.Inherited) ?? ListeningSocket.Open(_rules.Plan);
+            _socket = ListeningSocket.Inherit(_rules.Plan, services.Options.Inherited) ?? ListeningSocket.Open(_rules.Plan, services.Log);
         }
         catch (Exception error) when (error is SocketException or IOException or FormatException or ArgumentException or UnauthorizedAccessException)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
 using Praetor.Core.Codec;
 using Praetor.Core.Mesh.Plans;
 using Praetor.Transport.Sockets;
@@ -62,7 +63,7 @@ internal static class ListeningSocket
         }
     }
 
-    public static Socket Open(PlanListener plan)
+    public static Socket Open(PlanListener plan, ILogger log)
     {
         bool isUnix = plan.SocketPath.Length > 0;
         RemoveFile(plan);
@@ -74,7 +75,7 @@ internal static class ListeningSocket
         try
         {
             if (isUnix)
-                new UnixSocketFile("", "", plan.SocketMode).Apply(plan.SocketPath);
+                new UnixSocketFile("", "", plan.SocketMode).Apply(plan.SocketPath, log);
             socket.Listen();
             return socket;
         }

@@ -69,8 +69,8 @@ public sealed class DataRightsTests : IDisposable
         Assert.All(own, static path => Assert.Equal((UnixFileMode)0b110_000_000, File.GetUnixFileMode(path)));
         Assert.Equal((UnixFileMode)0b111_000_000, File.GetUnixFileMode(wal));
         Assert.Equal((UnixFileMode)0b110_100_100, File.GetUnixFileMode(other));
-        Assert.Equal(2, log.Lines.Count);
+        Assert.Single(log.Lines);
         DataRights.Narrow(_directory.Path, log);
-        Assert.Equal(2, log.Lines.Count);
+        Assert.Single(log.Lines);
     }
 }

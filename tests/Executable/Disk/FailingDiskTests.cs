@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using Praetor.Tests.Support;
 
 namespace Praetor.Tests.Executable.Disk;
@@ -48,6 +49,29 @@ public sealed class FailingDiskTests : IAsyncLifetime
     {
         using var server = new DiskServer(_disk) { HasLittleMemory = true };
         await SweepAsync(server, [.. DiskFaults.LargeState, .. DiskFaults.Compaction]);
+    }
+
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task A_server_works_on_a_volume_that_refuses_chmod_and_warns_once()
+    {
+        string shared = Path.Join(_disk.Path, "agent.lock");
+        await File.WriteAllTextAsync(shared, "");
+        File.SetUnixFileMode(shared, (UnixFileMode)0b110_110_000);
+        _disk.Fail("chmod");
+        using var server = new DiskServer(_disk);
+        server.Launch(takesSnapshots: true);
+        await server.UntilReadyAsync();
+        Assert.True(await server.RegisterAsync() && await server.SetTokenAsync("replication") && await server.InstallGossipKeyAsync());
+        await server.Agent.WaitAsync(async () => await server.PutKeyAsync() && Says(server, "snapshot complete"), "snapshot");
+
+        server.Kill();
+        server.Launch();
+        await server.UntilReadyAsync();
+
+        await server.AssertNothingIsLostAsync();
+        await server.Agent.WaitAsync(() => Task.FromResult(Says(server, "Consul agent running")), "the log of the start");
+        Assert.Single(server.Agent.Output.Split('\n'), static line => line.Contains("read by other users", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -3,7 +3,7 @@
  *
  * A call is described as "CALL KIND after CALL KIND ", where the second part is the previous call of its thread. The kind of a file is its
  * relative path with a star for each index, hash and final number. A call fails while its description begins with the content of the file
- * FAILING_DISK_RULE.
+ * FAILING_DISK_RULE. The rule "chmod " refuses every change of a mode with EPERM, as some volumes do; these calls are not recorded.
  * Each call adds a line to the file FAILING_DISK_TRACE: thread, "ok" or "failed", path and description, separated by tabs.
  */
 #define _GNU_SOURCE
@@ -91,6 +91,16 @@ static int fails_on(const char *call, int file)
     return fails(call, path);
 }
 
+static int refuses_modes(void)
+{
+    int refuses = is_ruled("chmod ");
+    if (refuses)
+        errno = EPERM;
+    return refuses;
+}
+
+int chmod(const char *path, mode_t mode) { return refuses_modes() ? -1 : REAL(chmod)(path, mode); }
+int fchmod(int f, mode_t mode) { return refuses_modes() ? -1 : REAL(fchmod)(f, mode); }
 ssize_t read(int f, void *to, size_t n) { return fails_on("read", f) ? -1 : REAL(read)(f, to, n); }
 ssize_t pread(int f, void *to, size_t n, off_t at) { return fails_on("read", f) ? -1 : REAL(pread)(f, to, n, at); }
 ssize_t write(int f, const void *from, size_t n) { return fails_on("write", f) ? -1 : REAL(write)(f, from, n); }

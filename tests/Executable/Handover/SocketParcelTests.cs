@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Win32.SafeHandles;
 using Praetor.Api.Hosting.Handover;
 using Praetor.Api.Proxy.Listeners;
@@ -47,7 +48,7 @@ public sealed class SocketParcelTests : IDisposable
     {
         string json = $$"""{"ID":"p","Listeners":[{"SocketPath":"{{_directory.Path}}/s"}]}""";
         PlanListener plan = PlanReader.Read(Encoding.UTF8.GetBytes(json)).Listeners[0];
-        using SafeFileHandle parcel = Pack([ListeningSocket.Open(plan)]);
+        using SafeFileHandle parcel = Pack([ListeningSocket.Open(plan, NullLogger.Instance)]);
         using var caller = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await caller.ConnectAsync(new UnixDomainSocketEndPoint(plan.SocketPath));
         using Socket? taken = ListeningSocket.Inherit(plan, SocketParcel.Unpack(_owner, parcel));

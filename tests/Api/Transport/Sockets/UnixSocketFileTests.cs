@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.Http;
 using Praetor.Tests.Storage;
 using Praetor.Transport.Sockets;
@@ -18,14 +19,15 @@ public sealed class UnixSocketFileTests : IDisposable
     public void What_cannot_be_set_is_told(string user, string group, string mode, string error)
     {
         string path = Touch();
-        Assert.Equal(error, Assert.Throws<SocketSetupException>(() => new UnixSocketFile(user, group, mode).Apply(path)).Message);
+        var file = new UnixSocketFile(user, group, mode);
+        Assert.Equal(error, Assert.Throws<SocketSetupException>(() => file.Apply(path, NullLogger.Instance)).Message);
     }
 
     [Fact]
     public void Own_user_by_name_and_mode_are_set()
     {
         string path = Touch();
-        new UnixSocketFile(Environment.UserName, "", "640").Apply(path);
+        new UnixSocketFile(Environment.UserName, "", "640").Apply(path, NullLogger.Instance);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead, new FileInfo(path).UnixFileMode);
     }
 
