@@ -30,6 +30,9 @@ internal static class HeaderNames
     /// <summary>Between agents: the sender repeats this read as a stream if its answer has a large value.</summary>
     public const string MayStream = "X-Praetor-Stream";
 
+    /// <summary>Between servers: makes a bootstrap that is sent again create the same token. Secret.</summary>
+    public const string BootstrapSeed = "X-Praetor-Bootstrap-Seed";
+
     /// <summary>Between agents: the Content-Length of a request that is passed on as a stream.</summary>
     public const string StreamLength = "X-Praetor-Length";
 }

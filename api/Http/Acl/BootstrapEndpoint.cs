@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Praetor.Api.Http.Forwarding;
 using Praetor.Api.Shapes;
 using Praetor.Core.Acl;
@@ -6,6 +8,7 @@ using Praetor.Core.Json;
 using Praetor.Core.State;
 using Praetor.Core.State.Acl;
 using Praetor.Core.State.Catalog;
+using Praetor.Runtime;
 using Praetor.Runtime.Acl;
 using Praetor.Runtime.Server;
 
@@ -17,13 +20,16 @@ namespace Praetor.Api.Http.Acl;
 internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
 {
     private const string ResetFile = "acl-bootstrap-reset";
+    private const int SeedDigits = 64;
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
     public ValueTask AnswerAsync(ApiRequest request) =>
         request.Options.IsPrimary ? RouteAsync(request) : request.RespondErrorAsync(500, "ACL support disabled");
 
     /// <summary>
-    /// Only a reset goes to the leader, which has its file. A call to the leader is repeated if its answer is lost, and would then be
-    /// refused; a write from here gets its first result again.
+    /// Only a reset goes to the leader, which has its file. That call is repeated if its answer is lost, as in an election. So it
+    /// carries a seed for the ids of the token, by which any leader recognizes the token that the first attempt has created.
     /// </summary>
     private async ValueTask RouteAsync(ApiRequest request)
     {
@@ -36,7 +42,14 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         else if (server.Root.Acl.BootstrapIndex == 0)
             await CreateAsync(request).ConfigureAwait(false);
         else
-            await RequestForwarder.AtLeaderAsync(request, CreateAsync).ConfigureAwait(false);
+            await ResetAsync(request).ConfigureAwait(false);
+    }
+
+    private ValueTask ResetAsync(ApiRequest request)
+    {
+        if (request.RequestHeaders.First(HeaderNames.BootstrapSeed) is null)
+            request.RequestHeaders.Set(HeaderNames.BootstrapSeed, RandomNumberGenerator.GetHexString(SeedDigits));
+        return RequestForwarder.AtLeaderAsync(request, CreateAsync);
     }
 
     private async ValueTask CreateAsync(ApiRequest request)
@@ -52,41 +65,79 @@ internal sealed class BootstrapEndpoint(Func<Guid> newId, string dataDirectory)
         AclTables tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
         long resetIndex = tables.BootstrapIndex == 0 ? 0 : await ReadResetIndexAsync().ConfigureAwait(false);
         string? refusal = tables.BootstrapRefusal(resetIndex);
-        if (refusal is null && resetIndex != 0)
-            File.Delete(ResetPath);
+        bool isFileUsed = refusal is null && resetIndex != 0;
         refusal ??= secret.Length > 0 ? NodeIds.Error(secret) : null;
-        if (refusal is not null)
+        AclToken? stored = null;
+        if (refusal is null)
         {
-            await RefuseAsync(request, refusal, tables, resetIndex).ConfigureAwait(false);
-            return;
+            if (await WriteAsync(request, new BootstrapAcl(NewToken(request, secret), resetIndex)).ConfigureAwait(false) is not { } result)
+            {
+                await Task.Delay(s_pause, request.Services.Time, request.Aborted).ConfigureAwait(false);
+                await ResetAsync(request).ConfigureAwait(false);
+                return;
+            }
+
+            refusal = result.Refusal;
+            stored = refusal is null ? AclRecord.Read<AclToken>(result) : null;
         }
 
-        var token = new AclToken
+        // Not earlier: a repeated call would find neither the file nor the token.
+        if (isFileUsed)
+            File.Delete(ResetPath);
+        if (stored is null)
         {
-            AccessorId = newId().ToString(),
-            SecretId = secret.Length > 0 ? secret : newId().ToString(),
-            Description = "Bootstrap Token (Global Management)",
-            PolicyIds = [AclBuiltIn.GlobalManagement.Id],
-            CreateTime = request.Services.Time.GetUtcNow(),
-        };
-        CommandResult result = await request.Services.Runtime.ProposeAsync(new BootstrapAcl(token, resetIndex).Encode(), CancellationToken.None).ConfigureAwait(false);
-        if (result.Refusal is { } refused)
-        {
-            // Another bootstrap may have come first.
+            // Another bootstrap may have come first, or an earlier attempt of this one.
             tables = await AclRequests.TablesAsync(request).ConfigureAwait(false);
-            await RefuseAsync(request, refused, tables, resetIndex).ConfigureAwait(false);
+            stored = SeededId(request, "accessor") is { } accessor ? tables.FindToken(accessor) : null;
+        }
+
+        if (stored is null || (refusal is not null && stored.CreateIndex != tables.BootstrapIndex))
+        {
+            await RefuseAsync(request, refusal!, tables, resetIndex).ConfigureAwait(false);
             return;
         }
 
         await request.RespondJsonAsync(json =>
         {
-            AclToken stored = AclRecord.Read<AclToken>(result);
             json.BeginObject();
             json.Member("ID"u8, stored.SecretId);
             AclJson.TokenFields(json, stored, tables, hasSecret: true);
             json.EndObject();
         }).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Null if the leader changes during a reset. A deposed leader must not forward that write: it could create the token after the next
+    /// leader has refused the repeated call.
+    /// </summary>
+    private static async ValueTask<CommandResult?> WriteAsync(ApiRequest request, BootstrapAcl bootstrap)
+    {
+        if (bootstrap.ResetIndex == 0)
+            return await request.Services.Runtime.ProposeAsync(bootstrap.Encode(), CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            return await request.Services.Runtime.ProposeAsLeaderAsync(bootstrap.Encode()).ConfigureAwait(false);
+        }
+        catch (LeadershipLostException)
+        {
+            return null;
+        }
+    }
+
+    private AclToken NewToken(ApiRequest request, string secret) => new()
+    {
+        AccessorId = SeededId(request, "accessor") ?? newId().ToString(),
+        SecretId = secret.Length > 0 ? secret : SeededId(request, "secret") ?? newId().ToString(),
+        Description = "Bootstrap Token (Global Management)",
+        PolicyIds = [AclBuiltIn.GlobalManagement.Id],
+        CreateTime = request.Services.Time.GetUtcNow(),
+    };
+
+    /// <summary>A hash, so that the accessor, which others may read, does not lead to the seed. Null without a seed.</summary>
+    private static string? SeededId(ApiRequest request, string use) =>
+        request.RequestHeaders.First(HeaderNames.BootstrapSeed) is { Length: SeedDigits } seed
+            ? new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(use + seed)).AsSpan(0, 16)).ToString()
+            : null;
 
     private string ResetPath => Path.Combine(dataDirectory, ResetFile);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Api.AuthMethods;
+using Praetor.Api.Http;
 using Praetor.Api.Http.Acl;
 using Praetor.Core.Acl;
 using Praetor.Core.State;
@@ -39,6 +40,28 @@ public sealed class BootstrapTests : IDisposable
         File.WriteAllText(file, $"{index}");
         await server.AssertAsync("""PUT /v1/acl/bootstrap|{"BootstrapSecret": "aaaaaaaa-1111-1111-1111-111111111111"}|200|"ID":"aaaaaaaa-1111-1111-1111-111111111111",""");
         Assert.True(server.Server.Runtime.Root.Acl.BootstrapIndex > index);
+    }
+
+    [Theory]
+    [InlineData('a', 200)]
+    [InlineData('b', 403)]
+    public async Task A_reset_that_a_follower_sends_again_gets_its_token_again_and_no_other_request_does(char second, int status)
+    {
+        await using AclServer server = await AclServer.StartAsync(dataDirectory: _directory);
+        await SetUpAsync(server.Server);
+        await server.JsonAsync("PUT", "/v1/acl/bootstrap");
+        File.WriteAllText(Path.Combine(_directory, "acl-bootstrap-reset"), $"{server.Server.Runtime.Root.Acl.BootstrapIndex}");
+        async Task<(int Status, string Body)> ResetAsync(char seed)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/acl/bootstrap");
+            request.Headers.Add(HeaderNames.BootstrapSeed, new string(seed, 64));
+            using HttpResponseMessage answer = await server.Server.Client.SendAsync(request);
+            return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        }
+
+        (int Status, string Body) lost = await ResetAsync('a'), again = await ResetAsync(second);
+
+        Assert.Equal((200, status, status == 200), (lost.Status, again.Status, again.Body == lost.Body));
     }
 
     [Fact]
