@@ -15,6 +15,9 @@ internal abstract class LoopThread(string name, Action<Exception> onDeath) : IDi
     /// <summary>Set under <see cref="Gate"/> when the loop must end.</summary>
     protected bool Stopping { get; private set; }
 
+    /// <inheritdoc cref="ThreadParker.IsAsleep"/>
+    protected bool IsAsleep => _parker.IsAsleep;
+
     /// <summary>Starts the thread.</summary>
     public void Start()
     {

@@ -15,6 +15,16 @@ internal sealed partial class RaftLoop
     private bool _isAlone;
     private Exception? _failure;
 
+    /// <summary>True if no turn runs or is about to begin. On a server without followers, the next caller then runs its own turn.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (Gate)
+                return !_isTurning && !HasWork && IsAsleep;
+        }
+    }
+
     private bool HasWork => _incoming.Count > 0 || _posted.Count > 0 || _looks.Count > 0 || Reads.AnyWaiting;
 
     private bool IsTickDue => _nextTickMs is { } due && NowMs >= due;

@@ -26,6 +26,9 @@ internal sealed unsafe partial class ThreadParker
     // Pinned, and alone in its cache lines.
     private readonly int[] _words = GC.AllocateArray<int>(32, pinned: true);
 
+    /// <summary>True if the thread sleeps, and no wake-up is under way.</summary>
+    public bool IsAsleep => Volatile.Read(ref State) == Asleep;
+
     private ref int State => ref _words[16];
 
     /// <summary>

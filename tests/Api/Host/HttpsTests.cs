@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -54,6 +55,7 @@ public sealed class HttpsTests : IAsyncLifetime
         using HttpClient client = Http2Client();
         using var stop = new CancellationTokenSource();
         Task<HttpResponseMessage>[] watches = [.. Enumerable.Range(0, 300).Select(_ => client.GetAsync("/v1/kv/watched?index=99999&wait=60s", stop.Token))];
+        await UntilHeldAsync(agent, watches.Length);
 
         Assert.Equal("true", await (await client.PutAsync("/v1/kv/renewed", new StringContent("x"), TestContext.Current.CancellationToken)).Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
 
@@ -249,6 +251,25 @@ public sealed class HttpsTests : IAsyncLifetime
             """]);
         await agent.UntilAsync(async () => (await agent.SendAsync("PUT", "/v1/kv/ready", "x")).Status == 200, "leader");
         return agent;
+    }
+
+    /// <summary>Waits until the agent holds so many queries. The gauge also counts the few of its own duties.</summary>
+    private static async Task UntilHeldAsync(HostedAgent agent, int count)
+    {
+        long held = 0;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Meter == agent.Host.Meter && instrument.Name == "rpc.queries_blocking")
+                self.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => held = value);
+        listener.Start();
+        await agent.UntilAsync(() =>
+        {
+            listener.RecordObservableInstruments();
+            return Task.FromResult(held >= count);
+        }, "held queries");
     }
 
     /// <summary>A client that has one connection for all requests, and sends headers in Latin-1.</summary>

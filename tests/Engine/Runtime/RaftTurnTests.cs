@@ -1,11 +1,13 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging.Abstractions;
 using Praetor.Core.Consensus;
 using Praetor.Core.State;
 using Praetor.Core.State.Kv;
 using Praetor.Runtime;
+using Praetor.Runtime.Consensus;
 using Praetor.Runtime.Server;
 using Praetor.Storage.Heap;
 using Praetor.Storage.Log;
@@ -22,6 +24,7 @@ public sealed class RaftTurnTests : IDisposable
     private readonly MeterListener _listener = new();
     private readonly ConcurrentQueue<Thread> _committers = new();
     private volatile Thread? _syncer;
+    private volatile ServerRuntime? _settled;
 
     public void Dispose()
     {
@@ -32,10 +35,9 @@ public sealed class RaftTurnTests : IDisposable
     [Fact]
     public async Task Without_followers_the_thread_that_finishes_a_sync_runs_the_committing_turn()
     {
-        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
         await using ServerRuntime server = Start();
 
-        await WriteUntilSyncerCommitsAsync(server);
+        await AssertSyncerCommitsAsync(server);
     }
 
     [Fact]
@@ -57,29 +59,27 @@ public sealed class RaftTurnTests : IDisposable
     {
         await using ServerRuntime server = await StartWithFollowerAsync();
         Assert.Null(await server.ChangeServersAsync(new ClusterConfiguration([s_self])));
-        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
 
-        await WriteUntilSyncerCommitsAsync(server);
+        await AssertSyncerCommitsAsync(server);
     }
 
     [Fact]
     public async Task A_turn_that_fails_on_a_borrowed_thread_stops_the_server()
     {
         await using ServerRuntime server = Start();
-        await PutAsync(server);
+        await SettleAsync(server);
         OnCommit(() =>
         {
             if (Thread.CurrentThread == _syncer)
                 throw new InvalidOperationException("out of order");
         });
 
-        await Assert.ThrowsAsync<ServerStoppedException>(async () =>
-        {
-            for (int i = 0; i < 10_000; i++)
-                await PutAsync(server);
-        });
+        // The turn fails after it has handed this write over, so that may still be applied.
+        await PutAsync(server).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        Assert.Equal("out of order", (await Assert.ThrowsAsync<InvalidOperationException>(async () => await server.Stopped)).Message);
+        Task stopped = server.Stopped.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.Equal("out of order", (await Assert.ThrowsAsync<InvalidOperationException>(() => stopped)).Message);
+        await Assert.ThrowsAsync<ServerStoppedException>(() => PutAsync(server));
     }
 
     [Fact]
@@ -123,17 +123,39 @@ public sealed class RaftTurnTests : IDisposable
     private ServerRuntime Start() => ServerRuntime.Start(
         new ServerOptions { ServerId = s_self.Id, RpcAddress = s_self.Address, Bootstrap = true },
         new ServerStores(
-            new FailingLog(new MemoryLog()) { OnAppend = () => _syncer = Thread.CurrentThread },
+            new FailingLog(new MemoryLog()) { OnAppend = OnAppend },
             new MemoryRecordHeap(), new MemorySnapshotStore()),
         TimeProvider.System, NullLogger.Instance, meter: _meter);
 
-    /// <summary>Not each write: if the writer's own turn has not ended yet, the raft thread goes on, on a busy machine many times in a row.</summary>
-    private async Task WriteUntilSyncerCommitsAsync(ServerRuntime server)
+    private void OnAppend()
     {
-        for (int i = 0; i < 10_000 && !_committers.Contains(_syncer); i++)
-            await PutAsync(server);
-        Assert.Contains(_syncer, _committers);
+        _syncer = Thread.CurrentThread;
+        if (_settled is { } server)
+            WaitUntilIdle(server);
     }
+
+    /// <summary>From now on, a sync ends after the turn that began it. Otherwise the raft thread would go on with the commit.</summary>
+    private async Task SettleAsync(ServerRuntime server)
+    {
+        await PutAsync(server);
+        WaitUntilIdle(server);
+        _settled = server;
+    }
+
+    private async Task AssertSyncerCommitsAsync(ServerRuntime server)
+    {
+        await SettleAsync(server);
+        OnCommit(() => _committers.Enqueue(Thread.CurrentThread));
+        await PutAsync(server);
+        WaitUntilIdle(server);
+        Assert.Same(_syncer, Assert.Single(_committers));
+    }
+
+    private static void WaitUntilIdle(ServerRuntime server) =>
+        Assert.True(SpinWait.SpinUntil(() => LoopOf(server).IsIdle, TimeSpan.FromMinutes(1)));
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_raftLoop")]
+    private static extern ref RaftLoop LoopOf(ServerRuntime server);
 
     private async Task<ServerRuntime> StartWithFollowerAsync()
     {

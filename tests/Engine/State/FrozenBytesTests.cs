@@ -33,11 +33,20 @@ public class FrozenBytesTests
         Assert.Empty(Enum.GetValues<SnapshotTag>().Except(Records(Snapshot()).Select(static record => (SnapshotTag)record[0])));
 
     [Fact]
-    public void A_snapshot_of_the_first_release_is_readable()
+    public void The_frozen_snapshot_is_read_without_a_loss()
     {
-        byte[] snapshot = Snapshot();
-        Assert.Equal(snapshot, StateHarness.Restored(new MemoryStream(snapshot), new MemoryRecordHeap()).Snapshot());
+        // The lines behind the end are single records of later releases.
+        int first = Array.FindIndex(s_frozen, static line => line.StartsWith("snapshot.Header ", StringComparison.Ordinal));
+        int last = Array.FindIndex(s_frozen, static line => line.StartsWith("snapshot.End ", StringComparison.Ordinal));
+        AssertReadWithoutLoss([.. s_frozen[first..(last + 1)].Select(static line => Convert.FromHexString(line.Split(' ')[1]))
+            .SelectMany(static record => BitConverter.GetBytes(record.Length).Concat(record))]);
     }
+
+    [Fact]
+    public void A_snapshot_with_every_kind_of_record_is_read_without_a_loss() => AssertReadWithoutLoss(Snapshot());
+
+    private static void AssertReadWithoutLoss(byte[] snapshot) =>
+        Assert.Equal(snapshot, StateHarness.Restored(new MemoryStream(snapshot), new MemoryRecordHeap()).Snapshot());
 
     /// <summary>The state after all examples.</summary>
     private static byte[] Snapshot() => Snapshot(CommandExamples.All());

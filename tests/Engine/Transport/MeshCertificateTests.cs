@@ -129,8 +129,16 @@ public sealed class MeshCertificateTests : IDisposable
         List<ServerMethod> allowed = [];
         foreach (ServerMethod method in new[] { ServerMethod.Http, ServerMethod.Propose, ServerMethod.AutoEncrypt, ServerMethod.AutoConfig })
         {
-            if (await Record.ExceptionAsync(async () => await pair.Client.CallAsync(pair.To, method, default, TimeSpan.FromSeconds(30), default)) is null)
+            try
+            {
+                await pair.Client.CallAsync(pair.To, method, default, TimeSpan.FromSeconds(30), default);
                 allowed.Add(method);
+            }
+            catch (Exception refused) when (refused is ServerErrorException or ServerCallException { MayHaveRun: false })
+            {
+                // A time-out or a closed port is no refusal.
+                Assert.Matches(@"certificate|^method \d+ is not known$", refused.Message);
+            }
         }
 
         return string.Join(' ', allowed);

@@ -13,18 +13,33 @@ public sealed class ConfigEntryTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
+    [Theory]
+    [InlineData("", "EOF")]
+    [InlineData("[]", "'' expected a map, got 'slice'")]
+    [InlineData("{}", "Payload does not contain a kind/Kind key at the top level")]
+    [InlineData("""{"Kind": 1}""", "Kind value in payload is not a string")]
+    [InlineData("""{"Kind": "x"}""", "invalid config entry kind: x")]
+    public Task A_body_without_a_known_kind_is_refused(string body, string error) =>
+        _server.AssertAsync($"PUT /v1/config|{body}|400|=Request decoding failed: {error}");
+
+    [Theory]
+    [InlineData("\"MeshGateway\": {\"B\": 1}", "\"MeshGateway.B\"")]
+    [InlineData("\"Namespace\": \"a\"", "\"Namespace\", namespaces are a consul enterprise feature")]
+    public Task An_unknown_key_is_refused_by_its_name(string member, string named) => _server.AssertAsync(
+        $$"""PUT /v1/config|{"Kind": "service-defaults", {{member}}}|400|=Request decoding failed: 1 error occurred:"""
+        + $"<LF><TAB>* invalid config key {named}<LF><LF>");
+
+    [Theory]
+    [InlineData("""{"Kind": "service-defaults"}""", "Name is required")]
+    [InlineData("""{"Kind": "service-defaults", "Name": "web", "Protocol": "x"}""", "invalid value for protocol: x")]
+    public Task An_invalid_entry_is_refused(string body, string error) => _server.AssertAsync($"PUT /v1/config|{body}|500|{error}");
+
     [Fact]
-    public Task Bodies_are_read_and_refused_as_the_reference_says() => _server.AssertAllAsync("""
-        PUT /v1/config||400|=Request decoding failed: EOF
-        PUT /v1/config|[]|400|=Request decoding failed: '' expected a map, got 'slice'
-        PUT /v1/config|{}|400|=Request decoding failed: Payload does not contain a kind/Kind key at the top level
-        PUT /v1/config|{"Kind": 1}|400|=Request decoding failed: Kind value in payload is not a string
-        PUT /v1/config|{"Kind": "x"}|400|=Request decoding failed: invalid config entry kind: x
-        PUT /v1/config|{"Kind": "service-defaults", "MeshGateway": {"B": 1}}|400|=Request decoding failed: 1 error occurred:<LF><TAB>* invalid config key "MeshGateway.B"<LF><LF>
-        PUT /v1/config|{"Kind": "service-defaults", "Namespace": "a"}|400|=Request decoding failed: 1 error occurred:<LF><TAB>* invalid config key "Namespace", namespaces are a consul enterprise feature<LF><LF>
-        PUT /v1/config|{"Kind": "service-defaults"}|500|Name is required
-        PUT /v1/config|{"Kind": "service-defaults", "Name": "web", "Protocol": "x"}|500|invalid value for protocol: x
-        PUT /v1/config?cas=x|{"Kind": "service-defaults", "Name": "web"}|500|=strconv.ParseUint: parsing "x": invalid syntax
+    public Task An_index_that_is_no_number_is_refused() => _server.AssertAsync(
+        """PUT /v1/config?cas=x|{"Kind": "service-defaults", "Name": "web"}|500|=strconv.ParseUint: parsing "x": invalid syntax""");
+
+    [Fact]
+    public Task An_entry_in_the_spelling_of_files_is_stored_in_that_of_the_api() => _server.AssertAllAsync("""
         PUT /v1/config|{"kind": "service-defaults", "name": "web", "protocol": "HTTP", "mesh_gateway": {"mode": "local"}, "Hash": 7, "CreateIndex": 7, "ModifyIndex": 7}|200|=true
         GET /v1/config/service-defaults/web||200|{"Kind":"service-defaults","Name":"web","Protocol":"http","TransparentProxy":{},"MeshGateway":{"Mode":"local"},"Expose":{},"Hash":
         """);
