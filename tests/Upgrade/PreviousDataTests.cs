@@ -1,7 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.Extensions.Logging.Abstractions;
+using Praetor.Api.Hosting.Doctor;
 using Praetor.Api.Hosting.Proxies;
+using Praetor.Core.Gossip;
+using Praetor.Runtime.Routing;
 using Praetor.Tests.Host;
 using Praetor.Tests.Support;
 
@@ -13,7 +16,7 @@ namespace Praetor.Tests.Upgrade;
 /// </summary>
 public sealed class PreviousDataTests
 {
-    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8"];
+    public static TheoryData<string> Releases => ["86b87079", "6bfef39f", "da08e1a8", "f3b66dab"];
 
     [Theory]
     [InlineData("86b87079", "primary")]
@@ -25,6 +28,11 @@ public sealed class PreviousDataTests
     [InlineData("da08e1a8", "secondary")]
     [InlineData("da08e1a8", "young")]
     [InlineData("da08e1a8", "peer")]
+    [InlineData("f3b66dab", "primary")]
+    [InlineData("f3b66dab", "secondary")]
+    [InlineData("f3b66dab", "young")]
+    [InlineData("f3b66dab", "peer")]
+    [InlineData("f3b66dab", "moved")]
     public async Task A_server_goes_on_with_the_data_directory_of_a_release(string release, string server)
     {
         using var recording = new Recording(release);
@@ -130,6 +138,26 @@ public sealed class PreviousDataTests
         JsonElement config = JsonSerializer.Deserialize<JsonElement>(self.Bytes).GetProperty("DebugConfig");
         Assert.Equal("deny", config.GetProperty("ACLResolverSettings").GetProperty("ACLDefaultPolicy").GetString());
         Assert.Equal(File.ReadAllText(recording.PathOf("client", "node-id")), config.GetProperty("NodeID").GetString());
+    }
+
+    [Fact]
+    public async Task A_finished_move_stays_finished()
+    {
+        using var recording = new Recording(Recording.Previous);
+        await using HostedAgent agent = await recording.StartAsync("moved");
+
+        var status = await agent.RunAsync("move", "status", $"-token={recording.Token}");
+
+        Assert.StartsWith("Phase:  finished", status.Output + status.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_client_agent_remembers_its_cluster_and_notices_another()
+    {
+        using var recording = new Recording(Recording.Previous);
+        var known = new KnownCluster(recording.PathOf("client", "serf", "cluster"), new ManualTime(), NullLogger.Instance);
+
+        Assert.NotEmpty(known.Observe([new DatacenterServer("", "", "", MemberStatus.Alive, 0, false, new string('a', 32))]));
     }
 
     [Fact]

@@ -12,7 +12,7 @@ namespace Praetor.Tests.Upgrade;
 /// <summary>The recording of the previous release has every kind of object of that release. If not, record.py must write more.</summary>
 public sealed class RecordedKindsTests : IDisposable
 {
-    private static readonly string[] s_servers = ["primary", "secondary", "young", "peer"];
+    private static readonly string[] s_servers = ["primary", "secondary", "young", "peer", "moved/praetor-move"];
 
     private readonly Recording _recording = new(Recording.Previous);
 

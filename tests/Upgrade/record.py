@@ -9,6 +9,8 @@ import contextlib
 import http.client
 import io
 import json
+import os
+import shlex
 import subprocess
 import sys
 import tarfile
@@ -52,14 +54,16 @@ def base64url(data: bytes) -> str:
 class Agent:
     """A process of the release. Its `settings` are recorded, with $DATA for its data directory; the `local` ones are not."""
 
-    def __init__(self, program: str, name: str, number: int, settings: dict[str, Any], local: dict[str, Any]) -> None:
+    def __init__(self, program: str, name: str, number: int, settings: dict[str, Any], local: dict[str, Any],
+                 variables: dict[str, str] | None = None) -> None:
         self.name, self.address, self.data = name, f"{NETWORK}.{number}", Path(name)
         self.settings = {"node_name": name, **settings}
         self.local = {"bind_addr": self.address, "client_addr": self.address, "data_dir": name, **local}
         self.reads: list[str] = []
         self.configure({})
         with open(f"{name}.log", "wb") as log:
-            self.process = subprocess.Popen([program, "agent", f"-config-file={name}.json"], stdout=log, stderr=log)
+            words = [program, "agent", f"-config-file={name}.json"]
+            self.process = subprocess.Popen(words, stdout=log, stderr=log, env={**os.environ, **(variables or {})})
 
     def configure(self, more: dict[str, Any]) -> None:
         Path(f"{self.name}.json").write_text(json.dumps({**self.settings, **self.local, **more}).replace("$DATA", self.name))
@@ -360,6 +364,33 @@ class Recording:
         secondary.reads.append("agent/services?filter=Service==meshed")
         until("a scheduled backup", lambda: any((peer.data / "backups").glob("*.snap")))
         until("the setup of a proxy", lambda: any((secondary.data / "proxies").glob("*.json")))
+        until("the cluster id of a client agent", Path("client/serf/cluster").exists)
+        self.move()
+
+    def move(self) -> None:
+        """Feature level 9: a move from Consul, for which the release stands in. That needs three servers, of which two then leave."""
+        consul = Path("consul").resolve()
+        consul.write_text(f'#!/bin/sh\nexec {shlex.quote(self.program)} "$@"\n')
+        consul.chmod(0o700)
+        first = len(self.agents)
+        settings = {"server": True, "acl": ACL}
+        local = {"bootstrap_expect": 3, "retry_join": [f"{NETWORK}.{first + 1}"], "retry_interval": "1s"}
+        for name in ("moved", "leaves-first", "leaves-last"):
+            self.agents.append(Agent(self.program, name, len(self.agents) + 1, settings, local, {"PRAETOR_MOVE_FROM": str(consul)}))
+        server, *others = self.agents[first:]
+        until("Consul behind its fronts", lambda: server.put("kv/before", "the switch"))
+        flags = (f"-http-addr={server.address}:8500", f"-token={TOKEN}")
+        run(self.program, "move", "start", *flags)
+        run(self.program, "move", "switch", *flags)
+        server.snapshot()
+        run(self.program, "move", "finish", *flags)
+        until("Consul's files set aside", lambda: not (server.data / "serf").exists())
+        for other in others:
+            other.put("agent/leave")
+            other.process.wait()
+            self.agents.remove(other)
+        until("a single server", lambda: len(server.get("status/peers")) == 1 and server.put("kv/after", "the switch"))
+        server.reads += ["kv/before", "kv/after", "acl/tokens"]
 
     def start_peer(self, public_key: str) -> Agent:
         """Another cluster, with a client agent that has its certificate and settings from auto_config."""
