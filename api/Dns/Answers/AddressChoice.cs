@@ -47,8 +47,8 @@ public sealed class AddressChoice
     /// </summary>
     public AddressChoice? NodeFallback { get; private init; }
 
-    /// <summary>True if answers of this type contain the address: its own family, or ANY, TXT and SRV.</summary>
-    public bool Suits(RecordType type) => type == Type || type is RecordType.Any or RecordType.Txt or RecordType.Srv;
+    /// <summary>True if answers of this type contain the address: its own family, or ANY.</summary>
+    public bool Suits(RecordType type) => type == Type || type == RecordType.Any;
 
     /// <summary>Creates an address with the node's name.</summary>
     public static AddressChoice OfNode(IPAddress address, WireName? nodeName) =>

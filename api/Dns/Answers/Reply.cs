@@ -26,9 +26,6 @@ public sealed class Reply
     /// <summary>True if the size rules of the domain apply. They do not apply to <c>arpa.</c>.</summary>
     public bool IsTrimmable { get; set; }
 
-    /// <summary>True to return EDNS0 if the request had it.</summary>
-    public bool EchoesEdns { get; set; }
-
     /// <summary>
     /// True if the answer depends on the client's subnet. With NOERROR, the scope is then the prefix of that subnet (dns 6).
     /// </summary>
@@ -44,7 +41,6 @@ public sealed class Reply
         Soa = default;
         IsAuthoritative = true;
         IsTrimmable = true;
-        EchoesEdns = true;
         HasSubnetScope = false;
     }
 

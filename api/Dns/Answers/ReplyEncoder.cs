@@ -94,10 +94,11 @@ public sealed class ReplyEncoder
     {
         int authority = WriteSection(reply.Authority, soa, ref writer);
         int additional = WriteSection(reply.Additional, soa, ref writer, _additionalBytes);
-        if (reply.EchoesEdns && request.Edns.Present && writer.TryWriteOpt(request.Edns, reply.HasSubnetScope && reply.Code == ResponseCode.NoError))
-            additional++;
-        return new Counts(answers, authority, additional);
+        return new Counts(answers, authority, additional + WriteOpt(reply, request, ref writer));
     }
+
+    private static int WriteOpt(Reply reply, scoped in DnsRequest request, ref DnsWriter writer) =>
+        request.Edns.Present && writer.TryWriteOpt(request.Edns, reply.HasSubnetScope && reply.Code == ResponseCode.NoError) ? 1 : 0;
 
     private static int WriteSection(RecordList section, in SoaFields soa, ref DnsWriter writer, int mostBytes = DnsLimits.MessageBytes)
     {
@@ -116,27 +117,30 @@ public sealed class ReplyEncoder
         int kept = Math.Min(total, trimming.MaxAnswers);
         int start = writer.Position;
         int written = WriteAnswers(reply, kept, trimming, soa, ref writer);
+        int optBytes = request.Edns.Present ? DnsWriter.OptSize(request.Edns) : 0;
         bool isTooMany = kept < total;
         if (!isTooMany)
         {
             Counts whole = WriteRest(reply, request, soa, written, ref writer);
             bool isWhole = written == total && whole.Authority == reply.Authority.Count && whole.Additional >= reply.Additional.Count;
             int length = isWhole ? writer.Position : Unmeasured;
-            if (!trimming.Exceeds(kept, length))
+            if (!trimming.Exceeds(kept, length) && length <= trimming.MaxBytes)
                 return whole;
-            Measure(reply, kept, written, start, isFull: false, soa, ref writer);
+            Measure(reply, kept, written, start, optBytes, isFull: false, soa, ref writer);
             kept = trimming.Keep(kept, length, _trimmed.AsSpan(0, kept + 1));
         }
         else
         {
-            Measure(reply, kept, written, start, isFull: trimming.IsPlainUdp, soa, ref writer);
+            Measure(reply, kept, written, start, optBytes, isFull: trimming.IsPlainUdp, soa, ref writer);
             kept = trimming.Keep(kept, _trimmed[kept], _trimmed.AsSpan(0, kept + 1));
         }
 
         writer.CutAt(kept == 0 ? start : _ends[kept - 1]);
-        int additional = WriteGlue(reply, kept, soa, ref writer);
+        // A negative answer needs its SOA.
+        int authority = total == 0 ? WriteSection(reply.Authority, soa, ref writer) : 0;
+        int additional = WriteGlue(reply, kept, soa, ref writer) + WriteOpt(reply, request, ref writer);
         bool isCut = kept < (isTooMany && !trimming.IsPlainUdp ? trimming.MaxAnswers : total);
-        return new Counts(kept, 0, additional, isCut);
+        return new Counts(kept, authority, additional, isCut);
     }
 
     /// <summary>Writes answers up to a number, or until the message is so long that the rest must be removed.</summary>
@@ -162,10 +166,10 @@ public sealed class ReplyEncoder
     }
 
     /// <summary>Fills <see cref="_trimmed"/> for 0 to <paramref name="count"/> answers.</summary>
-    private void Measure(Reply reply, int count, int written, int start, bool isFull, in SoaFields soa, ref DnsWriter writer)
+    private void Measure(Reply reply, int count, int written, int start, int optBytes, bool isFull, in SoaFields soa, ref DnsWriter writer)
     {
-        int fullAnswers = start, glue = 0;
-        _trimmed[0] = start;
+        int fullAnswers = start, additional = optBytes;
+        _trimmed[0] = start + optBytes;
         for (int i = 0; i < count; i++)
         {
             if (i >= written)
@@ -176,8 +180,8 @@ public sealed class ReplyEncoder
             ref AnswerRecord answer = ref reply.Answers[i];
             fullAnswers += isFull ? writer.FullSize(answer, soa) : 0;
             for (int g = FirstGlue(answer, i); g >= 0; g = NextGlue(reply, g))
-                glue += isFull ? writer.FullSize(reply.Additional[g], soa) : writer.Size(reply.Additional[g], soa);
-            _trimmed[i + 1] = (isFull ? fullAnswers : _ends[i]) + glue;
+                additional += isFull ? writer.FullSize(reply.Additional[g], soa) : writer.Size(reply.Additional[g], soa);
+            _trimmed[i + 1] = (isFull ? fullAnswers : _ends[i]) + additional;
         }
     }
 

@@ -6,7 +6,7 @@ using Praetor.Core.State.Catalog;
 
 namespace Praetor.Api.Dns.Lookups;
 
-/// <summary>NS and SOA queries, which depend only on the domain (dns 4), and the SOA of negative answers.</summary>
+/// <summary>The NS and SOA records of a served domain (dns 4), and the SOA of negative answers.</summary>
 public sealed class AuthorityLookup(DnsZone zone, HostResolver hosts, Shuffler shuffler, TimeProvider time, ILogger logger)
 {
     private const int MaxServers = 3;
@@ -14,10 +14,8 @@ public sealed class AuthorityLookup(DnsZone zone, HostResolver hosts, Shuffler s
     private readonly Selection _selection = new();
 
     /// <summary>Adds up to three name servers to <paramref name="section"/>, and their addresses to <paramref name="glue"/>.</summary>
-    public void AddServers(LookupScope scope, in QueryName question, RecordList section, RecordList glue)
+    public void AddServers(LookupScope scope, DomainNames domain, RecordList section, RecordList glue)
     {
-        DomainNames domain = question.Domain!;
-        WireName? owner = question.DomainOffset == 0 ? null : domain.Apex;
         ServiceAnswers servers = ServiceAnswers.Of(scope.Tables.Service(ServiceRecord.OfServers), zone);
         _selection.Choose(servers, default, scope.Settings.Options.OnlyPassing, shuffler);
         int added = 0;
@@ -31,29 +29,16 @@ public sealed class AuthorityLookup(DnsZone zone, HostResolver hosts, Shuffler s
                 continue;
             }
             uint ttlS = scope.Settings.NodeTtlS;
-            section.Add(new AnswerRecord { Type = RecordType.Ns, Owner = owner, Target = target, TtlS = ttlS });
+            section.Add(new AnswerRecord { Type = RecordType.Ns, Target = target, TtlS = ttlS });
             AddGlue(scope, node.Any, target, ttlS, glue);
             if (++added == MaxServers)
                 return;
         }
     }
 
-    /// <summary>
-    /// Returns the data of the SOA record. The alternate domain has its own SOA only below its apex and in lower case (dns 3).
-    /// </summary>
-    /// <param name="settings">The current options.</param>
-    /// <param name="questionName">Name as sent; empty for reverse lookups.</param>
-    public SoaFields Soa(AnswerSettings settings, ReadOnlySpan<byte> questionName)
-    {
-        bool isAlternate = zone.Alternate is { } alternate
-            && DnsZone.EndsWith(questionName, alternate.Wire, out int offset) && offset > 0;
-        return new SoaFields
-        {
-            Domain = isAlternate ? zone.Alternate : zone.Primary,
-            Options = settings.Options.Soa,
-            Serial = (uint)time.GetUtcNow().ToUnixTimeSeconds(),
-        };
-    }
+    /// <summary>Returns the data of a domain's SOA record.</summary>
+    public SoaFields Soa(AnswerSettings settings, DomainNames domain) =>
+        new() { Domain = domain, Options = settings.Options.Soa, Serial = (uint)time.GetUtcNow().ToUnixTimeSeconds() };
 
     private void AddGlue(LookupScope scope, AddressChoice address, WireName owner, uint ttlS, RecordList glue)
     {
@@ -63,7 +48,7 @@ public sealed class AuthorityLookup(DnsZone zone, HostResolver hosts, Shuffler s
                 break;
             case AddressForm.Host:
                 glue.Add(new AnswerRecord { Type = RecordType.Cname, Owner = owner, Target = address.Target, TtlS = ttlS });
-                hosts.Resolve(scope, address, glue, depth: 0);
+                hosts.Resolve(scope, address, RecordType.Any, glue, depth: 0);
                 break;
             default:
                 glue.Add(new AnswerRecord { Type = address.Type, Owner = owner, Data = address.Data, TtlS = ttlS });

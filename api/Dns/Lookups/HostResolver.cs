@@ -23,20 +23,23 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
     /// <summary>Looks up names; set once by the owner.</summary>
     internal CatalogLookup? Lookup { get; set; }
 
-    /// <summary>Adds all records of a host name, looked up as type ANY.</summary>
+    /// <summary>Adds the aliases and addresses of a host name.</summary>
     /// <param name="scope">State of the query.</param>
     /// <param name="host">An address with a host name.</param>
+    /// <param name="type">A, AAAA or ANY. For other types the client follows the alias itself.</param>
     /// <param name="answers">Receives the records.</param>
     /// <param name="depth">Number of host names followed so far.</param>
     /// <param name="isImported">True for an address from a peer.</param>
-    public void Resolve(LookupScope scope, AddressChoice host, RecordList answers, int depth, bool isImported = false)
+    public void Resolve(LookupScope scope, AddressChoice host, RecordType type, RecordList answers, int depth, bool isImported = false)
     {
+        if (type is not (RecordType.A or RecordType.Aaaa or RecordType.Any))
+            return;
         Span<byte> lowerName = stackalloc byte[DnsLimits.NameBytes];
         lowerName = lowerName[..host.HostName.Length];
         NameText.ToLower(host.HostName, lowerName);
         if (zone.Match(lowerName, out _) is null)
         {
-            ResolveElsewhere(scope, host, lowerName, answers);
+            ResolveElsewhere(scope, host, type, lowerName, answers);
             return;
         }
 
@@ -55,13 +58,14 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
             return;
         }
         Question question = _questions[depth];
-        question.Set(host.HostName, RecordType.Any, host.Target, zone);
+        question.Set(host.HostName, type, host.Target, zone);
         Lookup?.Answer(scope, question, answers, _dropped, depth + 1);
         _dropped.Clear();
     }
 
     /// <summary>Adds the records from recursors. If they were not queried yet, records that the host is needed.</summary>
-    private static void ResolveElsewhere(LookupScope scope, AddressChoice host, ReadOnlySpan<byte> lowerName, RecordList answers)
+    private static void ResolveElsewhere(LookupScope scope, AddressChoice host, RecordType type, ReadOnlySpan<byte> lowerName,
+        RecordList answers)
     {
         if (!scope.Settings.Options.Recurses)
             return;
@@ -76,7 +80,9 @@ public sealed class HostResolver(DnsZone zone, ILogger logger)
         List<(byte[] Wire, WireName Name)> names = [(lowerName.ToArray(), host.Target!)];
         foreach (HostRecord record in scope.Resolved.Of(lowerName))
         {
-            if (NameOf(record.Owner, names) is not { } owner)
+            // A client agent of the last release sends IPv4 addresses for any question.
+            bool isAsked = type == RecordType.Any || record.Type == type || record.Type == RecordType.Cname;
+            if (!isAsked || NameOf(record.Owner, names) is not { } owner)
                 continue;
             WireName? target = record.Type == RecordType.Cname ? NameOf(record.Data, names) : null;
             if (record.Type != RecordType.Cname || target is not null)

@@ -13,11 +13,11 @@ namespace Praetor.Api.Dns.Lookups;
 /// <summary>Result of a lookup. The responder converts it to a response code and an authority section (dns 3).</summary>
 public enum LookupOutcome : byte
 {
-    /// <summary>NOERROR, with or without records.</summary>
+    /// <summary>NOERROR; without records it includes the SOA.</summary>
     Answered,
 
-    /// <summary>NOERROR; without records it includes the SOA.</summary>
-    NoData,
+    /// <summary>The same for a name that only has names below it.</summary>
+    Parent,
 
     /// <summary>NXDOMAIN, because the name is invalid, whatever the catalog contains.</summary>
     Invalid,

@@ -56,7 +56,7 @@ public sealed class NodeLookup(DnsZone zone, HostResolver hosts)
         if (address.Form == AddressForm.Host && (node.Registered ?? address) is { } host)
         {
             answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = host.Target, TtlS = ttlS });
-            hosts.Resolve(scope, host, answers, depth, isImported: !question.Parts.Peer.IsEmpty);
+            hosts.Resolve(scope, host, question.Type, answers, depth, isImported: !question.Parts.Peer.IsEmpty);
         }
     }
 }

@@ -82,7 +82,7 @@ internal sealed class QueryLookup(ServiceLookup services, DnsBackend backend)
         if (ServiceLookup.Asked(question, new ServiceAnswers(result.Instances, zone)) is not { } instances)
             return LookupOutcome.NotFound;
         services.Add(scope, question, instances, isSorted: query.Service.Near.Length > 0, TtlS(scope, query), answers, additional, depth);
-        return LookupOutcome.NoData;
+        return LookupOutcome.Answered;
     }
 
     private static uint TtlS(LookupScope scope, PreparedQuery query) =>

@@ -231,8 +231,8 @@ public sealed class Responder
         }
 
         bool isElsewhere = _question.Parts.Zone == ZoneKind.Elsewhere;
-        // DS records belong to the parent zone, even for the served domains themselves (dns 1).
-        if (settings.Options.Recurses && (isElsewhere || request.Type == RecordType.Ds))
+        // The DS record of a served domain belongs to its parent zone (dns 1).
+        if (settings.Options.Recurses && (isElsewhere || (request.Type == RecordType.Ds && IsApex)))
         {
             length = Recurse;
             return true;
@@ -243,7 +243,6 @@ public sealed class Responder
             return false;
         _reply.Code = ResponseCode.Refused;
         _reply.IsAuthoritative = false;
-        _reply.EchoesEdns = false;
         length = _encoder.Encode(_reply, request, _question.Parts, _backend.Zone, settings.Options, transport, reply);
         return true;
     }
@@ -322,8 +321,10 @@ public sealed class Responder
             Notes = CatalogLookup.Explain(scope, _question);
     }
 
-    /// <summary>NS and SOA questions are about the domain, whatever the name.</summary>
-    private bool IsAboutDomain => _question.Type is RecordType.Ns or RecordType.Soa;
+    private bool IsApex => _question.Parts is { Zone: ZoneKind.Catalog, DomainOffset: 0 };
+
+    /// <summary>Only the domain itself has NS and SOA records.</summary>
+    private bool IsAboutDomain => _question.Type is RecordType.Ns or RecordType.Soa && IsApex;
 
     /// <summary>Rights of the DNS token; null if the token is unknown. For reverse lookups and the domain itself it then has no rights (dns 12).</summary>
     private Authorizer? RightsOf(in DnsClientInfo asker)
@@ -369,7 +370,7 @@ public sealed class Responder
         LookupOutcome outcome = _catalog.Answer(scope, _question, _reply.Answers, _reply.Additional, depth: 0);
         // A name with names below it exists. NXDOMAIN would deny them all to resolvers that ask label by label (RFC 8020, RFC 9156).
         bool isAbsent = outcome == LookupOutcome.Invalid || (outcome == LookupOutcome.NotFound && IsAbsenceCertain);
-        Conclude(scope, isAbsent && IsParentName(asker) ? LookupOutcome.NoData : outcome);
+        Conclude(scope, isAbsent && IsParentName(asker) ? LookupOutcome.Parent : outcome);
     }
 
     /// <summary>Answers a question that has an <see cref="AskedTopic"/> from the rows of that topic.</summary>
@@ -413,17 +414,16 @@ public sealed class Responder
         if (scope.Settings.Options.Recurses && outcome != LookupOutcome.Answered)
             _missing = Recurse;
         Conclude(scope, outcome);
-        if (outcome == LookupOutcome.Answered && _question.Type == RecordType.Soa)
-            _reply.AddSoa(_reply.Authority, _authority.Soa(scope.Settings, default));
     }
 
     private void FillAuthority(LookupScope scope)
     {
         bool isSoa = _question.Type == RecordType.Soa;
         if (isSoa)
-            _reply.AddSoa(_reply.Answers, _authority.Soa(scope.Settings, _question.Name));
+            _reply.AddSoa(_reply.Answers, _authority.Soa(scope.Settings, _question.Parts.Domain!));
         RecordList servers = isSoa ? _reply.Authority : _reply.Answers;
-        _authority.AddServers(scope, _question.Parts, servers, _reply.Additional);
+        _authority.AddServers(scope, _question.Parts.Domain!, servers, _reply.Additional);
+        Conclude(scope, LookupOutcome.Answered);
     }
 
     /// <summary>Sets response code and authority section by the result of the lookup (dns 3).</summary>
@@ -442,7 +442,7 @@ public sealed class Responder
         }
 
         // Clients would cache a wrong negative answer for minutes.
-        bool lacksVirtual = _isLastKnown && _question.Parts.Kind == NameKind.Virtual && _reply.Answers.Count == 0;
+        bool lacksVirtual = _isLastKnown && _question.Parts.Kind == NameKind.Virtual && _reply.Answers.Count + _reply.Additional.Count == 0;
         if (lacksVirtual || (outcome == LookupOutcome.NotFound && !IsAbsenceCertain))
         {
             _reply.Fail(ResponseCode.ServerFailure);
@@ -451,11 +451,9 @@ public sealed class Responder
         bool isNegative = outcome is LookupOutcome.Invalid or LookupOutcome.NotFound;
         if (isNegative)
             _reply.Code = ResponseCode.NameError;
-        if (isNegative || (outcome == LookupOutcome.NoData && _reply.Answers.Count == 0))
-        {
-            _reply.AddSoa(_reply.Authority, _authority.Soa(scope.Settings,
-                _question.Parts.Zone == ZoneKind.Catalog ? _question.Name : default));
-        }
+        // Resolvers refuse the SOA of another zone, and only they know at which reverse zone they forward.
+        if (_reply.Answers.Count == 0 && _question.Parts.Domain is { } domain)
+            _reply.AddSoa(_reply.Authority, _authority.Soa(scope.Settings, domain));
     }
 
     /// <summary>True if the local state is too old to answer from (dns 10). Virtual addresses always need the leader's state.</summary>

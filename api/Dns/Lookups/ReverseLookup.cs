@@ -23,10 +23,11 @@ public sealed class ReverseLookup(DnsZone zone)
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers)
     {
         if (ParseAddress(question.LowerName, question.Parts.DomainOffset) is not { } address)
-            return IsNetwork(question.LowerName, question.Parts.DomainOffset) ? LookupOutcome.NoData : LookupOutcome.Invalid;
+            return IsNetwork(question.LowerName, question.Parts.DomainOffset) ? LookupOutcome.Parent : LookupOutcome.Invalid;
         if (FindName(scope.Tables, address.ToString()) is not { } target)
             return LookupOutcome.NotFound;
-        answers.Add(new AnswerRecord { Type = RecordType.Ptr, Target = target });
+        if (question.Type is RecordType.Ptr or RecordType.Any)
+            answers.Add(new AnswerRecord { Type = RecordType.Ptr, Target = target });
         return LookupOutcome.Answered;
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Names;
 using Praetor.Api.Dns.Wire;
@@ -62,7 +63,7 @@ public sealed class ServiceLookup
 
         Weigh(question, instances, selection);
         AddRecords(scope, question, instances, selection, scope.Settings.ServiceTtlS(service.LowerName), answers, additional, depth);
-        return LookupOutcome.NoData;
+        return LookupOutcome.Answered;
     }
 
     /// <summary>Returns the instances that have the port in the question, if it has one; null if there are none.</summary>
@@ -117,7 +118,7 @@ public sealed class ServiceLookup
         if (answers.Count == before && firstHost is not null)
         {
             answers.Add(new AnswerRecord { Type = RecordType.Cname, Owner = question.Owner, Target = firstHost.Target, TtlS = ttlS });
-            ResolveHost(scope, source, firstHost, ttlS, answers, depth);
+            ResolveHost(scope, source, firstHost, question.Type, ttlS, answers, depth);
         }
     }
 
@@ -133,7 +134,7 @@ public sealed class ServiceLookup
                 continue;
             int glue = additional.Count;
             if (address.Form == AddressForm.Host)
-                ResolveHost(scope, source, address, ttlS, additional, depth);
+                ResolveHost(scope, source, address, RecordType.Any, ttlS, additional, depth);
             else
                 additional.Add(new AnswerRecord { Type = address.Type, Owner = address.Target, Data = address.Data, TtlS = ttlS });
             answers.Add(new AnswerRecord
@@ -152,10 +153,11 @@ public sealed class ServiceLookup
     }
 
     /// <summary>Adds the records of a host name. For a service, only addresses and aliases are kept, with the TTL of the service.</summary>
-    private void ResolveHost(LookupScope scope, ServiceAnswers source, AddressChoice host, uint ttlS, RecordList section, int depth)
+    private void ResolveHost(LookupScope scope, ServiceAnswers source, AddressChoice host, RecordType type, uint ttlS,
+        RecordList section, int depth)
     {
         int from = section.Count;
-        _hosts.Resolve(scope, host, section, depth, source.IsImported);
+        _hosts.Resolve(scope, host, type, section, depth, source.IsImported);
         int kept = from;
         for (int i = from; i < section.Count; i++)
         {
@@ -173,7 +175,7 @@ public sealed class ServiceLookup
     private static AddressChoice AddressOf(InstanceAnswers instance, Question question)
     {
         AddressChoice address = instance.For(question.Type);
-        return address.NodeFallback is not null && question.Name.SequenceEqual(address.HostName) ? address.NodeFallback : address;
+        return address.NodeFallback is not null && Ascii.EqualsIgnoreCase(question.Name, address.HostName) ? address.NodeFallback : address;
     }
 
     private NamedAnswers? OfGateways(string lowerName, MeshView found) => Load(null, lowerName, AnswersOf(found.View, _zone));

@@ -15,23 +15,23 @@ public sealed class VirtualLookup
     private readonly byte[] _ipv4 = new byte[4];
     private readonly byte[] _ipv6 = new byte[16];
 
-    /// <summary>Adds the IPv4 address for any record type, and at an agent with IPv6 the other one, too (mesh 6.1).</summary>
+    /// <summary>Adds the IPv4 address, and at an agent with IPv6 the other one (mesh 6.1). One of another type is additional.</summary>
     public LookupOutcome Answer(LookupScope scope, Question question, RecordList answers, RecordList additional, int depth)
     {
         Span<char> buffer = stackalloc char[DnsLimits.NameChars];
         ReadOnlySpan<char> name = question.Text(question.Parts.Subject, buffer);
         if (_assigned.Find(scope.Tables, question.Parts.Peer.IsEmpty ? name : PeeringTable.Qualified(question.PeerName(), name.ToString())) is not { } assigned)
             return LookupOutcome.Answered;
-        bool hasIPv6 = scope.Settings.Options.HasIPv6;
-        Add(hasIPv6 && question.Type == RecordType.Aaaa ? additional : answers, RecordType.A, assigned.Ranges.IPv4, _ipv4);
-        if (hasIPv6)
-            Add(question.Type is RecordType.Aaaa or RecordType.Any ? answers : additional, RecordType.Aaaa, assigned.Ranges.IPv6, _ipv6);
+        Add(RecordType.A, assigned.Ranges.IPv4, _ipv4);
+        if (scope.Settings.Options.HasIPv6)
+            Add(RecordType.Aaaa, assigned.Ranges.IPv6, _ipv6);
         return LookupOutcome.Answered;
 
-        void Add(RecordList section, RecordType type, VirtualRange range, byte[] kept)
+        void Add(RecordType type, VirtualRange range, byte[] kept)
         {
             byte[] address = depth > 0 ? new byte[kept.Length] : kept;
             range.Write(assigned.Number, address);
+            RecordList section = question.Type == type || question.Type == RecordType.Any ? answers : additional;
             section.Add(new AnswerRecord { Type = type, Owner = question.LowerOwner, Data = address, TtlS = scope.Settings.NodeTtlS });
         }
     }

@@ -40,7 +40,8 @@ internal ref struct MessageText
     /// <summary>Reads the next section: answers, authority, additional.</summary>
     /// <param name="ttlS">The shortest TTL; 0 without records.</param>
     /// <param name="onlyAddresses">Leaves out all records but A and AAAA.</param>
-    public List<string> ReadSection(out uint ttlS, bool onlyAddresses = false)
+    /// <param name="only">Leaves out all records of other types.</param>
+    public List<string> ReadSection(out uint ttlS, bool onlyAddresses = false, RecordType only = RecordType.Any)
     {
         var lines = new List<string>();
         uint shortest = uint.MaxValue;
@@ -51,7 +52,7 @@ internal ref struct MessageText
             byte[]? owner = WireReader.ReadName(_message, _at);
             if (owner is null || !WireReader.TryReadRecord(_message, ref _at, out RecordType type, out _, out ReadOnlySpan<byte> data))
                 break;
-            if (onlyAddresses && type is not (RecordType.A or RecordType.Aaaa))
+            if ((onlyAddresses && type is not (RecordType.A or RecordType.Aaaa)) || (only != RecordType.Any && type != only))
                 continue;
             int begin = _at - data.Length;
             uint ttl = BinaryPrimitives.ReadUInt32BigEndian(_message[(begin - 6)..]);

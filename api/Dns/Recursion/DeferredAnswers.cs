@@ -51,7 +51,11 @@ internal sealed class DeferredAnswers(AnswerOnce once, ResponderPool responders,
         var asker = new LateAsker(transport, client?.GetAddressBytes() ?? [], Token: token) { IsClientsToken = token is not null };
         PooledReply reply = await once(packet, asker, null, cancellation).ConfigureAwait(false);
         if (reply.Length == Responder.NeedsHosts)
-            reply = await once(packet, asker, await ResolveAsync(reply.Wanted, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+        {
+            ResolvedHosts hosts = await ResolveAsync(reply.Wanted, FamilyOf(packet.Span), cancellation).ConfigureAwait(false);
+            reply = await once(packet, asker, hosts, cancellation).ConfigureAwait(false);
+        }
+
         if (reply.Length == Responder.Recurse)
             reply = await RecurseAsync(packet, transport, cancellation).ConfigureAwait(false);
         if (reply.Array is not { } frame)
@@ -79,11 +83,16 @@ internal sealed class DeferredAnswers(AnswerOnce once, ResponderPool responders,
         return preview;
     }
 
-    private async Task<ResolvedHosts> ResolveAsync(IReadOnlyList<byte[]> wanted, CancellationToken cancellation)
+    private static RecordType FamilyOf(ReadOnlySpan<byte> packet) =>
+        DnsRequestParser.Parse(packet, out DnsRequest request) == RequestVerdict.Question && request.Type == RecordType.Aaaa
+            ? RecordType.Aaaa
+            : RecordType.A;
+
+    private async Task<ResolvedHosts> ResolveAsync(IReadOnlyList<byte[]> wanted, RecordType type, CancellationToken cancellation)
     {
         var told = new Task<IReadOnlyList<HostRecord>>[wanted.Count];
         for (int i = 0; i < told.Length; i++)
-            told[i] = recursors.ResolveAsync(wanted[i], cancellation).AsTask();
+            told[i] = recursors.ResolveAsync(wanted[i], type, cancellation).AsTask();
         var hosts = new ResolvedHosts();
         for (int i = 0; i < told.Length; i++)
             hosts.Add(wanted[i], await told[i].ConfigureAwait(false));

@@ -59,27 +59,15 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
 
     /// <summary>Resolves a host outside the served domains to its addresses and aliases (dns 5). Empty if it is unknown.</summary>
     /// <param name="host">Name in wire format.</param>
+    /// <param name="type">A or AAAA.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    public async ValueTask<IReadOnlyList<HostRecord>> ResolveAsync(byte[] host, CancellationToken cancellation)
+    public async ValueTask<IReadOnlyList<HostRecord>> ResolveAsync(byte[] host, RecordType type, CancellationToken cancellation)
     {
-        byte[] request = QuestionPacket.Of(host, RecordType.A);
-        if (!TryEnter())
-            return [];
-        try
-        {
-            foreach (string recursor in InOrder())
-            {
-                // Use the first reply, whatever its content.
-                if (await AskAsync(recursor, request, DnsTransport.Udp, cancellation).ConfigureAwait(false) is { } reply)
-                    return HostRecord.Read(reply, MaxHostRecords);
-            }
-
-            return [];
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _underWay);
-        }
+        byte[] request = QuestionPacket.Of(host, type);
+        byte[]? reply = await ForwardAsync(request, DnsTransport.Udp, cancellation).ConfigureAwait(false);
+        if (reply is not null && IsTruncated(reply))
+            reply = await ForwardAsync(request, DnsTransport.Tcp, cancellation).ConfigureAwait(false) ?? reply;
+        return reply is null ? [] : HostRecord.Read(reply, MaxHostRecords);
     }
 
     private bool TryEnter()
@@ -100,6 +88,8 @@ internal sealed class Recursors(Func<DnsOptions> options, TimeProvider time, ILo
     }
 
     private static ResponseCode CodeOf(byte[] reply) => (ResponseCode)(reply[3] & 0xf);
+
+    private static bool IsTruncated(byte[] reply) => (reply[2] & 0x02) != 0;
 
     /// <summary>Queries one recursor; null if it does not answer in time.</summary>
     private async ValueTask<byte[]?> AskAsync(string recursor, ReadOnlyMemory<byte> request, DnsTransport transport, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Net;
 using Praetor.Api.Dns;
 using Praetor.Api.Dns.Answers;
 using Praetor.Api.Dns.Preview;
+using Praetor.Api.Dns.Wire;
 
 namespace Praetor.Api.Move.Rehearsal;
 
@@ -16,7 +17,7 @@ internal static class DnsComparison
     public static async Task<string?> RunAsync(
         IDnsListener copy, byte[] query, byte[] reply, DnsTransport transport, IPAddress? client, CancellationToken cancellation)
     {
-        Records consul = Records.Of(reply), same = await AskAsync(transport).ConfigureAwait(false);
+        Records consul = Records.Of(query, reply), same = await AskAsync(transport).ConfigureAwait(false);
         if (consul.Code != same.Code)
             return $"{same.Code} for {consul.Code}";
         if (consul.Answers.SetEquals(same.Answers) && consul.Addresses.IsSubsetOf(same.Addresses))
@@ -30,16 +31,19 @@ internal static class DnsComparison
 
         async Task<Records> AskAsync(DnsTransport by) =>
             await copy.QueryAsync(query, by, client, null, cancellation).ConfigureAwait(false) is { } answer && (answer[3] & 0xF) != 2
-                ? Records.Of(answer)
+                ? Records.Of(query, answer)
                 : throw new IOException("no answer");
     }
 
     private sealed record Records(string Code, HashSet<string> Answers, HashSet<string> Addresses)
     {
-        public static Records Of(byte[] reply)
+        public static Records Of(byte[] query, byte[] reply)
         {
+            // Consul also answers with records of other types, and resolves an alias whatever the type (dns 3, 5).
+            _ = DnsRequestParser.Parse(query, out DnsRequest question);
+            bool isAlias = new MessageText(reply).ReadSection(out _, only: RecordType.Cname).Count > 0;
             var text = new MessageText(reply);
-            List<string> answers = text.ReadSection(out _);
+            List<string> answers = text.ReadSection(out _, only: isAlias ? RecordType.Cname : question.Type);
             text.ReadSection(out _);
             List<string> addresses = text.ReadSection(out _, onlyAddresses: true);
             return new(text.Code, new(answers, StringComparer.OrdinalIgnoreCase), new(addresses, StringComparer.OrdinalIgnoreCase));

@@ -53,7 +53,7 @@ public class DigTests
     [InlineData("+edns=1 +noednsneg web.service.consul", "status: BADVERS", "flags: qr rd; QUERY: 1, ANSWER: 0, AUTHORITY: 0")]
     [InlineData("+edns=255 +noednsneg +tcp example.com", "status: BADVERS", "EDNS: version: 0")]
     [InlineData("+edns=1 web.service.consul", "status: NOERROR", "ANSWER: 1")]
-    [InlineData("example.com", "status: REFUSED", "flags: qr rd; QUERY: 1, ANSWER: 0, AUTHORITY: 0, ADDITIONAL: 0")]
+    [InlineData("example.com", "status: REFUSED", "flags: qr rd; QUERY: 1, ANSWER: 0, AUTHORITY: 0, ADDITIONAL: 1")]
     public async Task Dig_sees_code_and_flags(string arguments, string status, string flags)
     {
         await using DnsServer server = Start();

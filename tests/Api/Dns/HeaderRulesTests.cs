@@ -157,14 +157,14 @@ public class HeaderRulesTests
     public void RD_that_was_not_set_stays_clear() => Assert.False(_world.Ask(new DnsQuery("n1.node.consul") { Flags = 0 }).RD);
 
     [Fact]
-    public void Names_outside_the_domain_are_REFUSED_without_AA_and_OPT()
+    public void Names_outside_the_domain_are_REFUSED_without_AA()
     {
         DnsMessage reply = _world.Ask(new DnsQuery("example.com") { EdnsSize = 1232 });
         Assert.Equal("REFUSED", reply.Code);
         Assert.Equal("example.com. A 1", reply.Question);
         Assert.True(reply.RD);
         Assert.False(reply.AA || reply.RA);
-        Assert.Null(reply.EdnsSize);
+        Assert.Equal((ushort)1232, reply.EdnsSize);
         Assert.Equal((0, 0, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
     }
 

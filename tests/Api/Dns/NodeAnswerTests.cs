@@ -65,12 +65,12 @@ public class NodeAnswerTests
     }
 
     [Fact]
-    public void An_address_of_the_other_family_gives_an_empty_answer_with_metadata_and_without_SOA()
+    public void An_address_of_the_other_family_gives_an_empty_answer_with_metadata_and_SOA()
     {
         DnsMessage reply = _world.Ask("n1.node.consul", "AAAA");
         Assert.Equal("NOERROR", reply.Code);
         Assert.Empty(reply.Answers);
-        Assert.Empty(reply.Authority);
+        Assert.Equal("SOA", Assert.Single(reply.Authority).Type);
         Assert.Equal(2, reply.Additional.Count);
         Assert.Equal(["2001:db8::1"], _world.Ask("n6.node.consul", "AAAA").AnswerData);
         Assert.Empty(_world.Ask("n6.node.consul", "A").Answers);
@@ -84,11 +84,11 @@ public class NodeAnswerTests
     [InlineData("n1.node.consul", "IXFR")]
     [InlineData("nosuch.node.consul", "SRV")]
     [InlineData("nosuch.node.consul", "PTR")]
-    public void Other_types_are_empty_whether_the_node_exists_or_not(string name, string type)
+    public void Other_types_are_NODATA_whether_the_node_exists_or_not(string name, string type)
     {
         DnsMessage reply = _world.Ask(name, type);
         Assert.Equal("NOERROR", reply.Code);
-        Assert.Equal((0, 0, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
+        Assert.Equal((0, 1, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
     }
 
     [Theory]
@@ -145,15 +145,12 @@ public class NodeAnswerTests
     public void A_host_name_is_a_CNAME_for_any_address_type(string type) =>
         Assert.Equal(["ext.node.consul. 12 CNAME www.example.com."], _world.Ask("ext.node.consul", type).Answers.Select(r => r.ToString()));
 
-    [Fact]
-    public void A_host_name_in_the_domain_is_followed_with_all_its_records()
-    {
-        _world.Node("alias", "N1.node.consul");
-        DnsMessage reply = _world.Ask(new DnsQuery("alias.node.consul") { EdnsSize = 4096 });
-        Assert.Equal(
-            ["alias.node.consul. 12 CNAME N1.node.consul.", "N1.node.consul. 12 A 10.0.0.1", "N1.node.consul. 12 TXT \"rack=r1\"", "N1.node.consul. 12 TXT \"zone=z\""],
-            reply.Answers.Select(r => r.ToString()));
-    }
+    [Theory]
+    [InlineData("A", "10.0.0.33")]
+    [InlineData("AAAA", "2001:db8::33")]
+    public void A_host_name_in_the_domain_is_followed_with_the_type_of_the_question(string type, string address) => Assert.Equal(
+        ["alias.node.consul. 12 CNAME Both.node.consul.", $"Both.node.consul. 12 {type} {address}"],
+        _world.Node("alias", "Both.node.consul").Ask("alias.node.consul", type).Answers.Select(r => r.ToString()));
 
     [Fact]
     public void Circular_aliases_end()

@@ -36,7 +36,7 @@ public class OtherNamesTests
         Assert.Equal("NOERROR", reply.Code);
         Assert.Equal([expected], reply.Answers.Select(r => $"AN {r.Data}").Concat(reply.Additional.Select(r => $"AD {r.Data}")));
         Assert.All(reply.Answers, record => Assert.Equal(9u, record.Ttl));
-        Assert.Empty(reply.Authority);
+        Assert.Equal(reply.Answers.Count == 0 ? [Soa("consul")] : [], reply.Authority.Select(r => r.ToString()));
     }
 
     [Fact]
@@ -56,25 +56,38 @@ public class OtherNamesTests
     }
 
     [Theory]
-    [InlineData("consul", "consul", "consul")]
-    [InlineData("any.thing.Consul", "consul", "consul")]
-    [InlineData("web.service.alt", "alt", "alt")]
-    [InlineData("alt", "consul", "alt")] // the apex of the alternate domain speaks for the primary
-    [InlineData("web.service.ALT", "consul", "alt")]
-    public void SOA_does_not_depend_on_the_name(string name, string soaDomain, string domain)
+    [InlineData("consul")]
+    [InlineData("alt")]
+    public void Each_domain_has_its_own_SOA(string domain)
     {
-        DnsMessage reply = _world.Ask(name, "SOA");
+        DnsMessage reply = _world.Ask(domain, "SOA");
         Assert.Equal("NOERROR", reply.Code);
-        Assert.Equal([Soa(soaDomain)], reply.Answers.Select(r => r.ToString()));
+        Assert.Equal([Soa(domain)], reply.Answers.Select(r => r.ToString()));
         string server = $"srv1.node.dc1.{domain}.";
         Assert.Equal([$"{domain}. 9 NS {server}"], reply.Authority.Select(r => r.ToString()));
         Assert.Equal([$"{server} 9 A 10.0.0.1"], reply.Additional.Select(r => r.ToString()));
     }
 
     [Theory]
+    [InlineData("web.service.consul", "SOA", "consul")]
+    [InlineData("web.service.consul", "NS", "consul")]
+    [InlineData("web.service.consul", "TXT", "consul")]
+    [InlineData("service.consul", "NS", "consul")]
+    [InlineData("srv1.node.consul", "SOA", "consul")]
+    [InlineData("srv1.node.consul", "AAAA", "consul")]
+    [InlineData("web.service.ALT", "MX", "alt")]
+    [InlineData("Alt", "A", "alt")]
+    public void A_type_without_records_is_NODATA_with_the_SOA_of_the_domain_that_was_asked(string name, string type, string domain)
+    {
+        DnsMessage reply = _world.Ask(name, type);
+        Assert.Equal(("NOERROR", 0), (reply.Code, reply.Answers.Count));
+        Assert.Equal([Soa(domain)], reply.Authority.Select(r => r.ToString()));
+    }
+
+    [Theory]
     [InlineData("nosuch.service.consul", "consul")]
     [InlineData("nosuch.service.alt", "alt")]
-    [InlineData("nosuch.service.Alt", "consul")]
+    [InlineData("nosuch.service.Alt", "alt")]
     public void Negative_answers_carry_the_SOA(string name, string domain)
     {
         DnsMessage reply = _world.Ask(name);
@@ -91,7 +104,7 @@ public class OtherNamesTests
         HashSet<string> seen = [];
         for (int i = 0; i < 50; i++)
         {
-            DnsMessage reply = _world.Ask(new DnsQuery("x.Consul", "NS") { EdnsSize = 1232 });
+            DnsMessage reply = _world.Ask(new DnsQuery("consul", "NS") { EdnsSize = 1232 });
             Assert.Equal(3, reply.Answers.Count);
             Assert.Equal(reply.AnswerData, reply.Additional.Select(r => r.Owner));
             Assert.All(reply.Answers, record => Assert.Equal(("consul.", 9u), (record.Owner, record.Ttl)));
@@ -108,11 +121,11 @@ public class OtherNamesTests
     }
 
     [Fact]
-    public void Without_servers_NS_is_empty()
+    public void Without_servers_NS_is_NODATA()
     {
         DnsMessage reply = new DnsWorld().Ask("consul", "NS");
         Assert.Equal("NOERROR", reply.Code);
-        Assert.Equal((0, 0, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
+        Assert.Equal((0, 1, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
     }
 
     [Theory]
@@ -121,9 +134,9 @@ public class OtherNamesTests
     [InlineData("77.0.0.10.in-addr.arpa", "db.service.dc1.consul.")]
     [InlineData("6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa", "n6.node.dc1.consul.")]
     [InlineData("7.7.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.B.D.0.1.0.0.2.ip6.arpa", "web.service.dc1.consul.")]
-    public void Reverse_lookups_answer_any_record_type(string name, string expected)
+    public void Reverse_lookups_name_the_node_or_service(string name, string expected)
     {
-        foreach (string type in (string[])["PTR", "A", "ANY"])
+        foreach (string type in (string[])["PTR", "ANY"])
         {
             DnsMessage reply = _world.Ask(name, type);
             Assert.Equal([$"{name}. 0 PTR {expected}"], reply.Answers.Select(r => r.ToString()));
@@ -132,12 +145,13 @@ public class OtherNamesTests
         }
     }
 
-    [Fact]
-    public void A_reverse_lookup_for_SOA_returns_both_records()
+    [Theory]
+    [InlineData("A")]
+    [InlineData("SOA")]
+    public void A_known_address_has_no_records_of_other_types(string type)
     {
-        DnsMessage reply = _world.Ask("1.0.0.10.in-addr.arpa", "SOA");
-        Assert.Equal("PTR", Assert.Single(reply.Answers).Type);
-        Assert.Equal([Soa("consul")], reply.Authority.Select(r => r.ToString()));
+        DnsMessage reply = _world.Ask("1.0.0.10.in-addr.arpa", type);
+        Assert.Equal(("NOERROR", 0, 0), (reply.Code, reply.Answers.Count, reply.Authority.Count));
     }
 
     [Theory]
@@ -165,7 +179,7 @@ public class OtherNamesTests
                 string asked = string.Join('.', labels[skipped..]);
                 DnsMessage reply = _world.Ask(asked, type);
                 Assert.Equal((asked, type, "NOERROR"), (asked, type, reply.Code));
-                if (skipped > 0)
+                if (skipped > 0 && labels[^1] != "arpa")
                     Assert.Equal(["SOA"], reply.Answers.Concat(reply.Authority).Select(record => record.Type));
             }
         }
@@ -192,11 +206,11 @@ public class OtherNamesTests
     [InlineData("12.ip6.arpa")]
     [InlineData("g.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa")]
     [InlineData("home.arpa")]
-    public void Unknown_addresses_and_malformed_names_are_NXDOMAIN_with_the_primary_SOA(string name)
+    public void Unknown_addresses_and_malformed_names_are_NXDOMAIN_without_the_SOA_of_another_zone(string name)
     {
         DnsMessage reply = _world.Ask(new DnsQuery(name, "PTR") { EdnsSize = 1232 });
         Assert.Equal("NXDOMAIN", reply.Code);
-        Assert.Equal([Soa("consul")], reply.Authority.Select(r => r.ToString()));
+        Assert.Empty(reply.Authority);
         Assert.Equal((ushort)1232, reply.EdnsSize);
     }
 

@@ -178,12 +178,13 @@ public class RecursionTests
     }
 
     [Fact]
-    public async Task DS_queries_for_the_domain_itself_are_forwarded()
+    public async Task Only_the_DS_query_for_the_domain_itself_is_forwarded()
     {
         await using var upstream = Upstream.Failing(3);
         await using DnsServer server = Start(upstream.Address);
 
-        Assert.Equal("NXDOMAIN", (await AskAsync(server, new DnsQuery("web.service.consul", "DS"))).Code);
+        Assert.Equal("NXDOMAIN", (await AskAsync(server, new DnsQuery("consul", "DS"))).Code);
+        Assert.Equal("NOERROR", (await AskAsync(server, new DnsQuery("web.service.consul", "DS"))).Code);
         Assert.Single(upstream.Requests);
     }
 
@@ -232,7 +233,6 @@ public class RecursionTests
                 "real.example.net. 9 A 192.0.2.2",
             ],
             reply.Answers.Select(static record => record.ToString()));
-        // Addresses of the first family alone are asked for, over UDP.
         (string transport, byte[] request) = Assert.Single(upstream.Requests);
         Assert.Equal("udp", transport);
         Assert.Equal([.. DnsQuery.WireName("far.example.com"), 0, 1, 0, 1], request[12..]);
@@ -271,6 +271,42 @@ public class RecursionTests
             (await AskAsync(server, new DnsQuery("outside.node.consul"))).Answers.Select(static record => record.ToString()));
     }
 
+    [Theory]
+    [InlineData("far.service.consul")]
+    [InlineData("outside.node.consul")]
+    public async Task A_host_name_is_resolved_with_the_type_of_the_question(string name)
+    {
+        await using var upstream = new Upstream(request => request[^3] == 28
+            ? Upstream.Reply(request, 0, (null, 28, IPAddress.Parse("2001:db8::7").GetAddressBytes()))
+            : Upstream.Reply(request, 0, (null, 1, [192, 0, 2, 1])));
+        await using DnsServer server = Start(upstream.Address);
+
+        Assert.Equal(["2001:db8::7"], (await AskAsync(server, new DnsQuery(name, "AAAA"))).AnswerData.Skip(1));
+        Assert.Empty((await AskAsync(server, new DnsQuery(name, "MX"))).AnswerData.Skip(1));
+    }
+
+    [Fact]
+    public async Task A_host_name_is_resolved_by_the_first_recursor_that_works()
+    {
+        await using Upstream refusing = Upstream.Failing(5), failing = Upstream.Failing(2), knowing = Upstream.Knowing(192, 0, 2, 1);
+        await using DnsServer server = Start(refusing.Address, failing.Address, knowing.Address);
+
+        Assert.Equal(["far.example.com.", "192.0.2.1"], (await AskAsync(server, new DnsQuery("far.service.consul"))).AnswerData);
+    }
+
+    [Fact]
+    public async Task A_host_name_whose_answer_is_truncated_is_resolved_over_TCP()
+    {
+        int asked = 0;
+        await using var upstream = new Upstream(request => Interlocked.Increment(ref asked) == 1
+            ? [request[0], request[1], 0x83, .. request[3..]]
+            : Upstream.Reply(request, 0, (null, 1, [192, 0, 2, 1])));
+        await using DnsServer server = Start(upstream.Address);
+
+        Assert.Equal(["far.example.com.", "192.0.2.1"], (await AskAsync(server, new DnsQuery("far.service.consul"))).AnswerData);
+        Assert.Equal(["udp", "tcp"], upstream.Requests.Select(static request => request.Transport));
+    }
+
     [Fact]
     public async Task An_unresolvable_host_name_stays_a_CNAME()
     {
@@ -302,7 +338,7 @@ public class RecursionTests
         await using var upstream = Upstream.Knowing(192, 0, 2, 7);
         await using DnsServer server = Start();
         DnsMessage refused = await AskAsync(server, new DnsQuery("example.com") { EdnsSize = 1232 });
-        Assert.Equal(("REFUSED", false, false, null), (refused.Code, refused.AA, refused.RA, refused.EdnsSize));
+        Assert.Equal(("REFUSED", false, false, (ushort?)1232), (refused.Code, refused.AA, refused.RA, refused.EdnsSize));
 
         server.Reload(new DnsOptions { Recursors = [upstream.Address], Recurses = true, RecursorTimeout = s_recursorTimeout });
         Assert.Equal("NOERROR", (await AskAsync(server, new DnsQuery("example.com"))).Code);

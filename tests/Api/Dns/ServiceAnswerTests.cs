@@ -16,7 +16,6 @@ public class ServiceAnswerTests
     [Theory]
     [InlineData("A")]
     [InlineData("ANY")]
-    [InlineData("TXT")]
     public void Address_answers_have_no_additional_records(string type)
     {
         DnsMessage reply = World().Service("n1", "web").Service("n2", "web").Ask("WEB.Service.CONSUL", type);
@@ -32,6 +31,7 @@ public class ServiceAnswerTests
     [InlineData("PTR")]
     [InlineData("CAA")]
     [InlineData("DS")]
+    [InlineData("TXT")]
     public void No_record_of_the_type_is_NODATA_with_SOA(string type)
     {
         DnsMessage reply = World().Service("n1", "web").Ask("web.service.consul", type);
@@ -62,11 +62,11 @@ public class ServiceAnswerTests
     }
 
     [Fact]
-    public void Virtual_names_without_address_are_empty()
+    public void Virtual_names_without_address_are_NODATA()
     {
         DnsMessage reply = World().Service("n1", "web").Ask("web.virtual.consul");
         Assert.Equal("NOERROR", reply.Code);
-        Assert.Equal((0, 0, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
+        Assert.Equal((0, 1, 0), (reply.Answers.Count, reply.Authority.Count, reply.Additional.Count));
     }
 
     [Theory]
@@ -74,18 +74,19 @@ public class ServiceAnswerTests
     [InlineData("AAAA")]
     [InlineData("SRV")]
     [InlineData("MX")]
-    public void A_virtual_name_returns_its_address_for_any_record_type(string type)
+    public void A_virtual_name_has_its_address_as_the_answer_or_for_other_types_as_an_additional_record(string type)
     {
         DnsWorld world = new DnsWorld(new DnsOptions { NodeTtl = TimeSpan.FromSeconds(7) }).Node("n1", "10.0.0.1").Service("n1", "web-proxy", proxyFor: "web");
         DnsMessage reply = world.Ask("v1.WEB.Virtual.Consul", type);
-        Assert.Equal("v1.web.virtual.Consul. 7 A 240.0.0.1", Assert.Single(reply.Answers).ToString());
+        Assert.Equal("v1.web.virtual.Consul. 7 A 240.0.0.1", Assert.Single(type == "A" ? reply.Answers : reply.Additional).ToString());
+        Assert.Equal(type == "A" ? (1, 0) : (0, 1), (reply.Answers.Count, reply.Authority.Count));
         Assert.Empty(world.Ask("web.virtual.peer1.consul", type).Answers);
     }
 
     [Theory]
     [InlineData("A", "240.0.0.1", "2000::ffff:0:1")]
     [InlineData("AAAA", "2000::ffff:0:1", "240.0.0.1")]
-    [InlineData("SRV", "240.0.0.1", "2000::ffff:0:1")]
+    [InlineData("SRV", "", "240.0.0.1 2000::ffff:0:1")]
     [InlineData("ANY", "240.0.0.1 2000::ffff:0:1", "")]
     public void An_agent_with_IPv6_has_virtual_addresses_of_both_families(string type, string answers, string additional)
     {
@@ -101,6 +102,7 @@ public class ServiceAnswerTests
         DnsWorld world = new DnsWorld().Node("n1", "10.0.0.1").Service("n1", "web-proxy", proxyFor: "web");
         world.HasLeader = world.IsFresh = false;
         Assert.Equal(["240.0.0.1"], world.Ask("web.virtual.consul").AnswerData);
+        Assert.Equal("NOERROR", world.Ask("web.virtual.consul", "AAAA").Code);
         Assert.Equal("SERVFAIL", world.Ask("db.virtual.consul").Code);
     }
 
@@ -255,7 +257,7 @@ public class ServiceAnswerTests
     {
         DnsWorld world = World().Service("n1", "web", address: "web.service.consul");
         Assert.Equal(["10.0.0.1"], world.Ask("web.service.consul").AnswerData);
-        Assert.Equal(["CNAME", "A"], world.Ask("WEB.service.consul").Answers.Select(r => r.Type)); // case counts, and then it is followed
+        Assert.Equal(["10.0.0.1"], world.Ask("WEB.service.consul").AnswerData);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public class TrimmingTests
     {
         DnsMessage reply = Ask(World(12), type, (ushort?)edns);
         Assert.Equal((answers, additional, isCut), (reply.Answers.Count, reply.Additional.Count, reply.TC));
-        Assert.Equal(isCut ? null : (ushort?)edns, reply.EdnsSize); // OPT is lost when trimming
+        Assert.Equal((ushort?)edns, reply.EdnsSize);
         Assert.True(reply.Length <= Math.Max(512, edns ?? 0));
         if (isCut)
             Assert.All(reply.Additional, record => Assert.Equal("A", record.Type));
@@ -97,18 +97,15 @@ public class TrimmingTests
     public void One_answer_is_kept_even_if_it_is_too_large()
     {
         DnsWorld world = new DnsWorld().Node("n1", "10.0.0.1", meta: [("a", new string('x', 500)), ("b", new string('y', 500))]).Service("n1", "web");
-        DnsMessage reply = Ask(world, "SRV");
-        Assert.Equal((1, 3), (reply.Answers.Count, reply.Additional.Count));
-        Assert.True(reply.Length > 1000);
         Assert.Single(world.Ask("n1.node.consul", "TXT").Answers);
     }
 
     [Fact]
-    public void Metadata_and_OPT_are_removed_before_answers()
+    public void Metadata_is_removed_before_answers()
     {
         DnsMessage reply = Ask(World(5, meta: 8), "SRV", 700);
         Assert.Equal((5, 5, false), (reply.Answers.Count, reply.Additional.Count, reply.TC));
-        Assert.Null(reply.EdnsSize);
+        Assert.Equal((ushort)700, reply.EdnsSize);
     }
 
     [Fact]
@@ -144,13 +141,30 @@ public class TrimmingTests
         Assert.Equal((most.Answers.Count, false), (asOffered.Answers.Count, asOffered.TC));
     }
 
-    [Fact]
-    public void Metadata_of_one_answer_does_not_make_a_long_datagram()
+    [Theory]
+    [InlineData("n1.node.consul", "A", "A")]
+    [InlineData("n1.node.consul", "AAAA", "SOA")]
+    [InlineData("web.service.consul", "SRV", "SRV A")]
+    public void Metadata_that_exceeds_the_clients_limit_is_left_out(string name, string type, string records)
     {
-        DnsWorld world = new DnsWorld().Node("n1", "10.0.0.1", meta: [.. Enumerable.Range(0, 64).Select(i => ($"key{i}", new string('x', 500)))]);
-        DnsMessage reply = world.Ask("n1.node.consul", "A");
-        Assert.Single(reply.Answers);
-        Assert.InRange(reply.Length, 8000, 8192 + 600);
+        DnsWorld world = World(1, meta: 64);
+        DnsMessage reply = world.Ask(new DnsQuery(name, type) { EdnsSize = 1232 });
+        Assert.Equal(records.Split(' '), reply.Answers.Concat(reply.Authority).Concat(reply.Additional).Select(record => record.Type));
+        Assert.Equal(((ushort?)1232, false), (reply.EdnsSize, reply.TC));
+    }
+
+    [Theory]
+    [InlineData("A")]
+    [InlineData("SRV")]
+    public void A_cut_answer_has_room_for_its_OPT_record(string type)
+    {
+        DnsWorld world = World(60);
+        for (ushort size = 500; size < 700; size++)
+        {
+            DnsMessage reply = world.Ask(new DnsQuery("web.service.consul", type) { EdnsSize = size, Subnet = "2001:db8::/128" });
+            Assert.Equal(((ushort?)size, true), (reply.EdnsSize, reply.TC));
+            Assert.InRange(reply.Length, 0, Math.Max(512, (int)size));
+        }
     }
 
     [Fact]

@@ -32,6 +32,7 @@ public sealed class DnsViewsTests
             s_web, new("WeB.service.dc1.consul"), new("b.web.service.consul"), new("none.web.service.consul"),
             new("web.service.consul", "AAAA"), new("web.service.consul", "SRV") { EdnsSize = 4096 }, new("_web._b.service.consul", "SRV"),
             new("_web._tcp.consul", "SRV"), new("secret.service.consul"), new("far.service.consul"),
+            new("web.service.consul", "NS"),
         ];
         foreach (DnsQuery query in ofViews)
             Assert.Equal(Shown(await AskAsync(cluster.Server, query)), Shown(await FollowAsync(cluster, query)));
@@ -41,7 +42,7 @@ public sealed class DnsViewsTests
 
         DnsQuery[] ofServers =
         [
-            new("alias.service.consul"), new("alias.service.consul", "SRV"), new("web.service.consul", "NS"),
+            new("alias.service.consul"), new("alias.service.consul", "SRV"), new("consul", "NS"),
             new("web.service.dc2.consul"), new("web.service.other.peer.consul"), new("web.connect.consul"), new("_tcp.service.consul"),
         ];
         foreach (DnsQuery query in ofServers)

@@ -190,6 +190,15 @@ public sealed partial class SamplerTests
         Assert.Contains(new Finding("DNS A", isEqual ? Outcome.Equal : Outcome.Undated), Findings());
     }
 
+    [Fact]
+    public async Task DNS_records_of_a_type_that_was_not_asked_are_not_compared()
+    {
+        _sampler.CompareDns(AnswerPreview.Ask("web.service.consul", "TXT")!, Reply(9), DnsTransport.Udp, null);
+        await _sampler.Settled;
+
+        Assert.Contains(new Finding("DNS others", Outcome.Equal), Findings());
+    }
+
     [Theory]
     [InlineData(0, "not ready")]
     [InlineData(1, "ready")]
