@@ -3,13 +3,14 @@ using Praetor.Core.Codec;
 namespace Praetor.Core.Import;
 
 /// <summary>The fields of a protobuf message by number (consul-snapshot 4.17). A missing field has its zero value.</summary>
-internal sealed class ProtoMessage
+public sealed class ProtoMessage
 {
     /// <summary>The longest lists are addresses of servers and roots.</summary>
     private const int MaxFields = 4096;
 
     private readonly List<Field> _fields = [];
 
+    /// <summary>Reads a message from its bytes.</summary>
     /// <exception cref="FormatException">The value is no message.</exception>
     public ProtoMessage(object? value)
     {
@@ -35,15 +36,16 @@ internal sealed class ProtoMessage
         }
     }
 
-    public IEnumerable<object> All(ulong number) => _fields.Where(each => each.Number == number).Select(static each => each.Value);
+    internal IEnumerable<object> All(ulong number) => _fields.Where(each => each.Number == number).Select(static each => each.Value);
 
-    public string[] Texts(ulong number) => [.. All(number).Select(PackMap.TextOf)];
+    internal string[] Texts(ulong number) => [.. All(number).Select(PackMap.TextOf)];
 
-    public string Text(ulong number) => PackMap.TextOf(All(number).LastOrDefault());
+    internal string Text(ulong number) => PackMap.TextOf(All(number).LastOrDefault());
 
+    /// <summary>The last value of a varint field.</summary>
     public ulong Number(ulong number) => All(number).LastOrDefault() as ulong? ?? 0;
 
-    public ProtoMessage Inner(ulong number) => new(All(number).LastOrDefault() ?? Array.Empty<byte>());
+    internal ProtoMessage Inner(ulong number) => new(All(number).LastOrDefault() ?? Array.Empty<byte>());
 
     private sealed record Field(ulong Number, object Value);
 }

@@ -149,32 +149,34 @@ public class H2ProbeTests
         Assert.Equal(CheckResult.Critical(expected), await Probe.RunAsync(new CheckSpec { H2Ping = $"127.0.0.1:{server.Port}", H2PingUseTls = false }));
     }
 
-    private static async Task AnswerAsync(HttpContext context, byte[] message, string status)
+    internal static async Task AnswerAsync(HttpContext context, byte[] message, string status)
     {
         context.Response.ContentType = "application/grpc";
-        context.Response.DeclareTrailer("grpc-status");
         byte[] length = [0, (byte)(message.Length >> 24), (byte)(message.Length >> 16), (byte)(message.Length >> 8), (byte)message.Length];
         await context.Response.Body.WriteAsync(length.Concat(message).ToArray());
-        context.Response.AppendTrailer("grpc-status", status);
+        if (context.Response.SupportsTrailers())
+            context.Response.AppendTrailer("grpc-status", status);
     }
 
-    private static async Task<Http2Server> StartAsync(RequestDelegate handler, bool useTls = false)
+    internal static Task<Http2Server> StartAsync(RequestDelegate handler, bool useTls = false) => StartAsync(handler, listen =>
+    {
+        listen.Protocols = HttpProtocols.Http2;
+        if (useTls)
+            listen.UseHttps(Probe.Certificate([], [IPAddress.Loopback]));
+    });
+
+    internal static async Task<Http2Server> StartAsync(RequestDelegate handler, Action<ListenOptions> listen)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen =>
-        {
-            listen.Protocols = HttpProtocols.Http2;
-            if (useTls)
-                listen.UseHttps(Probe.Certificate([], [IPAddress.Loopback]));
-        }));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen));
         var app = builder.Build();
         app.Run(handler);
         await app.StartAsync();
         return new Http2Server(app);
     }
 
-    private sealed class Http2Server(WebApplication app) : IAsyncDisposable
+    internal sealed class Http2Server(WebApplication app) : IAsyncDisposable
     {
         public string Target { get; } = new Uri(app.Urls.Single()).Authority;
 

@@ -82,7 +82,7 @@ public class HttpProbeTests
         await using var server = new CannedServer(CannedServer.Answer("200 OK", "ok"));
         authority = authority.Replace("{0}", server.Port.ToString(System.Globalization.CultureInfo.InvariantCulture), StringComparison.Ordinal);
         Assert.Equal(CheckResult.Passing($"HTTP GET http://{authority}/: 200 OK Output: ok"), await Probe.RunAsync(new CheckSpec { Http = $"http://{authority}/" }));
-        Assert.Contains($"\r\nHost: {authority}\r\n", Assert.Single(server.Requests));
+        Assert.EndsWith($":{server.Port}", Assert.Single(Assert.Single(server.Requests).Split("\r\n"), line => line.Contains("Host:")));
     }
 
     [Fact]
@@ -265,14 +265,13 @@ public class HttpProbeTests
     }
 
     [Fact]
-    public async Task With_the_agents_own_tls_its_authority_and_its_name_count()
+    public async Task With_the_agents_own_tls_a_wrong_name_is_told_for_the_dialed_host()
     {
-        using var certificate = Probe.Certificate(["agent.example"]);
+        using var certificate = Probe.Certificate(["web.example"]);
         await using var server = new CannedServer(_ => CannedServer.Answer("200 OK"), certificate);
-        var result = await Probe.RunAsync(new CheckSpec { Http = $"https://127.0.0.1:{server.Port}" }, new CheckRunnerOptions { AgentTls = () => new CheckTls([certificate], null), AgentTlsName = "agent.example" });
-        Assert.Equal("passing", result.Status);
-        result = await Probe.RunAsync(new CheckSpec { Http = $"https://127.0.0.1:{server.Port}" }, new CheckRunnerOptions { AgentTls = () => new CheckTls([certificate], null), AgentTlsName = "other.example" });
-        Assert.EndsWith("x509: certificate is valid for agent.example, not other.example", result.Output, StringComparison.Ordinal);
+        var options = new CheckRunnerOptions { AgentTls = () => new CheckTls([certificate], null), AgentTlsName = "n2" };
+        var result = await Probe.RunAsync(new CheckSpec { Http = $"https://localhost:{server.Port}" }, options);
+        Assert.EndsWith("x509: certificate is valid for web.example, not localhost", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]

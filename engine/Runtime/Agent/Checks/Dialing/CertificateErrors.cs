@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Praetor.Core;
 using Praetor.Core.Codec;
 
 namespace Praetor.Runtime.Agent.Checks.Dialing;
@@ -12,16 +12,18 @@ internal static class CertificateErrors
     private const string Prefix = "tls: failed to verify certificate: x509: ";
     private const int MaxNames = 100;
 
-    public static string Describe(SslPolicyErrors errors, X509Certificate2? certificate, string name, DateTimeOffset now)
+    public static string Describe(X509Certificate2? certificate, string? missingName, CertificateFault? fault, DateTimeOffset now)
     {
-        if (certificate is null || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
+        if (certificate is null)
             return "tls: no certificate was presented";
         if (now.UtcDateTime > certificate.NotAfter.ToUniversalTime())
             return $"{Prefix}certificate has expired or is not yet valid: current time {Format(now.UtcDateTime)} is after {Format(certificate.NotAfter.ToUniversalTime())}";
         if (now.UtcDateTime < certificate.NotBefore.ToUniversalTime())
             return $"{Prefix}certificate has expired or is not yet valid: current time {Format(now.UtcDateTime)} is before {Format(certificate.NotBefore.ToUniversalTime())}";
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-            return Prefix + WrongName(certificate, name);
+        if (missingName is not null)
+            return Prefix + WrongName(certificate, missingName);
+        if (fault is { Alert: TlsAlert.BadCertificate })
+            return $"tls: failed to verify certificate: {fault.Text}";
         return Prefix + "certificate signed by unknown authority";
     }
 

@@ -4,6 +4,9 @@ namespace Praetor.Runtime.Agent.Checks.Dialing;
 internal sealed class DialException(string message, DialFailure kind = DialFailure.Other) : Exception(message)
 {
     public DialFailure Kind => kind;
+
+    /// <summary>The one inside an exception of the HTTP handler, if there is one.</summary>
+    public static DialException? Find(Exception? error) => error is null ? null : error as DialException ?? Find(error.InnerException);
 }
 
 /// <summary>The failures that probes word in their own way.</summary>
@@ -13,4 +16,6 @@ internal enum DialFailure
     Refused,
     Handshake,
     NotTls,
+    Certificate,
+    Protocol,
 }

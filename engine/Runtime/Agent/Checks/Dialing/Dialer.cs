@@ -13,6 +13,7 @@ internal sealed class Dialer(TimeProvider time)
 {
     private const int StaggerMs = 300;
     private const int MaxAddresses = 16;
+    private const string HostsFile = "/etc/hosts";
 
     /// <summary>Connects to "host:port". At the deadline it fails with "i/o timeout".</summary>
     public Task<Socket> ConnectAsync(string address, CancellationToken deadline) => ConnectAsync(HostPort.Parse("tcp", address), deadline);
@@ -32,12 +33,12 @@ internal sealed class Dialer(TimeProvider time)
         if (host.Length == 0)
             return [IPAddress.Loopback];
         if (GoAddress.TryParse(host, out var literal))
-            return [literal];
+            return AddressesOf(literal);
         if (GoAddress.Ambiguity(host) is { } reason)
             throw new DialException($"dial {network}: {reason}");
         try
         {
-            var addresses = await SystemResolver.ResolveAsync(host, deadline).ConfigureAwait(false);
+            var addresses = await SystemResolver.ResolveAsync(AsInHostsFile(host), deadline).ConfigureAwait(false);
             if (addresses.Length > 0)
                 return addresses.Length <= MaxAddresses ? addresses : addresses[..MaxAddresses];
         }
@@ -54,17 +55,39 @@ internal sealed class Dialer(TimeProvider time)
         throw new DialException($"dial {network}: lookup {host}: no such host");
     }
 
-    private static async Task<Socket> ConnectOneAsync(IPEndPoint target, CancellationToken deadline)
+    /// <summary>As in Go, the unspecified address of IPv6 means this machine in either family.</summary>
+    private static IPAddress[] AddressesOf(IPAddress literal) =>
+        literal.Equals(IPAddress.IPv6Any) ? [literal, IPAddress.Any] : [literal.IsIPv4MappedToIPv6 ? literal.MapToIPv4() : literal];
+
+    /// <summary>Go finds a name with a final dot in the hosts file, and the system does not. Other names keep their dot.</summary>
+    private static string AsInHostsFile(string host)
     {
-        var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            return host is [.. var name, '.'] && File.ReadLines(HostsFile).Any(line => Lists(line, name)) ? name : host;
+        }
+        catch (Exception missing) when (missing is IOException or UnauthorizedAccessException)
+        {
+            return host;
+        }
+
+        static bool Lists(string line, string name) =>
+            line.Split('#')[0].Split(' ', '\t').Contains(name, StringComparer.OrdinalIgnoreCase);
+    }
+
+    private static async Task<Socket> ConnectOneAsync(IPEndPoint target, CancellationToken deadline)
+    {
+        Socket? socket = null;
+        try
+        {
+            // This fails on a machine without the family.
+            socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
             return socket;
         }
         catch (Exception error) when (error is SocketException or OperationCanceledException)
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw error is not SocketException failed ? new DialException($"dial tcp {target}: i/o timeout")
                 : new DialException(SocketErrors.Dial("tcp", target.ToString(), failed),
                     failed.SocketErrorCode == SocketError.ConnectionRefused ? DialFailure.Refused : DialFailure.Other);

@@ -14,6 +14,8 @@ internal readonly record struct HostPort(string Host, int Port)
         var error = TrySplit(address, out var host, out var port);
         if (error is not null)
             throw new DialException($"dial {network}: address {address}: {error}");
+        if (port is ['+', _, ..])
+            port = port[1..];
         if (port.Length == 0 || !port.AsSpan().ContainsAnyExceptInRange('0', '9'))
         {
             if (port.Length == 0)

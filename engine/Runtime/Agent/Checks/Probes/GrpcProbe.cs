@@ -5,6 +5,9 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Praetor.Core;
+using Praetor.Core.Codec;
+using Praetor.Core.Import;
 using Praetor.Runtime.Agent.Checks.Dialing;
 using Praetor.Runtime.Outbound;
 
@@ -16,7 +19,7 @@ namespace Praetor.Runtime.Agent.Checks.Probes;
 internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer, TlsDialer tls) : ICheckProbe
 {
     private const int FrameHeaderBytes = 5;
-    private const int MaxAnswerBytes = 1024;
+    private const int MaxAnswerBytes = 16 * 1024;
     private static readonly string[] s_serving = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 
     private static readonly string[] s_codes =
@@ -37,12 +40,22 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         try
         {
             var target = HostPort.Parse("tcp", address);
-            var scheme = spec.GrpcUseTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-            var authority = target.Host.Length == 0 ? target with { Host = "localhost" } : target;
-            if (!Uri.TryCreate($"{scheme}://{authority}/grpc.health.v1.Health/Check", UriKind.Absolute, out var url))
+            // Kestrel refuses "[::]" as an authority.
+            var isUnnamed = target.Host.Length == 0 || IPAddress.IPv6Any.Equals(GoAddress.ParsePlain(target.Host));
+            var authority = isUnnamed ? target with { Host = "localhost" } : target;
+            if (!Uri.TryCreate($"http://{authority}/grpc.health.v1.Health/Check", UriKind.Absolute, out var url))
                 return Failed("Unavailable", $"name resolver error: invalid target \"{address}\"");
-            // Not the handler's own token: it lets a connection attempt go on when its request is given up.
-            using var http = new HttpClientFactory(ProxyUse.Never) { Connect = (_, _) => ConnectAsync(target, deadline) }.CreateInvoker();
+            await using var connection = await ConnectAsync(target, deadline).ConfigureAwait(false);
+            // For https the handler insists on ALPN, which a TLS tunnel before the server may ignore.
+            if (connection is SslStream { NegotiatedApplicationProtocol.Protocol.IsEmpty: false })
+                url = new Uri($"https://{authority}{url.AbsolutePath}");
+            int uses = 0;
+            using var http = new HttpClientFactory(ProxyUse.Never)
+            {
+                // A server that has refused the stream gets the call again, on a new connection.
+                Connect = (_, _) => uses++ == 0 ? new(connection) : ConnectAsync(target, deadline),
+                Tune = static handler => handler.MaxResponseHeadersLength = HttpProbe.MaxResponseHeadersKb,
+            }.CreateInvoker();
             using var request = Request(url, service);
             using var response = await http.SendAsync(request, deadline).ConfigureAwait(false);
             return await JudgeAsync(response, deadline).ConfigureAwait(false);
@@ -51,13 +64,11 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
         {
             return Failed("DeadlineExceeded", SocketErrors.DeadlineExceeded);
         }
-        catch (DialException error)
+        catch (Exception error) when (error is DialException or HttpRequestException or IOException)
         {
-            return Failed("Unavailable", NotConnected(error));
-        }
-        catch (Exception error) when (error is HttpRequestException or IOException)
-        {
-            return deadline.IsCancellationRequested ? Failed("DeadlineExceeded", SocketErrors.DeadlineExceeded) : Failed("Unavailable", Describe(error));
+            return deadline.IsCancellationRequested
+                ? Failed("DeadlineExceeded", SocketErrors.DeadlineExceeded)
+                : Failed("Unavailable", tls.Explain(Describe(error)));
         }
     }
 
@@ -67,10 +78,11 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
 
     private async ValueTask<Stream> ConnectAsync(HostPort target, CancellationToken cancellation)
     {
-        var socket = await dialer.ConnectAsync(target, cancellation).ConfigureAwait(false);
         return spec.GrpcUseTls
-            ? await tls.HandshakeAsync(socket, target.Host, SslApplicationProtocol.Http2, cancellation).ConfigureAwait(false)
-            : new NetworkStream(socket, ownsSocket: true);
+            ? await tls.ConnectAsync(DialAsync, target.Host, SslApplicationProtocol.Http2, cancellation).ConfigureAwait(false)
+            : new NetworkStream(await DialAsync().ConfigureAwait(false), ownsSocket: true);
+
+        Task<Socket> DialAsync() => dialer.ConnectAsync(target, cancellation);
     }
 
     private HttpRequestMessage Request(Uri url, string service)
@@ -148,10 +160,14 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
     {
         if (answer.Length < FrameHeaderBytes || answer[0] != 0 || BinaryPrimitives.ReadUInt32BigEndian(answer[1..]) != answer.Length - FrameHeaderBytes)
             return -1;
-        var message = answer[FrameHeaderBytes..];
-        if (message.IsEmpty)
-            return 0;
-        return message.Length == 2 && message[0] == 0x08 && message[1] < 0x80 ? message[1] : -1;
+        try
+        {
+            return (int)Math.Min(new ProtoMessage(answer[FrameHeaderBytes..].ToArray()).Number(1), int.MaxValue);
+        }
+        catch (FormatException)
+        {
+            return -1;
+        }
     }
 
     private static string? Header(HttpResponseHeaders headers, string name) =>
@@ -162,18 +178,16 @@ internal sealed class GrpcProbe(CheckSpec spec, string userAgent, Dialer dialer,
 
     private static string Describe(Exception error)
     {
-        for (var inner = error; inner is not null; inner = inner.InnerException)
-        {
-            if (inner is DialException dial)
-                return NotConnected(dial);
-        }
-
-        return SocketErrors.Find(error) is { } socketError ? $"error reading from server: {SocketErrors.Reason(socketError)}" : "error reading server preface: EOF";
+        if (DialException.Find(error) is { } dial)
+            return NotConnected(dial);
+        string? cause = SocketErrors.Find(error) is { } socketError ? SocketErrors.Reason(socketError) : CertificateFault.AlertIn(error);
+        return cause is null ? "error reading server preface: EOF" : $"error reading from server: {cause}";
     }
 
     private static string NotConnected(DialException dial)
     {
-        var stage = dial.Kind is DialFailure.Handshake or DialFailure.NotTls ? "authentication handshake failed" : "Error while dialing";
+        var isOfTls = dial.Kind is DialFailure.Handshake or DialFailure.Certificate or DialFailure.NotTls;
+        var stage = isOfTls ? "authentication handshake failed" : "Error while dialing";
         return $"connection error: desc = \"transport: {stage}: {dial.Message}\"";
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.Security;
 using System.Net.Sockets;
+using Praetor.Core;
 using Praetor.Runtime.Agent.Checks.Dialing;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
@@ -41,7 +42,7 @@ internal sealed class H2PingProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) 
         }
         catch (DialException error)
         {
-            return CheckResult.Critical($"Failed to dial to {spec.H2Ping}: {error.Message}");
+            return CheckResult.Critical($"Failed to dial to {spec.H2Ping}: {tls.Explain(error.Message)}");
         }
 
         await using (connection.ConfigureAwait(false))
@@ -59,12 +60,12 @@ internal sealed class H2PingProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) 
             }
             catch (EndOfStreamException)
             {
-                return CheckResult.Critical("HTTP2 ping failed: EOF");
+                return CheckResult.Critical(tls.Explain("HTTP2 ping failed: EOF"));
             }
             catch (IOException error)
             {
                 var reason = SocketErrors.Find(error) is { } socketError ? SocketErrors.Reason(socketError) : error.Message;
-                return CheckResult.Critical($"HTTP2 ping failed: {reason}");
+                return CheckResult.Critical($"HTTP2 ping failed: {tls.Explain(CertificateFault.AlertIn(error) ?? reason)}");
             }
         }
     }
@@ -76,14 +77,12 @@ internal sealed class H2PingProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) 
     private async Task<Stream> ConnectAsync(CancellationToken deadline)
     {
         var target = HostPort.Parse("tcp", spec.H2Ping);
-        var socket = await dialer.ConnectAsync(target, deadline).ConfigureAwait(false);
-        if (!spec.H2PingUseTls)
-            return new NetworkStream(socket, ownsSocket: true);
-        var stream = await tls.HandshakeAsync(socket, target.Host, SslApplicationProtocol.Http2, deadline).ConfigureAwait(false);
-        if (stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2)
-            return stream;
-        await stream.DisposeAsync().ConfigureAwait(false);
-        throw new DialException("http2: unexpected ALPN protocol; want \"h2\"");
+        // A server that ignores ALPN may speak HTTP/2 all the same, such as one behind a TLS tunnel.
+        return spec.H2PingUseTls
+            ? await tls.ConnectAsync(DialAsync, target.Host, SslApplicationProtocol.Http2, deadline).ConfigureAwait(false)
+            : new NetworkStream(await DialAsync().ConfigureAwait(false), ownsSocket: true);
+
+        Task<Socket> DialAsync() => dialer.ConnectAsync(target, deadline);
     }
 
     /// <summary>Reads frames until the PING comes back; null on success, else what went wrong.</summary>

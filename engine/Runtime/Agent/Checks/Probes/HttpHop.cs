@@ -13,6 +13,9 @@ internal sealed record HttpHop(GoUrl Url, string Method, string Body, IReadOnlyD
     /// <summary>Headers that the sender of a request decides, whatever a definition says.</summary>
     private static readonly HashSet<string> s_framing = new(StringComparer.OrdinalIgnoreCase) { "Content-Length", "Transfer-Encoding", "Trailer", "Connection" };
 
+    /// <summary>Headers for which an empty value means the default.</summary>
+    private static readonly HashSet<string> s_defaulted = new(StringComparer.OrdinalIgnoreCase) { "Host", "User-Agent", "Accept" };
+
     /// <summary>Headers that must not reach another site.</summary>
     private static readonly HashSet<string> s_secrets = new(StringComparer.OrdinalIgnoreCase) { "Authorization", "Www-Authenticate", "Cookie", "Cookie2" };
 
@@ -63,15 +66,19 @@ internal sealed record HttpHop(GoUrl Url, string Method, string Body, IReadOnlyD
         request.Headers.ConnectionClose = true;
         foreach (var (name, values) in Headers ?? new Dictionary<string, string[]>())
         {
-            if (s_framing.Contains(name) || request.Headers.TryAddWithoutValidation(name, values))
+            if (values.Length == 0 || (values[0].Length == 0 && s_defaulted.Contains(name)) || s_framing.Contains(name))
+                continue;
+            var isHost = name.Equals("Host", StringComparison.OrdinalIgnoreCase);
+            if (request.Headers.TryAddWithoutValidation(name, isHost ? values[..1] : values))
                 continue;
             request.Content ??= new ByteArrayContent([]);
             request.Content.Headers.TryAddWithoutValidation(name, values);
         }
 
-        // As written: of "[10.0.0.1]:80" the handler would make "10.0.0.1". A name beyond ASCII has a form of its own there.
-        if (Ascii.IsValid(Url.Host))
-            SetDefault(request.Headers, "Host", Url.Host);
+        // As written. A name beyond ASCII has a form of its own, and beside a host that it cannot parse the handler would send a second.
+        if (Ascii.IsValid(Url.Host) && !request.Headers.Contains("Host") && request.Headers.TryAddWithoutValidation("Host", Url.Host)
+            && request.Headers.Host is null)
+            request.Headers.Remove("Host");
         SetDefault(request.Headers, "User-Agent", userAgent);
         SetDefault(request.Headers, "Accept", Accept);
         if (Referer is not null)

@@ -3,6 +3,8 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Text;
+using Praetor.Core;
 using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks.Dialing;
 using Praetor.Runtime.Outbound;
@@ -16,9 +18,11 @@ namespace Praetor.Runtime.Agent.Checks.Probes;
 /// </summary>
 internal sealed class HttpProbe : ICheckProbe
 {
+    /// <summary>For the headers that reach the handler: all of HTTP/2, and the few that <see cref="LenientHeadStream"/> keeps.</summary>
+    public const int MaxResponseHeadersKb = 2 * LenientHeadStream.MaxLineBytes / 1024;
+
     private const string DeadlineExceeded = SocketErrors.DeadlineExceeded + " (Client.Timeout exceeded while awaiting headers)";
     private const int MaxRedirects = 10;
-    private const int MaxResponseHeadersKb = 128;
     private const int ReadBytes = 4096;
 
     private readonly CheckSpec _spec;
@@ -31,6 +35,9 @@ internal sealed class HttpProbe : ICheckProbe
     private readonly HttpMessageInvoker _http;
     private (EndPoint? Local, EndPoint? Remote) _connection;
     private string? _certificateRefusal;
+    private bool _hasAgreedOnVersion;
+    private bool _speaksHttp2;
+    private Stream? _http2Connection;
 
     // The handler lets a connection attempt go on when its request is given up; with the run's own deadline it ends with the run.
     private CancellationToken _deadline;
@@ -48,13 +55,17 @@ internal sealed class HttpProbe : ICheckProbe
         _http = new HttpClientFactory(ProxyUse.Environment)
         {
             Connect = ConnectAsync,
-            Tls = tls.ClientOptions(spec.TlsServerName, text => _certificateRefusal = text),
-            Tune = static handler =>
+            Tls = tls.ClientOptions(spec.TlsServerName, TlsDialer.WideSuites, text => _certificateRefusal = text),
+            Tune = handler =>
             {
                 handler.AutomaticDecompression = DecompressionMethods.GZip;
                 handler.PooledConnectionLifetime = TimeSpan.Zero;
                 handler.MaxResponseDrainSize = 0;
                 handler.MaxResponseHeadersLength = MaxResponseHeadersKb;
+                handler.RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8;
+                handler.PlaintextStreamFilter = (context, _) => new(context.NegotiatedHttpVersion.Major == 1
+                    ? new LenientHeadStream(context.PlaintextStream)
+                    : _http2Connection = context.PlaintextStream);
             },
         }.CreateInvoker();
     }
@@ -74,8 +85,7 @@ internal sealed class HttpProbe : ICheckProbe
         {
             try
             {
-                using var request = hop.ToRequest(_userAgent);
-                using var response = await _http.SendAsync(request, deadline).ConfigureAwait(false);
+                using var response = await SendAsync(hop, deadline).ConfigureAwait(false);
                 var location = _spec.DisableRedirects ? null : HttpHop.LocationOf(response);
                 if (location is null)
                     return await DescribeAsync(response, deadline).ConfigureAwait(false);
@@ -95,12 +105,53 @@ internal sealed class HttpProbe : ICheckProbe
             }
             catch (HttpRequestException error)
             {
-                return Failed(hop.Url.ToString(), Describe(error));
+                return Failed(hop.Url.ToString(), _tls.Explain(Describe(error)));
+            }
+            finally
+            {
+                // The handler would leave it open, though it never uses it again.
+                if (Interlocked.Exchange(ref _http2Connection, null) is { } connection)
+                    await connection.DisposeAsync().ConfigureAwait(false);
             }
         }
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>HTTP/2 is for servers that speak nothing else. The next run begins with the version that has worked.</summary>
+    private async Task<HttpResponseMessage> SendAsync(HttpHop hop, CancellationToken deadline)
+    {
+        var isTls = hop.Url.Scheme == Uri.UriSchemeHttps;
+        try
+        {
+            return await SendAsync(hop, isTls && _speaksHttp2, deadline).ConfigureAwait(false);
+        }
+        catch (HttpRequestException first)
+            when (isTls && !_hasAgreedOnVersion && DialException.Find(first) is null or { Kind: DialFailure.Protocol })
+        {
+            try
+            {
+                var response = await SendAsync(hop, !_speaksHttp2, deadline).ConfigureAwait(false);
+                _speaksHttp2 = !_speaksHttp2;
+                return response;
+            }
+            catch (HttpRequestException) when (!_hasAgreedOnVersion && DialException.Find(first) is null)
+            {
+                // The version was not the cause.
+            }
+
+            throw;
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(HttpHop hop, bool isHttp2, CancellationToken deadline)
+    {
+        _hasAgreedOnVersion = false;
+        using var request = hop.ToRequest(_userAgent);
+        if (isHttp2)
+            (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+        return await _http.SendAsync(request, deadline).ConfigureAwait(false);
+    }
 
     private async Task<CheckResult> DescribeAsync(HttpResponseMessage response, CancellationToken deadline)
     {
@@ -139,28 +190,36 @@ internal sealed class HttpProbe : ICheckProbe
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _deadline);
         var target = context.DnsEndPoint;
-        var socket = await _dialer.ConnectAsync(new HostPort(target.Host, target.Port), either.Token).ConfigureAwait(false);
-        _connection = (socket.LocalEndPoint, socket.RemoteEndPoint);
         var url = context.InitialRequestMessage.RequestUri!;
 
         // Through a proxy the handshake follows later, inside the tunnel; the handler does that one with the same options.
         var isDirect = url.IdnHost.Trim('[', ']') == target.Host.Trim('[', ']') && url.Port == target.Port;
         if (url.Scheme != Uri.UriSchemeHttps || !isDirect)
-            return new NetworkStream(socket, ownsSocket: true);
+            return new NetworkStream(await DialAsync().ConfigureAwait(false), ownsSocket: true);
 
         // Done here, for the handler would take the name to verify from the Host header.
-        return await _tls.HandshakeAsync(socket, url.IdnHost, SslApplicationProtocol.Http11, either.Token).ConfigureAwait(false);
+        var isHttp2 = context.InitialRequestMessage.Version.Major == 2;
+        var protocol = isHttp2 ? SslApplicationProtocol.Http2 : SslApplicationProtocol.Http11;
+        var stream = await _tls.ConnectAsync(DialAsync, url.IdnHost, protocol, either.Token).ConfigureAwait(false);
+        _hasAgreedOnVersion = stream.NegotiatedApplicationProtocol == protocol;
+        if (_hasAgreedOnVersion || !isHttp2)
+            return stream;
+        await stream.DisposeAsync().ConfigureAwait(false);
+        throw new DialException("tls: no application protocol", DialFailure.Protocol);
+
+        async Task<Socket> DialAsync()
+        {
+            var socket = await _dialer.ConnectAsync(new HostPort(target.Host, target.Port), either.Token).ConfigureAwait(false);
+            _connection = (socket.LocalEndPoint, socket.RemoteEndPoint);
+            return socket;
+        }
     }
 
     private string Describe(HttpRequestException error)
     {
-        for (Exception? inner = error; inner is not null; inner = inner.InnerException)
-        {
-            if (inner is DialException dial)
-                return dial.Kind == DialFailure.NotTls ? "http: server gave HTTP response to HTTPS client" : dial.Message;
-        }
-
-        if (_certificateRefusal is { } refusal)
+        if (DialException.Find(error) is { } dial)
+            return dial.Kind == DialFailure.NotTls ? "http: server gave HTTP response to HTTPS client" : dial.Message;
+        if ((_certificateRefusal ?? CertificateFault.AlertIn(error)) is { } refusal)
             return refusal;
         if (SocketErrors.Find(error) is { } socketError)
             return SocketErrors.Io("read", "tcp", _connection.Local, _connection.Remote, socketError);
@@ -169,8 +228,9 @@ internal sealed class HttpProbe : ICheckProbe
             HttpRequestError.ResponseEnded => "EOF",
             HttpRequestError.InvalidResponse => "net/http: HTTP/1.x transport connection broken: malformed HTTP response",
             HttpRequestError.ConfigurationLimitExceeded =>
-                $"net/http: server response headers exceeded {MaxResponseHeadersKb * 1024} bytes; aborted",
-            _ => error.Message,
+                $"net/http: server response headers exceeded {LenientHeadStream.MaxHeadBytes} bytes; aborted",
+            // With HTTP/2, the end of the connection may overtake the request.
+            _ => error.GetBaseException() is var cause and not ObjectDisposedException ? cause.Message : "EOF",
         };
     }
 }

@@ -17,21 +17,21 @@ internal sealed class TcpProbe(CheckSpec spec, Dialer dialer, TlsDialer tls) : I
     {
         try
         {
-            var socket = await dialer.ConnectAsync(spec.Tcp, deadline).ConfigureAwait(false);
+            var target = HostPort.Parse("tcp", spec.Tcp);
             if (!spec.TcpUseTls)
             {
-                socket.Dispose();
+                (await dialer.ConnectAsync(target, deadline).ConfigureAwait(false)).Dispose();
                 return CheckResult.Passing($"TCP connect {spec.Tcp}: Success");
             }
 
-            var host = HostPort.Parse("tcp", spec.Tcp).Host;
-            await using var stream = await tls.HandshakeAsync(socket, host, protocol: null, deadline).ConfigureAwait(false);
+            await using var stream = await tls.ConnectAsync(() => dialer.ConnectAsync(target, deadline), target.Host, null, deadline)
+                .ConfigureAwait(false);
             return CheckResult.Passing($"TCP+TLS connect {spec.Tcp}: Success");
         }
         catch (DialException error)
         {
             bool hasNoProxy = ExplainsSidecars && Sidecar.IsListeningCheck(spec) && error.Kind == DialFailure.Refused;
-            return CheckResult.Critical(hasNoProxy ? error.Message + NoProxy : error.Message);
+            return CheckResult.Critical(hasNoProxy ? error.Message + NoProxy : tls.Explain(error.Message));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Praetor.Core.State.Catalog;
 using Praetor.Runtime.Agent.Checks.Dialing;
 
 namespace Praetor.Runtime.Agent.Checks.Probes;
@@ -18,7 +19,19 @@ internal sealed class UdpProbe(CheckSpec spec) : ICheckProbe
         {
             var target = HostPort.Parse("udp", spec.Udp);
             var addresses = await Dialer.ResolveAsync("udp", target.Host, deadline).ConfigureAwait(false);
-            return await AskAsync(new IPEndPoint(addresses[0], target.Port), deadline).ConfigureAwait(false);
+            CheckResult? failure = null;
+            foreach (var address in addresses)
+            {
+                var (result, wasSent) = await AskAsync(new IPEndPoint(address, target.Port), deadline).ConfigureAwait(false);
+                if (result.Status == CheckStatus.Passing)
+                    return result;
+                failure ??= result;
+                // After a refusal, the silence of another machine would prove nothing.
+                if (wasSent && !Array.TrueForAll(addresses, IsThisMachine))
+                    break;
+            }
+
+            return failure!.Value;
         }
         catch (DialException error)
         {
@@ -30,12 +43,16 @@ internal sealed class UdpProbe(CheckSpec spec) : ICheckProbe
     {
     }
 
-    private async Task<CheckResult> AskAsync(IPEndPoint target, CancellationToken deadline)
+    private static bool IsThisMachine(IPAddress address) =>
+        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+
+    private async Task<(CheckResult Result, bool WasSent)> AskAsync(IPEndPoint target, CancellationToken deadline)
     {
-        using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        Socket? socket = null;
         var operation = "dial";
         try
         {
+            socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
             await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
             operation = "write";
             await socket.SendAsync(ReadOnlyMemory<byte>.Empty, deadline).ConfigureAwait(false);
@@ -52,11 +69,15 @@ internal sealed class UdpProbe(CheckSpec spec) : ICheckProbe
         }
         catch (SocketException error)
         {
-            return CheckResult.Critical(operation == "dial"
-                ? SocketErrors.Dial("udp", target.ToString(), error)
-                : SocketErrors.Io(operation, "udp", socket.LocalEndPoint, target, error));
+            return operation == "dial"
+                ? (CheckResult.Critical(SocketErrors.Dial("udp", target.ToString(), error)), false)
+                : (CheckResult.Critical(SocketErrors.Io(operation, "udp", socket!.LocalEndPoint, target, error)), true);
+        }
+        finally
+        {
+            socket?.Dispose();
         }
 
-        return CheckResult.Passing($"UDP connect {spec.Udp}: Success");
+        return (CheckResult.Passing($"UDP connect {spec.Udp}: Success"), true);
     }
 }
