@@ -46,7 +46,8 @@ public sealed partial class GossipPool
         ulong incarnation = GossipFields.Serial(ref reader);
         ReadOnlySpan<byte> name = GossipFields.Name(ref reader);
         // Most rumours are already known. Drop them without any cost.
-        if (_peers.Find(name) is { IsUp: true } known && known != _self && !SerialNumber.IsNewer(incarnation, known.Incarnation))
+        if (_peers.Find(name) is { IsUp: true, Former: null } known && known != _self
+            && !SerialNumber.IsNewer(incarnation, known.Incarnation))
             return;
         IPEndPoint endPoint = GossipFields.EndPoint(ref reader);
         byte[] meta = GossipFields.Meta(ref reader);
@@ -86,7 +87,10 @@ public sealed partial class GossipPool
             return;
         }
 
-        if (peer is not null && !SerialNumber.IsNewer(incarnation, peer.Incarnation) && (peer.IsUp || GossipFields.Same(peer.EndPoint, facts.EndPoint)))
+        bool isBack = FormerOwnerOf(nowUs, peer) is { } former && SerialNumber.IsNewer(incarnation, former.Incarnation)
+            && former.Facts.Id == facts.Id;
+        if (peer is not null && !isBack && !SerialNumber.IsNewer(incarnation, peer.Incarnation)
+            && (peer.IsUp || GossipFields.Same(peer.EndPoint, facts.EndPoint)))
             return;
         string text = peer?.Name ?? GossipFields.Text(name);
         SortedList<string, string> tags = facts.Tags;
@@ -104,11 +108,16 @@ public sealed partial class GossipPool
         bool isNews = peer is not null || !arrival.IsOldNews;
         if (peer is null)
             peer = TryAddPeer(nowUs, text, facts, arrival.IsAskedFor, effects);
-        else if (!GossipFields.Same(peer.EndPoint, facts.EndPoint) && !MayMove(nowUs, peer, facts))
+        else if (!GossipFields.Same(peer.EndPoint, facts.EndPoint) && !isBack && !MayMove(peer, facts))
         {
+            peer.Heir = facts.EndPoint;
             effects.Notes.Add(new GossipNote(GossipNoteKind.Conflict, peer.Name, $"Mine: {peer.EndPoint} Theirs: {facts.EndPoint}"));
             return;
         }
+        else if (isBack)
+            peer.Former = null;
+        else if (peer.Status == MemberStatus.Failed && peer.Id.Length > 0 && !IsSameNode(peer, facts))
+            peer.Former = new FormerOwner(peer.Facts, peer.Incarnation, peer.StateSinceUs + Us(_profile.DeadReclaimMs));
 
         if (peer is not null)
             TakeAlive(nowUs, peer, incarnation, facts, isNews, effects);
@@ -155,16 +164,18 @@ public sealed partial class GossipPool
     }
 
     /// <summary>
-    /// True if a member's name may move to another address: at once after a leave, and after some time if its owner is dead. The same node
-    /// id is the same node. It may move as soon as its old address stops answering.
+    /// True if a member's name may move to another address: once its owner has left or failed. The same node id is the same node. It
+    /// may move as soon as its old address stops answering.
     /// </summary>
-    private bool MayMove(long nowUs, Peer peer, PeerFacts facts) => peer.State switch
+    private static bool MayMove(Peer peer, PeerFacts facts) => !peer.IsUp || (peer.State == SwimState.Suspect && IsSameNode(peer, facts));
+
+    /// <summary>A member that was only paused or cut off must not lose its name to a newcomer, so for a while it gets it back.</summary>
+    private static FormerOwner? FormerOwnerOf(long nowUs, Peer? peer)
     {
-        SwimState.Left => true,
-        SwimState.Dead => nowUs - peer.StateSinceUs >= Us(_profile.DeadReclaimMs) || peer.Status == MemberStatus.Left || IsSameNode(peer, facts),
-        SwimState.Suspect => IsSameNode(peer, facts),
-        _ => false,
-    };
+        if (nowUs >= peer?.Former?.UntilUs)
+            peer!.Former = null;
+        return peer?.Former;
+    }
 
     private static bool IsSameNode(Peer peer, PeerFacts facts) =>
         peer.Id.Length > 0 && peer.Id == facts.Id;
@@ -273,7 +284,11 @@ public sealed partial class GossipPool
         // The rumour may be wrong or forged, and members that have left no longer receive gossip. Therefore some members notify the subject
         // directly.
         if (peer != _self && _random.NextDouble() * _peers.UpCount < CallersOfTheGone)
-            CallGone(peer, effects);
+            CallGone(peer, incarnation, peer.EndPoint, effects);
+        // If the node that was refused the name still lives, it refutes this, and has the name.
+        if (peer.Heir is { } heir && !GossipFields.Same(heir, peer.EndPoint))
+            CallGone(peer, incarnation, heir, effects);
+        peer.Heir = null;
     }
 
     private void EndSuspicion(Peer peer)

@@ -54,6 +54,8 @@ public sealed partial class GossipPool
         CallTheDead(effects);
         if (_probeOrder.Next(nowUs, _self) is not { } target)
             return;
+        if (FormerOwnerOf(nowUs, target) is { } former)
+            CallGone(target, former.Incarnation, former.Facts.EndPoint, effects);
         if (_score > 0)
             effects.Count(GossipFigureKind.DegradedProbe);
         long deadlineUs = nowUs + (Us(_profile.ProbeIntervalMs) * (_score + 1));
@@ -76,16 +78,16 @@ public sealed partial class GossipPool
     private void CallTheDead(GossipEffects effects)
     {
         if (DrawOneOfTheGone(static peer => peer.State == SwimState.Dead) is { } dead)
-            CallGone(dead, effects);
+            CallGone(dead, dead.Incarnation, dead.EndPoint, effects);
     }
 
     /// <summary>Notifies a member that it is considered dead. If it is alive, its answer refutes that.</summary>
-    private void CallGone(Peer gone, GossipEffects effects)
+    private void CallGone(Peer gone, ulong incarnation, IPEndPoint at, GossipEffects effects)
     {
         var packet = new PacketWriter(effects.Reserve(_profile.MaxPacketBytes));
-        packet.Accuse(GossipMessage.Dead, gone.Incarnation, gone.NameBytes, _self.NameBytes);
+        packet.Accuse(GossipMessage.Dead, incarnation, gone.NameBytes, _self.NameBytes);
         packet.Ping(++_sequence, gone.NameBytes);
-        Finish(gone.EndPoint, ref packet, effects);
+        Finish(at, ref packet, effects);
     }
 
     private void AskForHelp(Probe probe, GossipEffects effects)

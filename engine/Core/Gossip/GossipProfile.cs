@@ -46,7 +46,7 @@ public sealed record GossipProfile
     /// <summary>Maximum duration of an exchange.</summary>
     public int StreamTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>Time after which another address may take over the name of a dead member.</summary>
+    /// <summary>Time after its failure in which a member gets its name back from a node that has taken it over.</summary>
     public int DeadReclaimMs { get; init; } = 30_000;
 
     /// <summary>Time for which failed members are kept.</summary>

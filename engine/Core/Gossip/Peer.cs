@@ -34,6 +34,12 @@ internal sealed class PeerFacts(IPEndPoint endPoint, byte[] meta)
     public string Id => Tags.GetValueOrDefault("id", "");
 }
 
+/// <summary>The node that had a name until it failed and another one took it.</summary>
+/// <param name="Facts">Its id and address.</param>
+/// <param name="Incarnation">The incarnation that has failed.</param>
+/// <param name="UntilUs">Time until which it gets the name back.</param>
+internal sealed record FormerOwner(PeerFacts Facts, ulong Incarnation, long UntilUs);
+
 /// <summary>A known member. Mutable; owned by its pool.</summary>
 internal sealed class Peer(string name, PeerFacts facts)
 {
@@ -71,6 +77,11 @@ internal sealed class Peer(string name, PeerFacts facts)
 
     /// <summary>True if it must be removed as soon as it has failed or left.</summary>
     public bool Prune { get; set; }
+
+    /// <summary>Address of the last node that was refused this name. It is told when the name becomes free.</summary>
+    public IPEndPoint? Heir { get; set; }
+
+    public FormerOwner? Former { get; set; }
 
     /// <summary>True if it has a place in the <see cref="ProbeOrder"/>.</summary>
     public bool IsInProbeOrder { get; set; }

@@ -120,22 +120,6 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void The_name_of_a_dead_member_can_be_reused_at_another_address_only_after_half_a_minute()
-    {
-        VirtualPool pool = WithFailedLast(3, seed: 10);
-
-        VirtualMember heir = pool.Add("n3", tags => tags["id"] = "other", address: "10.9.9.9", incarnation: 1000);
-        heir.Join(pool.Members[0]);
-        pool.Run(TimeSpan.FromSeconds(1));
-        Assert.Equal(MemberStatus.Failed, pool.Members[0].StatusOf("n3"));
-
-        pool.Run(TimeSpan.FromSeconds(30));
-        heir.Join(pool.Members[0]);
-
-        Assert.True(pool.RunUntil(() => pool.Members.Take(2).All(member => member.StatusOf("n3") == MemberStatus.Alive), s_soon));
-    }
-
-    [Fact]
     public void The_name_of_a_left_member_can_be_reused_at_once()
     {
         var pool = VirtualPool.Of(3, seed: 11);
