@@ -80,11 +80,11 @@ internal static class ServerHealthEvaluator
 
     /// <summary>
     /// Returns the servers to remove: all dead non-voters, and fewer than half of the voters, those unknown to gossip first. Never goes
-    /// below the minimum quorum.
+    /// below the minimum quorum. None while a voter is leaving: the dead ones may have stopped with it, and may be needed again.
     /// </summary>
     public static IReadOnlyList<JudgedServer> ToRemove(AutopilotState state, AutopilotConfig rules)
     {
-        if (!rules.CleanupDeadServers)
+        if (!rules.CleanupDeadServers || state.Servers.Any(static server => server is { IsVoter: true, LeavingFor: not null }))
             return [];
         int voters = state.Servers.Count(static server => server.IsVoter);
         int mayGo = Math.Max(0, Math.Min((voters - 1) / 2, voters - (int)Math.Min(rules.MinQuorum, int.MaxValue)));

@@ -80,7 +80,7 @@ public sealed class ServerHealthEvaluatorTests
     [InlineData("xL", 0, null)]
     [InlineData("+LLL", 3, "c")]
     [InlineData("+LLL", 4, null)]
-    public void A_leaving_voter_is_demoted_only_if_those_that_stay_can_go_on_above_the_minimum(string others, uint minQuorum, string? demoted)
+    public void A_leaving_voter_is_demoted_only_if_enough_others_stay(string others, uint minQuorum, string? demoted)
     {
         RaftServerSight[] servers = [Server("a", isLeader: true), .. others.Select(static (kind, i) => kind switch
         {
@@ -90,6 +90,10 @@ public sealed class ServerHealthEvaluatorTests
 
         Assert.Equal(demoted, ServerHealthEvaluator.ToDemote(Judge(servers), s_rules with { MinQuorum = minQuorum })?.Id);
     }
+
+    [Fact]
+    public void No_dead_voter_is_removed_while_another_is_leaving() => Assert.Empty(ServerHealthEvaluator.ToRemove(
+        Judge(Server("a", isLeader: true), Server("b", status: MemberStatus.Failed), Leaving(Server("c"), 1)), s_rules));
 
     [Fact]
     public void A_leaving_server_does_not_get_its_vote_back() => Assert.Null(
@@ -109,8 +113,8 @@ public sealed class ServerHealthEvaluatorTests
     public void A_former_voter_votes_again_as_soon_as_it_is_healthy(int contactMs, string? promoted)
     {
         RaftServerSight former = Server("b", isVoter: false, contactMs: contactMs);
-        AutopilotState state =
-            Judge(Server("a", isLeader: true), former with { Server = former.Server with { WasVoter = true } }, Server("c", isVoter: false));
+        former = former with { Server = former.Server with { WasVoter = true } };
+        AutopilotState state = Judge(Server("a", isLeader: true), former, Server("c", isVoter: false));
 
         Assert.Equal(promoted, ServerHealthEvaluator.ToPromote(state, TimeSpan.FromSeconds(10))?.Id);
     }

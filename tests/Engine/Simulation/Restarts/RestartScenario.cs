@@ -153,7 +153,9 @@ internal sealed class RestartScenario(int seed, RestartSabotage sabotage = Resta
     private void Replace(List<StoppingServer> old)
     {
         SimulatedCluster next = Found("b");
-        PassUntil(() => !_clients.Exists(static client => client.Clusters.Contains("a")), "a client agent takes a stopped server for alive");
+        // An agent that gets no answer at all doubts itself, and probes more slowly.
+        PassUntil(() => !_clients.Exists(static client => client.Clusters.Contains("a")),
+            "a client agent takes a stopped server for alive", 2 * PatienceMs);
         PassUntil(() => _clients.TrueForAll(static client => client.Clusters.Contains("b")),
             "a client agent does not find the new servers", 2 * RetryIntervalMs);
         DemandWhole(next);
@@ -170,7 +172,8 @@ internal sealed class RestartScenario(int seed, RestartSabotage sabotage = Resta
         PassUntil(() => Running.FirstOrDefault(static server => server.Server.ReadyTerm is not null) is { } leader
             && Running.All(server => leader.HasAsVoter(server) && server.Server.Applied >= leader.Server.Core.LastIndex),
             "a running server does not vote");
-        PassUntil(() => _clients.TrueForAll(client => Running.All(server => client.SeesAlive(server.Agent))), "a client agent lacks a server");
+        PassUntil(() => _clients.TrueForAll(client => Running.All(server => client.SeesAlive(server.Agent))),
+            "a client agent lacks a server");
         long committed = cluster.Committed;
         cluster.WriteFor(PatienceMs);
         PassUntil(() => cluster.Committed > committed + 5, "nothing commits");
